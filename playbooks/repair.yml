@@ -55,9 +55,11 @@
   tasks:
     - name: Repair the nodes of this host
       ansible.builtin.include_tasks: tasks/repair_node.yml
-      loop: "{{ __repair_found.results | selectattr('is_due') | sort(attribute='is_in_sync') | map(attribute='item') }}"
+      loop: "{{ __repair_found.results | selectattr('is_due') | sort(attribute='is_in_sync,is_intact') }}"
       loop_control:
-        loop_var: __repair_node
+        loop_var: __repair_turn
+        label: "{{ __repair_turn.item }}"
+        extended: true
       when: inventory_hostname in groups[eventstore_inventory_group | default('eventstore')] # not of a cluster that the same run has repaired before
 
 - name: Show the cluster

@@ -3,18 +3,18 @@
 - name: Verify the copies on all hosts, and plan the repair
   eventstore.cluster.es_repair:
     step: plan
-    node: "{{ __repair_node }}"
+    node: "{{ __repair_turn.item }}"
   register: __repair_plan
 
 - name: Replace the files, and start the node
   vars:
     __repair_host: "{{ preflight_plan.hosts[inventory_hostname] }}"
-    services_only: ["{{ (__repair_host.manager or __repair_host.nodes | selectattr('name', 'eq', __repair_node) | first).service }}"]
+    services_only: ["{{ (__repair_host.manager or __repair_host.nodes | selectattr('name', 'eq', __repair_turn.item) | first).service }}"]
   block:
     - name: Transfer and verify the new files
       eventstore.cluster.es_repair:
         step: stage
-        node: "{{ __repair_node }}"
+        node: "{{ __repair_turn.item }}"
       when: __repair_plan.lines | length > 0 and not ansible_check_mode
 
     - name: Stop the node
@@ -28,7 +28,7 @@
     - name: Exchange the files
       eventstore.cluster.es_repair:
         step: apply
-        node: "{{ __repair_node }}"
+        node: "{{ __repair_turn.item }}"
       when: __repair_plan.lines | length > 0 and not ansible_check_mode
 
     - name: Start the node, and wait until it has joined
@@ -37,4 +37,12 @@
         tasks_from: service
       vars:
         services_state: started
-      when: not ansible_check_mode
+        __repair_next: "{{ ansible_loop.nextitem | default({'is_intact': true}) }}"
+      when:
+        - not ansible_check_mode
+        - not __repair_host.manager or __repair_next.is_intact or __repair_next.is_in_sync # a manager starts all of its nodes
+
+- name: Fail if corruption is left
+  eventstore.cluster.es_refuse:
+    msg: "{{ __repair_plan.left }}"
+  when: __repair_plan.left | length > 0

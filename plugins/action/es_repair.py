@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import typing as t
 
@@ -20,16 +19,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election
+from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.planning import Request, plan_repair
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import QUORUM, Copy, Plan, Transfer
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import runs, transfer
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import runs, transfer, verification
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import Login
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 if t.TYPE_CHECKING:
@@ -93,27 +93,32 @@ class ActionModule(HostAction):
                 "has_archive": node["archive"] is not False,
             }
         }
-        found = self._ask()
+        found = self._ask(is_urgent=self._is_another_node_waiting())
         if found["changed"]:
             self._say([f"{'would finish' if self._task.check_mode else 'finished'} an interrupted repair"])
         if not found["own"]:
             return {"changed": True, "is_due": False}
         own = Copy.decode(found["own"])
         is_named = bool(self.variables.get("ansible_limit")) and len(self.variables["ansible_play_hosts_all"]) == 1
-        self._state.update(own=found["own"], is_whole=found["is_whole"], is_named=is_named)
-        is_due = bool(own.files.faults or own.reported or is_named or found["is_held"])
-        self._say([] if is_due else ["no corruption found"])
+        self._state.update(own=found["own"], is_whole=found["is_whole"], is_named=is_named, is_held=found["is_held"])
+        is_corrupt = bool(own.files.faults or own.reported)
+        is_due = is_corrupt or is_named or found["is_held"]
+        if not is_due:
+            self._say(["no corruption found", *self._list_limits()])
         is_in_sync = any(node.name == self._label for node in self._sweep().in_sync)
-        return {"changed": found["changed"], "is_due": is_due, "is_in_sync": is_in_sync}
+        return {"changed": found["changed"], "is_due": is_due, "is_in_sync": is_in_sync, "is_intact": not is_corrupt}
 
-    @contextlib.contextmanager
-    def _visit(self, host: str) -> t.Iterator[ActionModule]:
-        """Yield this action on any host of the cluster, also one outside --limit."""
-        login = Login(host, self.variables["hostvars"])
-        with login.visit(self) as visitor:
-            known = {"inventory_hostname": host, "ansible_python_interpreter": login.python or "auto_silent"}
-            visitor.variables = {**known, "hostvars": self.variables["hostvars"], "ansible_facts": {}}
-            yield visitor
+    def _is_another_node_waiting(self) -> bool:
+        """Tell whether another node of the play is out of sync, or is known to be corrupt."""
+        hostvars, hosts = self.variables["hostvars"], self.variables["ansible_play_hosts_all"]
+        others = index_seen_nodes({host: hostvars[host].get("preflight_look") or {} for host in hosts})
+        others.pop(self._label, None)
+        in_sync = {node.name for node in self._sweep().nodes if node.own and node.own.is_in_sync} if others else set()
+        return not in_sync.issuperset(others) or any(verification.find_problems(others))
+
+    def _list_limits(self) -> list[str]:
+        advice = f"Not all files were read. To check the others afterwards: {Playbook('verify_data')}"
+        return [] if self._state["is_whole"] else [advice]
 
     def _collect_copies(self, host: str) -> list[Copy]:
         """Let a host verify the copies of its nodes and backups. If it fails, another host may have one."""
@@ -129,7 +134,7 @@ class ActionModule(HostAction):
         request = {"host": host, "nodes": nodes, "backups": str(backups), "cluster": self.plan["cluster_name"]}
         request.update(own=self._state["own"], compares=self._state["is_named"])
         try:
-            with self._visit(host) as visitor:
+            with visit_host(self, host) as visitor:
                 found = visitor.run_module({**self._params, "step": "offer", "request": json.dumps(request)})
         except AnsibleError as error:
             found = {"msg": error.message}
@@ -141,22 +146,21 @@ class ActionModule(HostAction):
         hosts = [host for host, machine in self.plan["hosts"].items() if machine["platform"] == "linux"]
         others = [copy for host in hosts for copy in self._collect_copies(host)]
         may_discard = str(self.resolve(self.variables.get("repair_discard"))) == cluster
-        request = Request(cluster, state["is_named"], may_discard, self._list_leaders())
+        request = Request(cluster, state["is_named"], may_discard, self._list_leaders(), state["is_held"])
         plan = plan_repair(Copy.decode(state["own"]), others, request)
-        if not state["is_whole"]:
-            plan.notes.append(f"Not all files were read. To check the others afterwards: {Playbook('verify_data')}")
-        self._say([*(plan.lines or ["no corruption found"]), *plan.notes])
+        verdict = plan.lines if plan.lines or plan.left else ["no corruption found"]
+        self._say([*verdict, *plan.notes, *self._list_limits()])
         if not plan.lines:
-            return {"changed": False, "lines": []}
+            return {"changed": False, "lines": [], "left": plan.left}
         found = self._ask(plan=plan.encode())
         state.update(plan=plan.encode(), tag=found.get("tag"), staging=found.get("staging"))
-        return {"changed": True, "lines": plan.lines}
+        return {"changed": True, "lines": plan.lines, "left": plan.left}
 
     def _stage(self) -> Result:
         state, files = self._state, Plan.decode(self._state["plan"]).transfers
         for file in files:
             part, _slash, name = file.key.partition("/")
-            with self._visit(file.host) as visitor:
+            with visit_host(self, file.host) as visitor:
                 self._copy(transfer.Machine(visitor), file, transfer.Machine(self), f"{state['staging'][part]}/{name}")
         self._ask(plan=state["plan"], tag=state["tag"])
         size = sum(file.size for file in files)

@@ -19,9 +19,11 @@ attributes:
   diff_mode: {support: none}
 options:
   step:
-    description: The step. Each ends on all hosts before the next begins. V(report) runs on the controller.
+    description:
+      - The step. Each ends on all hosts before the next begins. V(report) runs on the controller.
+      - V(read) only returns the stored result, for the check before a node starts empty.
     type: str
-    choices: [scan, sample, store, report]
+    choices: [scan, sample, store, report, read]
     required: true
   rate:
     description: The most MiB to read per second, or V(0) for no limit.
@@ -55,7 +57,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.backg
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import verification
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
-    "step": {"type": "str", "choices": ["scan", "sample", "store", "report"], "required": True},
+    "step": {"type": "str", "choices": ["scan", "sample", "store", "report", "read"], "required": True},
     "rate": {"type": "int", "default": 0},
     "nodes": {"type": "dict", "default": {}},
 }

@@ -51,6 +51,7 @@ class Results:
 
 def _load(name: str, scan: t.Mapping[str, t.Any], sampled: t.Mapping[str, t.Any] | None) -> Node:
     node = Node(name, Survey.decode(scan["survey"]), History(*json.loads(scan["history"])), scan["differences"])
+    node.repaired = scan["repaired"]
     if sampled:
         node.samples = sampled["samples"]
         node.history = node.history._replace(

@@ -74,7 +74,7 @@ class Reader:
         if self._rate:
             now = time.monotonic()
             self._due = max(now, self._due + length / self._rate)  # a stall earns no burst
-            time.sleep(self._due - now)
+            time.sleep(self._due - now)  # the rate limit
 
 
 __all__ = ["Reader", "lower_priority"]

@@ -97,12 +97,38 @@ def blame(error: OSError) -> str:
     return MISSING if error.errno == errno.ENOENT else UNREADABLE
 
 
+def _describe_all(db: Path) -> dict[int, ChunkFile]:
+    """Describe the newest file of each chunk. In a large log, a scavenge replaces some before their turn."""
+    seen: dict[str, ChunkFile] = {}
+    while True:
+        names = list_newest(db)
+        new = {name: describe(db / name) for name in names.values() if name not in seen}
+        seen.update(new)
+        if all(file.fault != MISSING for file in new.values()):
+            break
+    encrypted = [file for file in seen.values() if file.is_encrypted]
+    if len(seen) > len(encrypted) == 1 and _has_plain_records(db / encrypted[0].name):
+        seen[encrypted[0].name] = encrypted[0]._replace(fault="has an invalid header", is_encrypted=False)
+    return {number: seen[name] for number, name in names.items()}
+
+
+def _has_plain_records(path: Path) -> bool:
+    """Tell a corrupt encryption flag, which would exempt the chunk from all checks, from real encryption."""
+    try:
+        chunk = read_chunk(path)
+        with open_file(path) as descriptor:
+            end = min(chunk.end, chunk.start + os.fstat(descriptor).st_size - HEADER_BYTES)
+            return any(Reader(chunk, descriptor, end).walk(0))
+    except (FormatError, FileNotFoundError):
+        return False
+
+
 def list_files(db: Path, *, has_archive: bool = False) -> list[ChunkFile]:
     """List the files of a log without gaps. A missing or unreadable one stands for all chunks up to the next file.
 
     ``has_archive``: the oldest chunks may be in an archive only.
     """
-    found = {number: describe(db / name) for number, name in list_newest(db).items()}
+    found = _describe_all(db)
     numbers = list(found)
     # On a tie the newest wins: a wrong size in an older file fails its checksum anyway.
     sizes = collections.Counter(file.chunk_size for file in reversed(found.values()) if file.chunk_size)

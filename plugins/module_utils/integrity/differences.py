@@ -35,6 +35,7 @@ class Node:
     found: Survey
     history: History
     blamed: t.Collection[str] = ()  # files that an earlier comparison has reported
+    repaired: t.Sequence[t.Sequence[int]] = ()  # see record.Record
     samples: t.Mapping[str, int] = field(default_factory=dict)
     wanted: set[str] = field(default_factory=set)
 
@@ -61,6 +62,11 @@ class Comparison:
         self._equal: dict[_Copy, list[_Copy]] = collections.defaultdict(list)
         self._unequal: dict[_Copy, list[_Copy]] = collections.defaultdict(list)
         self._tainted: dict[_Copy, str] = {}  # has the records of a chunk that fails its checksum on that node
+        repaired = {(number, digest): node.name for node in nodes for number, digest in node.repaired}
+        for node in nodes:
+            for file in node.found.chunks:
+                if source := repaired.get((file.first, file.digest)):
+                    self._tainted[_Copy(node.name, file.name)] = source
         for one, other in itertools.combinations(nodes, 2):
             self._compare_logs(one, other)
             self._compare_filters(one, other)
@@ -70,25 +76,22 @@ class Comparison:
         theirs = {(file.first, file.last, file.is_scavenged): file for file in other.chunks}
         for left in one.chunks:
             right = theirs.get((left.first, left.last, left.is_scavenged))
-            if not right or left.start >= end or left.is_encrypted or right.is_encrypted:
-                continue
-            copies = _Copy(one.name, left.name), _Copy(other.name, right.name)
-            if left.fault or right.fault:
-                # A valid file with the checksum that the corrupt one states is the original.
-                if left.digest == right.digest != UNKNOWN and left.md5 != right.md5:
-                    bad, suspect = copies if left.fault else copies[::-1]
-                    self._tainted[suspect] = bad.node
-            elif left.end <= end and UNKNOWN not in (left.digest, right.digest):
-                may_match = left.used == right.used or not left.is_scavenged
-                if left.digest == right.digest or (
-                    may_match and one.sample(left, LAYOUT) == other.sample(right, LAYOUT) != UNKNOWN
-                ):
-                    self._note(*copies, left.digest, right.digest)
-            elif not (left.is_scavenged or left.is_rewritten or right.is_rewritten):
-                length = min(
-                    [min(end, left.end) - left.start, *(file.used for file in (left, right) if file.is_complete)]
-                )
-                self._note(*copies, one.sample(left, length), other.sample(right, length))
+            if right and left.start < end and not (left.is_encrypted or right.is_encrypted):
+                self._compare_chunks(one, left, other, right, end)
+
+    def _compare_chunks(self, one: Node, left: ChunkFile, other: Node, right: ChunkFile, end: int) -> None:
+        copies = _Copy(one.name, left.name), _Copy(other.name, right.name)
+        if left.fault or right.fault:
+            # A valid file with the checksum that the corrupt one states is the original.
+            if left.digest == right.digest != UNKNOWN and left.md5 != right.md5:
+                bad, suspect = copies if left.fault else copies[::-1]
+                self._tainted[suspect] = bad.node
+        elif left.end <= end and UNKNOWN not in (left.digest, right.digest):
+            if left.digest == right.digest or _have_same_layout(one, left, other, right):
+                self._note(*copies, left.digest, right.digest)
+        elif not (left.is_scavenged or left.is_rewritten or right.is_rewritten):
+            length = min([min(end, left.end) - left.start, *(file.used for file in (left, right) if file.is_complete)])
+            self._note(*copies, one.sample(left, length), other.sample(right, length))
 
     def _compare_filters(self, one: Node, other: Node) -> None:
         """Equal tables have equal Bloom filters. Tables themselves differ between healthy nodes."""
@@ -154,6 +157,11 @@ class Comparison:
                     f"{copy.file} has the same records as the corrupt copy on {source}: either that one is corrupt "
                     "outside its records, or the corruption was replicated"
                 )
+
+
+def _have_same_layout(one: Node, left: ChunkFile, other: Node, right: ChunkFile) -> bool:
+    may_match = left.used == right.used or not left.is_scavenged
+    return may_match and one.sample(left, LAYOUT) == other.sample(right, LAYOUT) != UNKNOWN
 
 
 def _abridge(names: t.Sequence[str]) -> str:

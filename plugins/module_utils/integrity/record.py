@@ -13,11 +13,13 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, LAST_VERIFICATION
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 
 CORRUPT = "data-corrupt"
 UNDECIDED = ", and nothing shows which is right"
+SCAVENGED = "was written by a scavenge from a corrupt chunk"
 FORMAT = 1
 MAX_NOTE_BYTES = 16 * 1024 * 1024
 LISTED_FILES = 10
@@ -36,10 +38,14 @@ class Fault(t.NamedTuple):
 
 
 class Record(t.NamedTuple):
-    """``time``: since when every file has been verified; 0 if no run has finished. ``faults``: by file name."""
+    """``time``: since when every file has been verified; 0 if no run has finished. ``faults``: by file name.
+
+    ``repaired``: the number and digest of each chunk that had corrupt records. Other nodes may have replicated them.
+    """
 
     time: float
     faults: dict[str, Fault]
+    repaired: t.Sequence[tuple[int, int]] = ()
 
 
 def read_note(db: Path, name: str) -> bytes:
@@ -51,11 +57,13 @@ def read_note(db: Path, name: str) -> bytes:
         return b""
 
 
-def write_note(db: Path, name: str, content: t.Mapping[str, t.Any]) -> None:
+def write_note(db: Path, name: str, content: t.Mapping[str, t.Any], staging: Path | None = None) -> None:
     """Write a note that belongs to the node's account, as all files in its directory must."""
     status = db.stat()
     owner = (status.st_uid, status.st_gid) if os.geteuid() == 0 else (-1, -1)
-    atomic.write(db / name, f"{json.dumps({'format': FORMAT, **content})}\n".encode(), mode=0o644, owner=owner)
+    atomic.write(
+        (staging or db) / name, f"{json.dumps({'format': FORMAT, **content})}\n".encode(), mode=0o644, owner=owner
+    )
 
 
 def parse(content: bytes) -> Record:
@@ -66,15 +74,28 @@ def parse(content: bytes) -> Record:
             make_printable(name): Fault(make_printable(text, 500), str(path), int(inode), bool(is_difference))
             for name, (text, path, inode, is_difference) in stored["faults"].items()
         }
-        return Record(float(int(stored["time"])), faults)
+        repaired = tuple((int(number), int(digest)) for number, digest in stored.get("repaired", ()))
+        return Record(float(int(stored["time"])), faults, repaired)
     except (FormatError, AttributeError, KeyError, OverflowError, TypeError, ValueError):
         return Record(0, {})
 
 
 def read(db: Path) -> Record:
-    """Read the result, without the faults of files that have been replaced since."""
+    """Read the result. The fault of a file that was replaced is dropped, unless a scavenge has copied its records."""
     stored = parse(read_note(db, LAST_VERIFICATION))
-    return stored._replace(faults={name: fault for name, fault in stored.faults.items() if _applies(db, fault)})
+    faults = {name: fault for name, fault in stored.faults.items() if _applies(db, fault)}
+    gone = [name for name in stored.faults if name not in faults and CHUNK.fullmatch(name) and not (db / name).exists()]
+    return stored._replace(faults={**dict(_follow_scavenge(db, gone)), **faults})
+
+
+def _follow_scavenge(db: Path, gone: t.Sequence[str]) -> t.Iterator[tuple[str, Fault]]:
+    newest = chunk_files.list_newest(db) if gone else {}
+    for number in (int(name[6:12]) for name in gone):
+        first = max((first for first in newest if first <= number), default=None)
+        if first is not None:
+            file = chunk_files.describe(db / newest[first])
+            if file.is_rewritten and number <= file.last:
+                yield file.name, make_fault(db, db, file.name, SCAVENGED, is_difference=True)
 
 
 def _applies(db: Path, fault: Fault) -> bool:
@@ -98,8 +119,8 @@ def make_fault(db: Path, index: Path, name: str, text: str, *, is_difference: bo
     return Fault(text, path, _read_inode(db / path), is_difference)
 
 
-def write(db: Path, record: Record) -> None:
-    write_note(db, LAST_VERIFICATION, record._asdict())
+def write(db: Path, record: Record, staging: Path | None = None) -> None:
+    write_note(db, LAST_VERIFICATION, record._asdict(), staging)
 
 
 def read_faults(db: Path) -> dict[str, str]:
@@ -107,11 +128,15 @@ def read_faults(db: Path) -> dict[str, str]:
     return {name: fault.text for name, fault in read(db).faults.items()}
 
 
-def forget(db: Path) -> None:
-    """Clear the faults of a node that has been repaired."""
-    stored = read(db)
-    if stored.faults:
-        write(db, stored._replace(faults={}))
+def move(old_db: Path, db: Path, index: Path) -> None:
+    """Tie the faults to the copies of their files in other directories."""
+    stored = read(old_db)
+    faults = {
+        name: make_fault(db, index, name, fault.text, is_difference=fault.is_difference)
+        for name, fault in stored.faults.items()
+    }
+    if faults:
+        write(db, stored._replace(faults=faults))
 
 
 def describe(db: Path) -> dict[str, t.Any]:
@@ -148,9 +173,9 @@ __all__ = [
     "Fault",
     "Record",
     "describe",
-    "forget",
     "has_corrupt_log",
     "make_fault",
+    "move",
     "parse",
     "read",
     "read_faults",

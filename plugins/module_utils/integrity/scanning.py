@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import background
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import Md5Check
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import (
     MISSING,
@@ -24,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks impo
 WRONG_CHECKSUM = "does not match its checksum"
 BLOCK_BYTES = 256 * 1024
 _FILTER_HEADER_BYTES = 64
+_EMPTY_TABLE_BYTES = 272  # header, footer and MD5
 
 Read = t.Callable[[Path, int, int], t.Iterator[t.Union[bytes, memoryview]]]
 
@@ -80,8 +82,7 @@ def _verify_filter(path: Path, size: int, read: Read) -> tuple[str, int]:
     """Detect a filter of zeros: the server accepts it, and then does not find the streams (measured)."""
     digest, is_blank = 0, True
     try:
-        # Read first: the filter of all streams is blank until its first flush.
-        has_streams = path.suffix == BLOOM or _is_flushed(path.with_suffix(".chk"))
+        has_streams = _has_streams(path)  # before the filter is read, as the server may flush it meanwhile
         for block in read(path, _FILTER_HEADER_BYTES, size):
             digest = zlib.crc32(block, digest)
             is_blank = is_blank and bytes(block).count(0) == len(block)
@@ -90,8 +91,12 @@ def _verify_filter(path: Path, size: int, read: Read) -> tuple[str, int]:
     return "contains only zeros" if is_blank and has_streams else "", digest
 
 
-def _is_flushed(checkpoint: Path) -> bool:
-    return int.from_bytes(b"".join(read_blocks(checkpoint, 0, 8)), "little", signed=True) > 0
+def _has_streams(path: Path) -> bool:
+    """A scavenge can empty a table, and the filter of all streams is blank until its first flush."""
+    if path.suffix == BLOOM:
+        table = path.with_suffix("")
+        return not table.exists() or table.stat().st_size > _EMPTY_TABLE_BYTES
+    return int.from_bytes(b"".join(read_blocks(path.with_suffix(".chk"), 0, 8)), "little", signed=True) > 0
 
 
 def _explain(error: OSError) -> tuple[str, int]:
@@ -110,15 +115,16 @@ def scan(
     files.reverse()
     files += enumerate(found.index_files)
     has_fault = bool(found.faults)
+    read = background.Reader().read  # the page cache can still have an intact copy of a corrupt block
     with meter.step("verifying checksums", sum(file.size for _number, file in files), read_only=True):
         for number, file in sorted(files, key=lambda item: item[1].name not in suspects):
             if file.name not in suspects and is_enough(has_fault):
                 return False
             if isinstance(file, ChunkFile):
-                found.chunks[number] = verify_chunk(found.db, file)
+                found.chunks[number] = verify_chunk(found.db, file, read)
                 has_fault |= bool(found.chunks[number].fault)
             else:
-                found.index_files[number] = verify_index_file(found.index, file)
+                found.index_files[number] = verify_index_file(found.index, file, read)
                 has_fault |= bool(found.index_files[number].fault)
     return True
 

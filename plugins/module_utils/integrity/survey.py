@@ -94,7 +94,7 @@ def survey(db: Path, index: Path, *, has_archive: bool = False) -> Survey:
         before = found.faults
         if not before:
             break
-        time.sleep(_PAUSE_S)
+        time.sleep(_PAUSE_S)  # nothing signals that the server has finished a series of renames
         found = _look(db, index, has_archive)
         if found.faults.keys() == before.keys():
             break
@@ -122,8 +122,12 @@ def _list_index(index: Path) -> list[IndexFile]:
     try:
         with open_file(index / INDEX_MAP) as descriptor:
             content = os.read(descriptor, _LONGEST_MAP_BYTES)
-    except OSError as error:  # a small index is in memory only
-        return [] if blame(error) == MISSING else [IndexFile(INDEX_MAP, blame(error))]
+    except OSError as error:
+        # A small index is in memory only, and its first table is written before the map.
+        table_count = sum(find_table_names(path.name) == [path.name] for path in index.glob("*-*-*"))
+        if blame(error) == MISSING and table_count < 2:
+            return [file for file in filters if file.fault != MISSING]
+        return [IndexFile(INDEX_MAP, blame(error))]
     if not is_valid_map(content):
         return [IndexFile(INDEX_MAP, "does not match its checksum")]
     tables = [_describe(index, name) for name in find_table_names(content.decode(errors="replace"))]

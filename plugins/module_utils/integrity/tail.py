@@ -63,6 +63,8 @@ def check(db: Path, files: t.Sequence[ChunkFile], checkpoints: Checkpoints) -> T
     writer, chaser, truncate = checkpoints[WRITER], checkpoints[CHASER], checkpoints[TRUNCATE]
     if truncate is None:
         faults[TRUNCATE] = INCOMPLETE
+    elif truncate == 0 and len(files) > 1:  # a node sets this itself only after the first election of a new cluster
+        faults[TRUNCATE], truncate = "contains only zeros, so the next start would delete the whole log", None
     if not files:
         return Tail(0, writer or 0, {"chunk-000000.000000": MISSING} if writer else {})
     if files[-1].is_encrypted or (writer is not None and truncate is not None and 0 <= truncate < writer):

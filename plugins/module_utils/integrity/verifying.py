@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.integrity impor
     chunk_files,
     record,
     scanning,
+    tail,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import UNKNOWN, ChunkFile
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import IndexFile, Survey, survey
@@ -73,6 +74,7 @@ class Verification:
         self.notes = list(_list_limits(self.found))
         self._faults = {name: self._make_fault(name, text) for name, text in self.found.faults.items()}
         self._progress = parse_progress(record.read_note(db, database.VERIFIED_FILES) if keeps_notes else b"")
+        self._reported = record.read(db).faults if keeps_notes else {}
         self._saved = time.monotonic()
 
     def run(self, *, skips_recent: bool = False) -> dict[str, str]:
@@ -100,8 +102,10 @@ class Verification:
         return {name: fault.text for name, fault in self._faults.items()}
 
     def _find_verified(self, paths: t.Iterable[Path], since: float) -> t.Iterator[tuple[str, Verified]]:
+        # Bit rot does not change a stamp, and a backup may have found it since.
+        suspects = {Path(name).name for name, fault in self._reported.items() if not fault.is_difference}
         for path in paths:
-            known = self._progress.files.get(path.name)
+            known = None if path.name in suspects else self._progress.files.get(path.name)
             if known and since <= known.time <= time.time() and known.stamp == _read_stamp(path):
                 yield path.name, known
 
@@ -145,11 +149,12 @@ class Verification:
             return
         try:
             before = record.read(db)
-            kept = {name: fault for name, fault in before.faults.items() if fault.is_difference or not verified}
+            reread = self._reported if verified else {}
+            kept = {name: fault for name, fault in before.faults.items() if fault.is_difference or name not in reread}
             faults = {**kept, **self._faults}
             if verified:
                 self._faults = faults
-            record.write(db, record.Record(verified or before.time, faults))
+            record.write(db, before._replace(time=verified or before.time, faults=faults))
             record.write_note(db, database.VERIFIED_FILES, self._progress._asdict())
         except OSError as error:  # a full or read-only disk is worth verifying too
             self._note(f"the result could not be stored in {db}: {error.strerror}")
@@ -168,6 +173,9 @@ def _list_limits(found: Survey) -> t.Iterator[str]:
         yield f"not verified: the chunks before {files[0].name}, which are expected in the archive"
     if encrypted := sum(file.is_encrypted for file in files):
         yield f"not verified: the content of encrypted chunks ({encrypted} of {len(files)})"
+    truncate = tail.read_checkpoints(found.db)[database.TRUNCATE] or 0
+    if 0 < truncate < found.tail.end:
+        yield f"not verified: the end of the log, which the next start truncates at position {truncate}"
 
 
 def summarize(found: Survey, faults: t.Sized) -> str:

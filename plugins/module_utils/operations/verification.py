@@ -25,12 +25,14 @@ def scan(node: Params, rate: int, *, check: bool) -> dict[str, t.Any]:
     work = Verification(db, index, has_archive=node["archive"], rate=rate, keeps_notes=not check)
     history = sampling.read_history(work.found)
     work.run()
-    differences = {name: fault.text for name, fault in record.read(db).faults.items() if fault.is_difference}
+    stored = record.read(db)
+    differences = {name: fault.text for name, fault in stored.faults.items() if fault.is_difference}
     return {
         "survey": work.found.encode(),
         "history": json.dumps(history),
         "notes": work.notes,
         "differences": differences,
+        "repaired": stored.repaired,
     }
 
 
@@ -60,6 +62,7 @@ def run(params: Params, *, check: bool) -> dict[str, t.Any]:
         "scan": lambda node: scan(node, params["rate"], check=check),
         "sample": sample,
         "store": lambda node: {} if check else store(node),
+        "read": lambda node: record.describe(Path(node["data"])),
     }
     return {"changed": False, "nodes": {name: steps[params["step"]](node) for name, node in params["nodes"].items()}}
 

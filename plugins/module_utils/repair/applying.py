@@ -45,7 +45,9 @@ def resume(data_dirs: DataDirectories, *, check: bool = False) -> bool:
     """Finish a repair that was interrupted between its renames, and tell whether there was one."""
     begun = [found for found in exchange.find_all(data_dirs) if found.has_begun]
     unfinished = [found for found in begun if found.is_sealed]
-    if any(found.journal.purpose != PURPOSE for found in unfinished):
+    # A finished exchange can have lost its journal already.
+    harmless = (PURPOSE, "") if (data_dirs[DB] / database.WRITER).exists() else (PURPOSE,)
+    if any(found.journal.purpose not in harmless and not found.has_arrived for found in begun):
         raise ServiceError("a restore of this node was interrupted", hint="Finish it first", remedies=[SEE_STATUS])
     if begun and not check:
         exchange.settle(data_dirs)
@@ -144,13 +146,19 @@ def apply(staged: exchange.Exchange, plan: Plan, *, has_archive: bool) -> str:
             leaving |= {f"{INDEX}/{name}" for name in os.listdir(index) if database.INDEX_FILE.fullmatch(name)}
         for name, position in _choose_checkpoints(found, end).items():
             LOCAL.write(staging[DB] / name, position.to_bytes(8, "little", signed=True), like=db)
+        _stage_findings(db, plan, staging)
         made = {f"{part}/{name}" for part, path in staging.items() for name in os.listdir(path)}
     coming = {*made, *(transfer.key for transfer in plan.transfers)} - {f"{DB}/{database.JOURNAL}"}
     staged.seal(exchange.Journal(PURPOSE, sorted(coming), sorted(leaving)), end)
-    originals = staged.finish()
-    if plan.fixes_reported:
-        record.forget(db)
-    return originals
+    return staged.finish()
+
+
+def _stage_findings(db: Path, plan: Plan, staging: DataDirectories) -> None:
+    """Stage the result of the last verification without the repaired files, so that no kill leaves it outdated."""
+    stored = record.read(db)
+    if stored.faults or plan.repaired:
+        faults = {name: fault for name, fault in stored.faults.items() if name not in plan.fixed}
+        record.write(db, record.Record(stored.time, faults, [*stored.repaired, *plan.repaired]), staging[DB])
 
 
 def _require_unchanged(found: Survey, plan: Plan) -> None:

@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk
     UNKNOWN,
     ChunkFile,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.record import UNDECIDED
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import IndexFile
@@ -62,9 +63,26 @@ def get_shape(file: ChunkFile) -> tuple[int, int, bool, int]:
     return file.first, file.last, file.is_rewritten, file.used if file.is_scavenged else 0
 
 
-def list_distrusted(copies: t.Iterable[Copy]) -> set[tuple[int, int]]:
-    """List the number and the digest of each chunk that fails its checksum."""
-    return {(file.first, file.digest) for copy in copies for file in copy.files.chunks if file.fault}
+def list_distrusted(copies: t.Sequence[Copy]) -> set[tuple[int, int]]:
+    """List the number and the digest of each chunk that fails its checksum, or did until it was repaired."""
+    repaired = {(number, digest) for copy in copies for number, digest in copy.repaired}
+    return repaired | {(file.first, file.digest) for copy in copies for file in copy.files.chunks if file.fault}
+
+
+def is_reported(copy: Copy, file: ChunkFile) -> bool:
+    """Tell whether verify_data has found this copy of a chunk to be the wrong one."""
+    return file.name in copy.reported and not copy.reported[file.name].endswith(UNDECIDED)
+
+
+def find_common_range(own: Copy, other: Copy, bad: ChunkFile) -> tuple[int, int]:
+    """Return the fewest chunks around a file that are whole files on both sides. Each node merges its chunks itself."""
+    first, last = bad.first, bad.last
+    while True:
+        files = [*_select(own, first, last), *_select(other, first, last)]
+        wider = min(file.first for file in files), max(file.last for file in files)
+        if wider == (first, last):
+            return wider
+        first, last = wider
 
 
 def has_same_log(own: Copy, other: Copy) -> bool:
@@ -90,7 +108,7 @@ def choose(own: Copy, bad: ChunkFile, others: t.Sequence[Copy]) -> Donor:
     distrusted = list_distrusted([own, *others])
     fitting, reasons = [], []
     for other in others:
-        files = _select(other, bad.first, bad.last)
+        files = _select(other, *find_common_range(own, other, bad))
         donor = Donor(other, files, _select(own, files[0].first, files[-1].last) if files else [])
         reason = _check_files(donor, bad) or ("" if donor.is_proven else _check_trust(own, donor, distrusted))
         if reason:
@@ -131,6 +149,8 @@ def _check_trust(own: Copy, donor: Donor, distrusted: t.Container[tuple[int, int
         return "may have another history of the log"
     if any((file.first, file.digest) in distrusted for file in donor.files):
         return "has the same records as a copy that fails its checksum"
+    if any(file.name in other.reported for file in donor.files):
+        return "has a copy that verify_data has reported as corrupt"
     return "" if _has_erased_as_much(own, donor) else "may still have events that were erased on this node"
 
 
@@ -169,8 +189,10 @@ __all__ = [
     "Donor",
     "NoDonor",
     "choose",
+    "find_common_range",
     "get_shape",
     "has_same_log",
+    "is_reported",
     "is_same_checksum",
     "is_same_index_file",
     "is_scavenge_unknown",

@@ -4,7 +4,9 @@
 
 from __future__ import annotations
 
+import collections
 import contextlib
+import itertools
 import time
 import typing as t
 from pathlib import Path
@@ -13,13 +15,21 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files, record, scanning, tail
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import (
+    background,
+    chunk_files,
+    record,
+    scanning,
+    tail,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import Md5Check
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import GUID, UNKNOWN, ChunkFile
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import IndexFile, Survey, survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_chunk, read_chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import DATA, Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair import donors
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import Copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
@@ -39,15 +49,22 @@ def describe(host: str, name: str, data_dirs: DataDirectories, *, has_archive: b
     traces = (db / database.LAST_SCAVENGE, index / "scavenging")
     copy.was_scavenged = any(file.is_rewritten for file in files.chunks) or any(map(Path.exists, traces))
     copy.runs = bool(LOCAL.name_writers(db))
+    stored = record.read(db)
+    copy.reported, copy.repaired = {name: fault.text for name, fault in stored.faults.items()}, stored.repaired
     return copy
 
 
-def examine(own: Copy, suspects: t.Iterable[str] = ()) -> bool:
-    """Verify the node under repair. Return whether all of its files were read."""
+def examine(own: Copy, suspects: t.Iterable[str] = (), *, is_urgent: bool = False) -> bool:
+    """Verify the node under repair. Return whether all of its files were read.
+
+    ``is_urgent``: a node is waiting, for its start or for its own repair.
+    """
     files, deadline = own.files, time.monotonic() + SCAN_S
-    own.reported = record.read_faults(files.db)
     first = {*suspects, *(name.removeprefix(f"{INDEX}/") for name in own.reported)}
-    is_whole = scanning.scan(files, first, lambda bad: bool(bad or own.reported) and time.monotonic() >= deadline)
+    is_urgent = is_urgent or bool(own.reported)
+    is_whole = scanning.scan(files, first, lambda has_fault: (has_fault or is_urgent) and time.monotonic() >= deadline)
+    confirmed = {*files.faults, *(name for name, fault in record.read(files.db).faults.items() if fault.is_difference)}
+    own.reported = {name: text for name, text in own.reported.items() if name in confirmed}
     active = files.active
     if active and not active.fault and not active.is_encrypted:
         own.active_bytes = max(0, files.tail.end - active.start)
@@ -58,6 +75,19 @@ def examine(own: Copy, suspects: t.Iterable[str] = ()) -> bool:
     if files.tail.end < files.tail.written:
         own.loss = _describe_loss(files)
     return is_whole
+
+
+def store_findings(own: Copy, reread: t.Container[str]) -> None:
+    """Store the wrong checksums, which can take hours to find again, and drop the ``reread`` files that are intact."""
+    db, index = own.files.db, own.files.index
+    stored = record.read(db)
+    faults = {name: fault for name, fault in stored.faults.items() if name in own.reported or name not in reread}
+    for name, text in own.files.faults.items():
+        if text in (scanning.WRONG_CHECKSUM, chunk_files.UNREADABLE):
+            faults[name] = record.make_fault(db, index, name, text)
+    if faults != stored.faults:
+        with contextlib.suppress(OSError):  # the plan says how much space is missing
+            record.write(db, stored._replace(faults=faults))
 
 
 def _find_last_byte(db: Path, active: ChunkFile) -> int:
@@ -71,22 +101,38 @@ def _find_last_byte(db: Path, active: ChunkFile) -> int:
 def _describe_loss(files: Survey) -> str:
     end, written = files.tail.end, files.tail.written
     text = f"the last {written - end} bytes of the log, from position {end}"
-    kept, dropped = None, []
+    kept_time = 0
+    dropped: collections.Counter[bytes] = collections.Counter()
     for file in (*files.chunks[-1:], *filter(None, [files.active])):
-        for found in tail.read_records(files.db, file) if file.end >= end else ():
+        for found in _read_from_both_ends(files.db, file, written) if file.end >= end else ():
             if found.position < end:
-                kept = found
-            else:
-                dropped.append(found.stream.decode(errors="replace"))
-    text += f", written after {format_time(kept.time)}" if kept else ""
-    return f"{text}, with {len(dropped)} readable events of stream {dropped[0]!r}" if dropped else text
+                kept_time = found.time
+            elif found.flags & DATA:
+                dropped[found.stream] += 1
+    text += f", written after {format_time(kept_time)}" if kept_time else ""
+    if dropped:
+        stream = dropped.most_common(1)[0][0].decode(errors="replace")
+        text += f", with {sum(dropped.values())} readable events of stream {stream!r}"
+    return f"{text} and {len(dropped) - 1} more" if len(dropped) > 1 else text
+
+
+def _read_from_both_ends(db: Path, file: ChunkFile, written: int) -> t.Iterator[Record]:
+    """Yield the records before the first corrupt one, and then those after the last, backwards."""
+    reached = file.start
+    for found in tail.read_records(db, file):
+        reached = found.end
+        yield found
+    if reached < written < file.end:
+        with contextlib.suppress(FormatError, OSError), open_chunk(read_chunk(db / file.name), written) as reader:
+            yield from itertools.takewhile(lambda found: found.position >= reached, reader.walk_back(reader.used))
 
 
 def offer_node(peer: Copy, own: Copy, *, compares: bool) -> Copy:
     """Verify a peer's files that match the corrupt ones. ``compares``: all that the node has read."""
     files = peer.files
     wanted = [file for file in own.files.chunks if file.fault or (compares and file.digest != UNKNOWN)]
-    numbers = {number for file in wanted for number in range(file.first, file.last + 1)}
+    ranges = (donors.find_common_range(own, peer, file) if file.fault else (file.first, file.last) for file in wanted)
+    numbers = {number for first, last in ranges for number in range(first, last + 1)}
     if own.loss:  # the node is going to replicate these
         numbers |= {
             file.first for file in files.chunks if file.end > own.files.tail.end and file.start < own.files.tail.written
@@ -113,9 +159,10 @@ def _verify_chunks(peer: Copy, own: Copy, numbers: t.AbstractSet[int]) -> None:
     files = peer.files
     chosen = {at: file for at, file in enumerate(files.chunks) if numbers & set(range(file.first, file.last + 1))}
     corrupt = {file.first: file for file in own.files.chunks if file.fault}
+    read = background.Reader().read
     with meter.step(f"verifying {peer.label}", sum(file.size for file in chosen.values()), read_only=True):
         for at, file in chosen.items():
-            files.chunks[at] = verified = scanning.verify_chunk(files.db, file)
+            files.chunks[at] = verified = scanning.verify_chunk(files.db, file, read)
             if (
                 file.first in corrupt
                 and donors.is_verified(verified)
@@ -163,4 +210,4 @@ def _offer_backup(host: str, entry: store.Entry, own: Copy, chunks: list[Path], 
     return copy
 
 
-__all__ = ["describe", "examine", "offer_backups", "offer_node"]
+__all__ = ["describe", "examine", "offer_backups", "offer_node", "store_findings"]

@@ -27,7 +27,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types im
     Transfer,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import advise_refill
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import (
+    advise_refill,
+    report_corrupt_leader,
+)
 
 SCAVENGE_STATE, STREAM_FILTER_DIRECTORY = f"{INDEX}/scavenging", f"{INDEX}/stream-existence"
 _DIFFERS = "differs from the copies of the other nodes, which agree"
@@ -38,12 +41,14 @@ class Request(t.NamedTuple):
     """``is_named``: the operator has named this host, and no other. ``may_discard``: and accepts a loss of events.
 
     ``leaders``: the nodes that may lead once this one has stopped; none if the others have no quorum.
+    ``is_held``: an interrupted run has left the node stopped.
     """
 
     cluster: str
     is_named: bool = False
     may_discard: bool = False
     leaders: t.Sequence[str] = ()
+    is_held: bool = False
 
 
 def plan_repair(own: Copy, others: t.Sequence[Copy], request: Request) -> Plan:
@@ -65,21 +70,22 @@ def plan_repair(own: Copy, others: t.Sequence[Copy], request: Request) -> Plan:
 
 
 def _check_reported(plan: Plan, own: Copy, request: Request) -> None:
-    """Name the findings of verify_data that the plan leaves. If it has nothing else to do, that is a failure."""
+    """Name the findings of verify_data that the plan leaves. If there is nothing else to do, fail at once."""
     fixed = {line.partition(" ")[0] for line in plan.lines} | {file.name for file in plan.replaced}
+    plan.fixed = sorted(fixed)
     left = "; ".join(f"{name} {fault}" for name, fault in own.reported.items() if name not in fixed)
     if not left:
         return
-    plan.fixes_reported = False
     if request.is_named:
         text = f"verify_data has reported that {left}. The nodes that can be read now do not confirm that"
-        remedy = Remedy("To compare all nodes again", Playbook("verify_data"))
+        remedies = [Remedy("To compare all nodes again", Playbook("verify_data")), advise_refill(own.host)]
     else:
         text = f"{left}. A file with a valid checksum is replaced only on a host that you name"
-        remedy = Remedy("To repair this one", Playbook("repair", limit=[own.host]))
-    if not plan.lines:
-        raise ServiceError.of(Problem("cannot-repair", text, "", own.label, [remedy]))
-    plan.notes.append(f"{text}. {remedy}")
+        remedies = [Remedy("To repair this one", Playbook("repair", limit=[own.host]))]
+    error = ServiceError.of(Problem("cannot-repair", text, "", own.label, remedies))
+    if not plan.lines and not request.is_held:
+        raise error
+    plan.left = str(error)
 
 
 def refuse(host: str, text: str) -> ServiceError:
@@ -96,6 +102,13 @@ def _replace_corrupt(plan: Plan, own: Copy, file: ChunkFile, others: t.Sequence[
     if any(replaced in plan.replaced for replaced in donor.replaced):
         raise refuse(own.host, f"{file.name} {file.fault}, and the other nodes have merged their chunks differently")
     _add(plan, donor, f"{file.name} {file.fault}")
+    if donor.is_proven and file.digest not in (UNKNOWN, donor.files[0].digest):
+        plan.repaired.append((file.first, file.digest))
+        plan.notes += [
+            f"{other.label} has the same corrupt records. To check all nodes afterwards: {Playbook('verify_data')}"
+            for other in others
+            if any((copy.first, copy.digest) == plan.repaired[-1] for copy in other.files.chunks)
+        ]
     if not donor.is_proven and donors.is_scavenge_unknown(own, donor.replaced):
         plan.leaving.append(SCAVENGE_STATE)  # else the next scavenge skips deletions that it has seen (measured)
         plan.notes.append(
@@ -133,7 +146,8 @@ def _replace_different(
     witnesses: dict[object, list[tuple[Copy, ChunkFile]]] = {}
     for peer in peers:
         for file in filter(donors.is_verified, peer.files.chunks):
-            if (file.first, file.digest) not in distrusted and not donors.may_have_diverged(own, peer, file.end):
+            is_trusted = (file.first, file.digest) not in distrusted and not donors.is_reported(peer, file)
+            if is_trusted and not donors.may_have_diverged(own, peer, file.end):
                 witnesses.setdefault(donors.get_shape(file), []).append((peer, file))
     for file in own.files.chunks:
         alike = witnesses.get(donors.get_shape(file), [])
@@ -166,12 +180,22 @@ def _plan_tail(plan: Plan, own: Copy, peers: t.Sequence[Copy], request: Request)
         plan.cut, finding = tail.end, torn[0] if torn else "the last write is incomplete"
     else:
         return
+    _require_intact_leader(peers, request, plan.cut)
     plan.safety = _find_safety(own, peers, request, plan.cut)
     loss = own.loss if plan.cut == tail.end else f"the log from position {plan.cut}"
     if not plan.safety:
         raise _refuse_loss(own, finding, loss, request)
     then = f"DISCARDING {loss}" if plan.safety == CONFIRMED else "and replicate the rest again"
     plan.lines.append(f"{finding}: cut the log at position {plan.cut}, {then}")
+
+
+def _require_intact_leader(peers: t.Iterable[Copy], request: Request, cut: int) -> None:
+    """Refuse a cut after which the node would replicate corrupt records."""
+    for peer in peers:
+        if peer.label in request.leaders and not request.may_discard:
+            files = filter(None, [*peer.files.chunks, peer.files.active])
+            if any(file.end > cut and (file.fault or donors.is_reported(peer, file)) for file in files):
+                raise ServiceError.of(report_corrupt_leader(peer.label))
 
 
 def _list_active_digests(own: Copy, peers: t.Iterable[Copy]) -> list[int]:

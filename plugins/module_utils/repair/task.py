@@ -40,8 +40,11 @@ def _examine(request: Request, *, check: bool) -> Result:
     if not db.is_dir() or not database.is_database(path.name for path in db.iterdir()):
         raise ServiceError("there is no database to repair", where=str(db), remedies=[SEE_STATUS])
     own = examining.describe(request["host"], request["name"], data_dirs, has_archive=request["has_archive"])
-    is_whole = examining.examine(own, diagnosis.list_suspects(str(db), request["log"]))
-    is_held = unfinished.read_hold(request["config"]) is not None
+    is_held, reread = unfinished.read_hold(request["config"]) is not None, set(own.reported)
+    suspects = diagnosis.list_suspects(str(db), request["log"])
+    is_whole = examining.examine(own, suspects, is_urgent=is_held or request["is_urgent"])
+    if not check:
+        examining.store_findings(own, reread)
     return {"changed": was_interrupted, "own": own.encode(), "is_whole": is_whole, "is_held": is_held}
 
 

@@ -20,7 +20,7 @@ class Copy:
     ``active_digest``: of the first ``active_bytes`` of the chunk that is active on the node under repair.
     ``proven``: the chunks that match the checksum which that node's corrupt file states.
     ``loss``: what a cut of the torn tail drops. ``was_scavenged``: events may have been erased from this copy.
-    ``reported``: the faults that verify_data has found, by file name.
+    ``reported``: the faults that verify_data has found, by file name. ``repaired``: see ``record.Record``.
     """
 
     host: str
@@ -36,6 +36,7 @@ class Copy:
     proven: list[str] = field(default_factory=list)
     loss: str = ""
     reported: dict[str, str] = field(default_factory=dict)
+    repaired: t.Sequence[t.Sequence[int]] = ()
 
     @property
     def label(self) -> str:
@@ -67,6 +68,8 @@ class Plan:
     ``replaced``: the node's chunks that the transfers replace. ``unproven``: those of them whose replacement may have
     other records. ``leaving``: other keys to move aside. ``cut``: where the log is to end, at the latest.
     ``safety``: why that cut is allowed. ``written``: how far the log went when that was decided.
+    ``fixed``: the names of the files that it repairs. ``left``: the error for the corruption that it does not.
+    ``repaired``: what it adds to that list of ``record.Record``.
     """
 
     lines: list[str] = field(default_factory=list)
@@ -79,7 +82,9 @@ class Plan:
     cut: int | None = None
     safety: str = ""
     written: int = 0
-    fixes_reported: bool = True
+    fixed: list[str] = field(default_factory=list)
+    left: str = ""
+    repaired: list[tuple[int, int]] = field(default_factory=list)
 
     def encode(self) -> str:
         return json.dumps(vars(self))

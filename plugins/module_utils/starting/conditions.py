@@ -459,7 +459,7 @@ def report_corrupt_leader(node: str) -> Problem:
     """Return the reason why no empty node may replicate from the leader HOST/NAME."""
     return Problem(
         "leader-corrupt",
-        f"the leader {node} has a corrupt chunk, which a node without data would copy and give a valid checksum",
+        f"the leader {node} has a corrupt chunk, and replication would copy it with a valid checksum",
         "",
         remedies=[
             Remedy("To replicate from another node, first", Playbook("move_leader")),

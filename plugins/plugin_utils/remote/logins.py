@@ -107,6 +107,17 @@ class Login:
         plugin.set_options(task_keys=_drop_unset(keywords), var_options=_drop_unset({**variables, **fixed}))
 
 
+@contextlib.contextmanager
+def visit_host(action: t.Any, host: str) -> t.Iterator[t.Any]:
+    """Yield a copy of an action that can run modules on any host of the inventory, also one outside --limit."""
+    hostvars = action.variables["hostvars"]
+    login = Login(host, hostvars)
+    with login.visit(action) as visitor:
+        known = {"inventory_hostname": host, "ansible_python_interpreter": login.python or "auto_silent"}
+        visitor.variables = {**known, "hostvars": hostvars, "ansible_facts": {}}
+        yield visitor
+
+
 def choose_python(variable: object) -> str:
     """Return the Python for this value of ansible_python_interpreter; empty if Ansible would search for one."""
     given = {"ansible_python_interpreter": variable} if variable else {}
@@ -118,4 +129,4 @@ def _drop_unset(values: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     return {name: value for name, value in values.items() if value is not None}
 
 
-__all__ = ["HostVars", "Login", "choose_python"]
+__all__ = ["HostVars", "Login", "choose_python", "visit_host"]

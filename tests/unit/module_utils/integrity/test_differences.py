@@ -160,3 +160,16 @@ def test_any_flipped_bit_is_blamed_on_its_file(tmp_path: Path, seed: int) -> Non
     if path in full and end:
         corruption.renew_checksum(path)
     assert blamed(verify(top)) == [str(path.relative_to(top))]
+
+
+def test_a_finding_survives_a_scavenge_until_a_comparison_clears_it(tmp_path: Path) -> None:
+    top, merged = copy(tmp_path, "26.1.0-scavenged"), "chunk-000002.000002"
+    change_event(top / "node3/chunk-000003.000000", renew=False)
+    verify(top)
+    shutil.copy(top / "node1" / merged, top / "node3")
+    for path in top.glob("node3/chunk-00000[23].000000"):
+        path.unlink()
+    assert list(record.read_faults(top / "node3")) == [merged]
+    assert blamed(verify(top, ["node3"])) == [f"node3/{merged}"]
+    assert blamed(verify(top)) == []  # the scavenge has removed the corrupt event
+    assert record.read_faults(top / "node3") == {}

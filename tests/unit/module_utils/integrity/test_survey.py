@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.scanning import scan
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import Survey, survey
 from tests.doubles import corruption, logs
@@ -65,3 +66,55 @@ def test_archived_chunks_are_not_missing(db: Path) -> None:
     (db / "chunk-000000.000002").unlink()
     assert survey(db, db / "index", has_archive=True).faults == {}
     assert examine(db).faults == {"chunk-000000.000000": "is missing"}
+
+
+@pytest.mark.parametrize("name", [corruption.CHUNK, "chunk-000007.000000"])
+def test_a_flipped_bit_does_not_pass_for_encryption(db: Path, name: str) -> None:
+    corruption.flip(db / name, 35)
+    assert examine(db).faults == {name: "has an invalid header"}
+
+
+def test_a_chunk_with_unreadable_records_counts_as_encrypted(db: Path) -> None:
+    path = corruption.find_active(db)
+    corruption.flip(path, 35)
+    path.write_bytes(path.read_bytes()[:128] + random.Random(1).randbytes(path.stat().st_size - 128))
+    assert examine(db).faults == {}
+
+
+def test_a_zeroed_truncate_checkpoint_is_found(db: Path) -> None:
+    corruption.point(db / "truncate.chk", 588628)
+    assert examine(db).faults == {}
+    corruption.point(db / "truncate.chk", 0)
+    assert list(examine(db).faults) == ["truncate.chk"]
+
+
+def test_a_missing_map_is_a_fault_only_if_it_had_tables(db: Path) -> None:
+    (db / "index/indexmap").unlink()
+    assert examine(db).faults == {"index/indexmap": "is missing"}
+    for table in sorted(db.glob("index/????????-*-????????????"))[1:]:
+        table.unlink()
+    assert examine(db).faults == {}
+    stream_filter = db / "index/stream-existence/streamExistenceFilter.dat"
+    corruption.blank(stream_filter)
+    corruption.point(stream_filter.with_suffix(".chk"), 588628)
+    assert list(examine(db).faults.values()) == ["contains only zeros"]
+
+
+def test_the_filter_of_a_table_that_a_scavenge_has_emptied_may_be_blank(db: Path) -> None:
+    table = corruption.find_table(db)
+    table.write_bytes(table.read_bytes()[:128] * 2 + bytes(16))
+    corruption.renew_checksum(table)
+    corruption.blank(table.with_suffix(".bloomfilter"))
+    assert examine(db).faults == {}
+
+
+def test_a_chunk_that_is_scavenged_during_the_listing_is_not_missing(db: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    describe = chunk_files.describe
+
+    def scavenge_first(path: Path) -> chunk_files.ChunkFile:
+        if path.name == corruption.CHUNK:
+            path.rename(path.with_suffix(".000001"))
+        return describe(path)
+
+    monkeypatch.setattr(chunk_files, "describe", scavenge_first)
+    assert [file.name for file in chunk_files.list_files(db) if file.fault] == []

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import errno
+import os
 import random
 import shutil
 import typing as t
@@ -176,3 +177,23 @@ def test_the_command_checks_the_active_chunk_of_a_backup(db: Path, capsys: pytes
 @pytest.mark.parametrize("more", [[], ["--rate", "-1"], ["--rat3"], ["--index", "nowhere"]])
 def test_wrong_input_is_neither_intact_nor_corrupt(db: Path, more: list[str]) -> None:
     assert verification.main([str(db if more else db / "index"), *more]) == 1
+
+
+def test_a_scavenge_rereads_a_recently_verified_file_that_a_backup_has_reported(db: Path) -> None:
+    list_reads(db)
+    before = (db / corruption.CHUNK).stat()
+    corruption.flip(db / corruption.CHUNK, 5000)
+    os.utime(db / corruption.CHUNK, ns=(before.st_atime_ns, before.st_mtime_ns))  # bit rot changes no time
+    record.write(db, record.Record(1, {name: record.make_fault(db, db, name, text) for name, text in BAD.items()}))
+    assert Verification(db).run(skips_recent=True) == BAD
+
+
+def test_a_fault_that_a_backup_reports_during_a_run_is_kept(db: Path) -> None:
+    work = Verification(db)
+    record.write(db, record.Record(1, {name: record.make_fault(db, db, name, text) for name, text in BAD.items()}))
+    assert work.run() == BAD
+    assert Verification(db).run() == {}
+
+
+def test_the_stored_list_of_repaired_chunks_is_opened() -> None:
+    assert record.read(Path(__file__).parents[2] / "promises/stored/2.4.0/verified").repaired == ((3, 2914075816),)

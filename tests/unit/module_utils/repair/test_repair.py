@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import shutil
+import sys
 import typing as t
 from pathlib import Path
 
@@ -14,12 +15,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_asi
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record, survey
-from ansible_collections.eventstore.cluster.plugins.module_utils.repair import applying, examining
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.chunk_files import ChunkFile
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.tail import Tail
+from ansible_collections.eventstore.cluster.plugins.module_utils.repair import applying, examining, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.planning import Request, plan_repair
 from ansible_collections.eventstore.cluster.plugins.module_utils.repair.types import Copy, Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from tests.doubles import corruption, logs
 from tests.doubles.corruption import CHUNK, flip, read_position, renew_checksum
 from tests.kills import each_kill
+from tests.unit.module_utils.integrity.test_differences import blamed, verify
 
 MERGED = "chunk-000002.000002"
 
@@ -78,7 +83,9 @@ class Cluster:
 
 def read_files(db: Path) -> dict[str, bytes]:
     files = {str(path.relative_to(db)): path for path in db.rglob("*") if path.is_file()}
-    return {name: path.read_bytes() for name, path in files.items() if "before-restore" not in name}
+    return {
+        name: path.read_bytes() for name, path in files.items() if "before-restore" not in name and "last-" not in name
+    }
 
 
 @pytest.fixture(autouse=True)
@@ -307,3 +314,104 @@ def test_a_finding_of_verify_data_is_never_left_in_silence(cluster: Cluster) -> 
         cluster.plan(is_named=False)
     cluster.repair()
     assert not record.read_faults(cluster.db)
+
+
+def report_difference(db: Path, name: str) -> None:
+    record.write(db, record.Record(1, {name: record.make_fault(db, db, name, "differs", is_difference=True)}))
+
+
+def test_a_copy_that_verify_data_has_reported_is_no_donor(cluster: Cluster) -> None:
+    cluster.launder("node2")
+    report_difference(cluster.root / "node2", CHUNK)
+    (cluster.db / CHUNK).unlink()
+    assert [transfer.host for transfer in cluster.plan().transfers] == ["node3"]
+    cluster.peers = ["node2"]
+    with pytest.raises(ServiceError, match="reported as corrupt"):
+        cluster.plan()
+
+
+def test_a_cut_is_not_refilled_from_a_corrupt_leader(cluster: Cluster) -> None:
+    cluster.running = {"node2", "node3"}
+    report_difference(cluster.root / "node2", corruption.tear(cluster.db))
+    with pytest.raises(ServiceError, match="leader-corrupt"):
+        cluster.plan()
+    assert cluster.plan(leaders=["node3/db"]).safety == "quorum"
+
+
+def test_a_repaired_node_is_not_outvoted_by_the_nodes_that_replicated_its_corruption(cluster: Cluster) -> None:
+    shutil.copytree(cluster.db, cluster.root / "spare")
+    cluster.change("node1")
+    cluster.launder("node2")
+    cluster.launder("node3")
+    cluster.peers = ["spare"]
+    cluster.repair()
+    cluster.peers = ["node2", "node3"]
+    assert cluster.plan().lines == []
+    assert blamed(verify(cluster.root)) == [f"node2/{CHUNK}", f"node3/{CHUNK}"]
+    cluster.target, cluster.peers = "node2", ["node1", "node3"]
+    assert [transfer.host for transfer in cluster.plan().transfers] == ["node1"]
+
+
+def test_the_loss_counts_the_events_after_a_corrupt_record(cluster: Cluster) -> None:
+    events = corruption.find_active(cluster.db).read_bytes().count(b"MARKER")
+    flip(corruption.find_active(cluster.db), 128)
+    with pytest.raises(ServiceError, match=f"with {events - 1} readable events"):
+        cluster.plan(leaders=())
+
+
+def test_the_findings_change_together_with_the_files(scavenged: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    (scavenged.db / MERGED).unlink()
+    verify(scavenged.root, ["node1"])
+    with monkeypatch.context() as killed:
+        killed.setattr(exchange.Exchange, "drop", sys.exit)
+        with pytest.raises(SystemExit):
+            scavenged.repair()
+    assert scavenged.repair().lines == []
+
+
+def test_chunks_that_were_merged_differently_are_replaced_up_to_a_common_boundary() -> None:
+    def merge(host: str, *ranges: tuple[int, int]) -> Copy:
+        alike = {"chunk_size": 100, "is_scavenged": True, "digest": int(host)}
+        files = [ChunkFile(f"chunk-{one:06}.000001", one, last, used=last - one + 1, **alike) for one, last in ranges]
+        return Copy(host, "db", survey.Survey(Path(), Path(), files, None, Tail(700, 700, {}), []))
+
+    own, peer = merge("1", (0, 0), (1, 2), (3, 4), (5, 5), (6, 6)), merge("2", (0, 0), (1, 1), (2, 3), (4, 5), (6, 6))
+    for at in (1, 3):
+        own.files.chunks[at] = own.files.chunks[at]._replace(fault="is corrupt")
+    plan = plan_repair(own, [peer], Request("orders"))
+    assert [file.first for file in plan.replaced] == [1, 3, 5]
+    assert [transfer.path for transfer in plan.transfers] == [f"chunk-00000{number}.000001" for number in (1, 2, 4)]
+
+
+def test_a_rerun_does_not_read_the_whole_log_while_the_node_is_down(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(examining, "SCAN_S", 0)
+    request = {"host": "node1", "name": "db", "db": str(cluster.db), "index": "index", "log": "", "has_archive": False}
+    request |= {"config": str(cluster.root / "db.yaml"), "is_urgent": False}
+
+    def examine() -> dict[str, str]:
+        chunks = Copy.decode(task.run("examine", request, check=False)["own"]).files.chunks
+        return {file.name: file.fault for file in chunks if file.digest != -1}
+
+    name = flip(cluster.db / "chunk-000000.000000", 5000)
+    assert len(examine()) == 6
+    unfinished.acquire(str(request["config"]), "repair", "killed")
+    assert examine() == {name: "does not match its checksum"}
+    cluster.repair()
+    assert examine() == {}
+
+
+def test_the_staged_files_of_a_restore_that_has_discarded_the_old_ones_are_kept(cluster: Cluster) -> None:
+    restore = exchange.begin(cluster.data_dirs, "a backup")
+    restore.aside["db"].mkdir()
+    (cluster.db / "writer.chk").unlink()
+    (cluster.db / CHUNK).rename(restore.staging["db"] / CHUNK)
+    with pytest.raises(ServiceError, match="a restore of this node was interrupted"):
+        applying.resume(cluster.data_dirs)
+    assert (restore.staging["db"] / CHUNK).exists()
+
+
+def test_a_finding_that_cannot_be_repaired_does_not_keep_a_held_node_down(cluster: Cluster) -> None:
+    report_difference(cluster.db, CHUNK)
+    assert "cannot-repair" in cluster.plan(is_held=True).left
