@@ -48,7 +48,7 @@
         quorum_done: checked
         quorum_show: "{{ ansible_check_mode }}"
 
-- name: Move the data of each machine, but the leader's
+- name: Move the data on all machines except the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -104,7 +104,7 @@
       when: move_left.moves | default([]) | length > 0
 
     # Also after a run that was killed between the configuration of a node and these.
-    - name: Let the timers and the exporter use the planned directories
+    - name: Point the timers and the exporter at the new directories
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: deploy

@@ -32,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.files import (
     locations,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.index import list_directories_of_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
@@ -70,6 +71,9 @@ class Room(t.NamedTuple):
 
 
 _WITH_THE_LOG = (database.LOG_FILE, database.OUR_FILE)
+# Can be very large, and changes in place. It is copied while the node runs, and updated after the stop.
+_SECONDARY_INDEXES = "kurrent.ddb"
+_BLOCK_BYTES = 1024 * 1024
 
 
 class Mover:
@@ -94,7 +98,9 @@ class Mover:
         needed: dict[int, tuple[Path, int]] = {}
         for room in self._copied:
             above = next(path for path in (room.new, *room.new.parents) if path.exists())
-            size = sum(min(status.st_size, status.st_blocks * 512) for status in self._find_missing(room).values())
+            size = sum(map(_measure, self._find_missing(room).values()))
+            with contextlib.suppress(FileNotFoundError):
+                size = max(0, size - _measure((room.new / _SECONDARY_INDEXES).lstat()))
             device = above.stat().st_dev
             needed[device] = (above, needed.get(device, (above, 0))[1] + size)
         for above, size in needed.values():
@@ -113,9 +119,8 @@ class Mover:
         self._remove_writer()
         for room in reversed(self._copied):  # writer.chk last
             missing = self._find_missing(room)
-            sizes = {
-                name: self._used.get(name, missing[name].st_size) for name in missing if name in self._final or not runs
-            }
+            due = missing.keys() & {*self._final, _SECONDARY_INDEXES} if runs else missing.keys()
+            sizes = {name: self._used.get(name, missing[name].st_size) for name in due}
             with meter.step(f"copying {room.old} to {room.new}", sum(sizes.values())):
                 for name in sorted(sizes, key=lambda name: (name == WRITER, name)):
                     self._copy(room, name, sizes[name], owner)
@@ -127,6 +132,8 @@ class Mover:
             raise ServiceError(
                 "the node was started while its data were copied", where=self._was.name, hint="Run it again"
             )
+        if self._copied and not runs:
+            record.move(Path(self._was.db), Path(self._shall.db), Path(self._shall.index))
 
     def advise(self, in_use: t.Sequence[str]) -> list[str]:
         """Say what the operator may remove after the move. ``in_use``: the directories of all nodes then."""
@@ -202,6 +209,9 @@ class Mover:
         target = room.new / name
         if target.parent != room.new:
             directories.give(str(target.parent), owner, ())
+        if name == _SECONDARY_INDEXES:
+            _update(room.old / name, target)
+            return
         gate.remove_file(target)
         if name == WRITER:
             atomic.sync(room.new)
@@ -231,6 +241,26 @@ class Mover:
             log = contents.log(db, contents.read_positions(db)[WRITER], first)
             self._final |= {chunk.name for chunk in log if chunk.is_full}
             self._used = {chunk.name: chunk.used for chunk in log}
+
+
+def _measure(status: os.stat_result) -> int:
+    return min(status.st_size, status.st_blocks * 512)
+
+
+def _update(source: Path, target: Path) -> None:
+    """Make a copy equal to its source by writing only the blocks that differ."""
+    if not target.is_file() or target.is_symlink() or target.stat().st_nlink > 1:  # never write through a link
+        gate.remove_file(target)
+        copying.copy_file(source, target, 0, is_checked=False)
+    with contents.open_without_links(source) as reader, open(os.open(target, os.O_RDWR | os.O_NOFOLLOW), "r+b") as copy:
+        at = 0
+        while block := os.pread(reader.fileno(), _BLOCK_BYTES, at):
+            is_same = block == os.pread(copy.fileno(), len(block), at)
+            done = len(block) if is_same else os.pwrite(copy.fileno(), block, at)
+            meter.advance(done)
+            at += done
+        copy.truncate(at)
+        os.fsync(copy.fileno())
 
 
 def plan_move(node: NodePlan, nodes: t.Sequence[NodePlan]) -> Mover | None:

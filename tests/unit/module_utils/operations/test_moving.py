@@ -4,15 +4,18 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import subprocess
 import sys
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from ansible_collections.eventstore.cluster.plugins.modules import es_move_data
@@ -210,3 +213,31 @@ def test_full_chunks_are_copied_while_the_node_runs_also_if_the_first_is_in_an_a
     with running(old):
         moving.Mover(place(old.path), place(tmp_path / "new")).copy()
     assert set(files(tmp_path / "new")) == {"chunk-000001.000000", f"index/{TABLE}"}
+
+
+@pytest.mark.parametrize(("db", "index"), [("new", "new/index"), ("new", "fast"), ("old", "fast")])
+def test_known_corruption_moves_with_the_files(tmp_path: Path, old: Database, db: str, index: str) -> None:
+    names = ["chunk-000000.000000", f"index/{TABLE}"]
+    faults = {name: record.make_fault(old.path, old.path / "index", name, "differs") for name in names}
+    record.write(old.path, record.Record(1, faults))
+    moving.Mover(place(old.path), place(tmp_path / db, tmp_path / index)).copy()
+    (old.path / "index" / TABLE).unlink()
+    assert list(record.read_faults(tmp_path / db)) == names
+
+
+@pytest.mark.parametrize("blocks", [2, 4])
+def test_only_the_changes_of_the_secondary_indexes_are_written_during_the_stop(
+    tmp_path: Path, old: Database, blocks: int
+) -> None:
+    new, block = tmp_path / "new", b"a" * 2**20
+    (old.path / "kurrent.ddb").write_bytes(block * 3)
+    mover = moving.Mover(place(old.path), place(new))
+    with running(old):
+        mover.copy()
+    assert (new / "kurrent.ddb").read_bytes() == block * 3
+    assert mover.look() < len(block)
+    (old.path / "kurrent.ddb").write_bytes(b"b" + block[1:] + block * (blocks - 1))
+    with mock.patch("os.pwrite", wraps=os.pwrite) as writes:
+        mover.copy()
+    assert [call.args[2] // len(block) for call in writes.call_args_list] == [0, 3][: blocks // 2]
+    assert files(new) == files(old.path)
