@@ -41,10 +41,7 @@ class ActionModule(ControllerAction):
             *self._find_failed_jobs(infos, scheduled),
             *self._ask([host for host in unread if scheduled[host] or not params["registered"]]),
         ]
-        is_scheduled = any(units.BACKUP in jobs for jobs in scheduled.values())
-        old_site = self._list_old_site(params["registered"] or "")
-        own = {host: info for host, info in infos.items() if host not in old_site}
-        summary = backups.summarize(own, unread, is_scheduled=is_scheduled)
+        summary = self._summarize_backups(infos, unread, scheduled, params["registered"] or "")
         summary += verification.summarize_stored(
             nodes, is_scheduled=any(units.VERIFY in jobs for jobs in scheduled.values())
         )
@@ -55,6 +52,13 @@ class ActionModule(ControllerAction):
             for line in (*backups.tabulate(infos, params["away"]), *format_problem_lines(facts)):
                 show(line)
         return {"changed": False, "problems": facts, "backups": [fact._asdict() for fact in summary]}
+
+    def _summarize_backups(
+        self, infos: backups.Found, unread: list[str], scheduled: t.Mapping[str, t.Collection[str]], variable: str
+    ) -> list[backups.Fact]:
+        old_site = self._list_old_site(variable)
+        own = {host: info for host, info in infos.items() if host not in old_site}
+        return backups.summarize(own, unread, is_scheduled=any(units.BACKUP in jobs for jobs in scheduled.values()))
 
     def _read_registered(self, variable: str) -> backups.Found:
         """Return the result of es_backup_info of each machine that has registered one in this variable."""

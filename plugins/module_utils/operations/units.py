@@ -19,6 +19,8 @@ _TITLES = {
     VERIFY: "Verify the data files of this machine",
     CERTIFICATES: "Let the node of this machine load its new certificate",
 }
+# The exit code of a verification that has found corruption. The unit fails, and does not read everything again.
+FOUND_CORRUPTION = 2
 # A refusal, such as during an election or a restart, is over soon; a network can be away for an hour.
 _AGAIN_S = {BACKUP: 300, SEND: 600, SCAVENGE: 600, CERTIFICATES: 600, VERIFY: 600, RESUME: 600}
 # Backups and scavenges take time in proportion to the database, so they have no limit.
@@ -51,6 +53,7 @@ def list_unit_files(name: str) -> list[str]:
 
 
 def _render_service(job: str, argv: t.Sequence[str]) -> str:
+    final = f"\nRestartPreventExitStatus={FOUND_CORRUPTION}" if job == VERIFY else ""
     # Without a limit of starts, which would also count those of the timer, and end backups every 5 minutes.
     return f"""{MARK}[Unit]
 Description={_TITLES[job]}
@@ -62,7 +65,7 @@ StartLimitIntervalSec=0
 Type=simple
 ExecStart={quote_command(argv)}
 Environment=HOME=/root
-Restart=on-failure
+Restart=on-failure{final}
 RestartSec={_AGAIN_S[job]}
 RuntimeMaxSec={_LONGEST[job]}
 Nice=10
@@ -85,4 +88,15 @@ WantedBy=timers.target
 """
 
 
-__all__ = ["BACKUP", "CERTIFICATES", "JOBS", "RESUME", "SCAVENGE", "SEND", "VERIFY", "list_unit_files", "render_units"]
+__all__ = [
+    "BACKUP",
+    "CERTIFICATES",
+    "FOUND_CORRUPTION",
+    "JOBS",
+    "RESUME",
+    "SCAVENGE",
+    "SEND",
+    "VERIFY",
+    "list_unit_files",
+    "render_units",
+]
