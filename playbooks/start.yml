@@ -42,7 +42,7 @@
         tasks_from: service
 
     # There is quorum before the last node is in sync, and without machines that are down it never is.
-    - name: Give all nodes the time to join
+    - name: Wait for all nodes to join
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
         until: healthy

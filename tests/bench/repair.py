@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Counts the bytes that a host receives over OpenSSH while one chunk is repaired: ``python tests/bench/repair.py``.
 
-It needs root, for machines. The stand-in reads its whole log at each start, which limits the size.
+It needs root, for machines, and 8 GiB of memory for their disks.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
-from tests.doubles import corruption
 from tests.doubles.hosts.company import ADDRESSES, DOMAIN, SUDO_PASSWORD, Company, in_a_box, on
+from tests.lab_site import wait_for
 
 MIB = 2**20
-CHUNK_BYTES, CHUNKS, EVENT_BYTES = 16 * MIB, 4, MIB // 2
-RATIO = 1.5  # Ansible's modules travel too
+CHUNK_BYTES, CHUNKS, EVENT_BYTES = 256 * MIB, 8, MIB // 2
+RATIO = 1.1  # Ansible's modules travel too
 VERSION = "24.10.14"
 
 
@@ -50,11 +50,19 @@ def deploy(company: Company) -> None:
 def fill() -> None:
     """Write random events, as ssh compresses."""
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    data = base64.b85encode(os.urandom(EVENT_BYTES * 4 // 5)).decode()  # far longer than the window of zlib
+    headers = {"Content-Type": "application/vnd.eventstore.events+json"}
+
+    def append() -> bool:
+        body = f'[{{"eventId": "{uuid.uuid4()}", "eventType": "fill", "data": {{"a": "{data}"}}}}]'.encode()
+        try:
+            opener.open(urllib.request.Request(f"http://{ADDRESSES['es1']}:2113/streams/a", body, headers)).close()
+        except OSError:  # completing a large chunk can cause an election
+            return False
+        return True
+
     for _event in range(CHUNKS * CHUNK_BYTES // EVENT_BYTES):
-        data = base64.b85encode(os.urandom(EVENT_BYTES * 4 // 5)).decode()
-        body = json.dumps([{"eventId": str(uuid.uuid4()), "eventType": "fill", "data": {"a": data}}]).encode()
-        headers = {"Content-Type": "application/vnd.eventstore.events+json"}
-        opener.open(urllib.request.Request(f"http://{ADDRESSES['es1']}:2113/streams/a", body, headers)).close()
+        wait_for(append)
 
 
 def count_received() -> int:
@@ -68,7 +76,9 @@ def main() -> int:
     fill()
     chunk = Path("/run/lab-hosts/es2/data/chunk-000001.000000")
     records = chunk.read_bytes()[128:-128]
-    corruption.flip(chunk, MIB)
+    with chunk.open("r+b") as stream:  # in place, as the node has it open
+        stream.seek(128 + MIB // 4)
+        stream.write(bytes([records[MIB // 4] ^ 1]))
     before = count_received()
     print(company.play("hosts.yml", "repair", "--limit", "es2").text)
     received, size = count_received() - before, chunk.stat().st_size
@@ -79,5 +89,6 @@ def main() -> int:
 
 
 if __name__ == "__main__":
+    os.environ.setdefault("LAB_HOSTS_SIZE", "10g")
     status = main() if sys.argv[1:] == ["--in-box"] else in_a_box(__file__, "--in-box")
     sys.exit(0 if status == 77 else status)

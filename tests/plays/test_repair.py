@@ -114,3 +114,49 @@ def test_start_empty_heals_a_node_whose_files_show_no_fault(site: Site) -> None:
     corruption.flip(site.lab / "node3/data/ballot.chk", 0)
     site.done(START, "-e", "start_empty=node3")
     require_intact(site, event)
+
+
+@pytest.mark.slow
+def test_a_manager_starts_when_all_of_its_nodes_are_repaired(tmp_path: Path) -> None:
+    ports = {"int_tcp_port": 3112, "ext_tcp_port": 3113, "int_http_port": 4112, "ext_http_port": 4113}
+    site = Site(tmp_path, "127.0.220")
+    site.need_managers()
+    for host in HOSTS[:2]:
+        site.set_host(host, eventstore_nodes=[{"name": "database"}, {"name": "second", **ports}])
+    try:
+        site.deploy()
+        lose_power(site, "node1")
+        emptied = [site.lab / "node1" / name / "truncate.chk" for name in ("data", "data-second")]
+        for path in emptied:
+            path.write_bytes(b"")
+        assert "5 of 5 nodes in sync" in site.done(REPAIR, "--limit", "node1")
+        assert list(map(corruption.read_position, emptied)) == [-1, -1]
+    finally:
+        site.remove()
+
+
+@pytest.mark.slow
+def test_a_corrupt_leader_with_tls_is_not_copied_until_it_is_repaired(tmp_path: Path) -> None:
+    environment = {"LAB_CHUNK_BYTES": "4096", "EVENTSTORE_ENABLE_ATOM_PUB_OVER_HTTP": "true"}
+    site = Site(tmp_path, "127.0.221", family="24.10", eventstore_environment=environment)
+    site.need_stand_in("its chunks can be small")
+    trust = ("--cacert", str(site.lab / "certificates/ca/ca.crt"))
+    try:
+        site.deploy()
+        while len(list(site.lab.glob("node*/data/chunk-000002.*"))) < len(HOSTS):
+            wait_for(lambda: append(site.nodes[0], str(uuid.uuid4()), *trust, scheme="https") == 201)
+        infos = {host: as_needed(f"https://{address}/info", *trust)[1] for host, address in zip(HOSTS, site.nodes)}
+        follower, _other, leader = sorted(HOSTS, key=lambda host: '"leader"' in infos[host].lower())
+        chunk = site.lab / leader / "data/chunk-000001.000000"
+        records = chunk.read_bytes()[128:-128]
+        corruption.flip(chunk, 1000)
+        assert "data-corrupt" in site.refused("playbooks/verify_data.yml")
+        assert "Not healthy: data-corrupt" in site.refused("playbooks/status.yml")
+        lose_power(site, follower)
+        corruption.shorten(site.lab / follower / "data/writer.chk")
+        assert "leader-corrupt" in site.refused(START, "--limit", follower, "-e", f"start_empty={follower}")
+        site.done(REPAIR)
+        assert chunk.read_bytes()[128:-128] == records
+        site.done("playbooks/status.yml")
+    finally:
+        site.remove()
