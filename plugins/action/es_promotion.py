@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import time
 import typing as t
 from dataclasses import replace
 
@@ -149,7 +148,8 @@ class ActionModule(HostAction):
         best, everyone = t.cast("nodes.Node", sites.best), [*sites.current, *sites.returning]
         is_full_stop = steps.needs_full_stop(sites, request)
         planned = (steps.plan_first_election if is_full_stop else steps.plan_swaps)(sites, request)
-        fork = steps.plan_fork(sites, UNIX_EPOCH + int(time.time() * SECOND)) if is_full_stop else None
+        now = self.variables["hostvars"][best.host]["promotion_seen"]["time"]  # the clock that dates its events
+        fork = steps.plan_fork(sites, UNIX_EPOCH + int(now * SECOND)) if is_full_stop else None
         if not is_stopped:
             for line in wording.format_steps(sites, planned, is_full_stop=is_full_stop, forks=bool(fork)):
                 show(line)

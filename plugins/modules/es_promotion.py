@@ -83,6 +83,11 @@ log:
   description: The end, the last epoch, the history and the last event of the log.
   returned: with V(seen)
   type: dict
+time:
+  description: The Unix time of the host.
+  returned: with V(seen)
+  type: float
+  version_added: 2.4.0
 own:
   description: The events that only this node has, and where they are.
   returned: with V(compared)

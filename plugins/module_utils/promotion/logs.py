@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import time
 import typing as t
 from pathlib import Path
 
@@ -29,6 +30,7 @@ class LogFacts(t.TypedDict):
 
     ``epoch_number`` and ``kept`` are None if the chunks cannot be read, as when they are encrypted. ``aside``: the
     newest directory to which data were moved, with ``aside_history``. ``is_half_aside``: that move was interrupted.
+    ``aside_is_older``: those data had left this log before its promotion; None if the logs do not show that.
     """
 
     end: int
@@ -40,6 +42,7 @@ class LogFacts(t.TypedDict):
     kept: Kept | None
     aside: str
     aside_history: str
+    aside_is_older: bool | None
     is_half_aside: bool
     free_bytes: int
     corruption: list[str]
@@ -71,6 +74,7 @@ def survey(config: str, db: str) -> LogFacts:
         kept=None,
         aside=aside,
         aside_history=last_data.read(config, os.path.join(db, aside)).history if aside else "",
+        aside_is_older=None,
         is_half_aside=is_half_aside,
         free_bytes=disk.f_bavail * disk.f_frsize,
         corruption=[],
@@ -86,7 +90,18 @@ def survey(config: str, db: str) -> LogFacts:
         log = Log(Path(db), salvage=True)
         if log.epochs:
             facts["epoch_number"], facts["kept"] = log.epochs[-1].number, describe_kept(log, log.end, facts["history"])
+    if aside and facts["kept"]:
+        facts["aside_is_older"] = _is_older(Path(db, aside), facts["kept"])
     return facts
+
+
+def _is_older(aside: Path, kept: Kept) -> bool | None:
+    with contextlib.suppress(FormatError, OSError):
+        if kept["fork"] is not None:
+            log = Log(aside)
+            shared = losses.find_shared_end(log, kept)
+            return None if shared is None else shared < min(log.end, kept["fork"])
+    return None
 
 
 def compare(db: str, kept: Kept | None, *, is_aside: bool) -> Own | None:
@@ -129,7 +144,7 @@ def run(params: Params, *, check: bool) -> dict[str, t.Any]:
     """Bring the log to ``state``, and return the result of the module."""
     config, db, state = params["config"], params["data"], params["state"]
     if state == "seen":
-        return {"changed": False, "log": survey(config, db)}
+        return {"changed": False, "log": survey(config, db), "time": time.time()}
     if state == "compared":
         return {"changed": False, "own": compare(db, params["kept"], is_aside=params["is_aside"])}
     if check:

@@ -67,7 +67,13 @@ def list_returned(sites: Sites) -> list[Node]:
     if read_fork(history) is None:
         return []
     old = [node for node in sites.current if node.log["aside"] and node.log["aside_history"] != history]
-    return [node for node in old if read_beginning(node.log["aside"].removeprefix(ASIDE)) >= read_beginning(history)]
+    return [node for node in old if not _is_aside_older(node, history)]
+
+
+def _is_aside_older(node: Node, promotion: str) -> bool:
+    """Tell whether old data were replaced before a promotion. Clocks decide only if the logs are unreadable."""
+    known = node.log.get("aside_is_older")
+    return read_beginning(node.log["aside"].removeprefix(ASIDE)) < read_beginning(promotion) if known is None else known
 
 
 def is_only_marked(node: Node) -> bool:
