@@ -5,16 +5,17 @@ from __future__ import annotations
 
 import os
 import typing as t
+import zlib
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import inspecting
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import HostError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import exporting, wording
 from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.modules.es_inspect import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import page_log
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import page_log, transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
@@ -22,6 +23,44 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.host import WindowsHost
 
 LARGE_BYTES, BYTES_PER_S = 2**30, 100e6
+
+
+class _Export:
+    """The file of an export, and the ``count`` of its events."""
+
+    def __init__(self, file: t.BinaryIO) -> None:
+        self._file, self.count = file, 0
+
+    def write(self, blocks: t.Iterable[bytes]) -> None:
+        for lines in blocks:
+            self._file.write(lines)
+            self.count += lines.count(b"\n")
+
+    def clear(self) -> None:
+        self._file.seek(0)
+        self._file.truncate()
+        self.count = 0
+
+    def receive(self, host: transfer.End, params: Result) -> Result | None:
+        """Get the whole export over a stream, and return the module's result. After a failure, keep nothing."""
+        unpacker, result = zlib.decompressobj(), None
+        try:
+            for item in host.call(inspecting.stream_export, params):
+                if isinstance(item, bytes):
+                    self.write(inspecting.unpack(item, unpacker))
+                elif "begin" in item:
+                    self.clear()
+                    unpacker = zlib.decompressobj()
+                elif "line" in item:
+                    show(f"{host.name}: {item['line']}")
+                else:
+                    result = item.get("result")
+        except (ServiceError, zlib.error) as error:
+            show(f"{host.name}: exporting in pieces, which is slow. A stream failed: {error}")
+        if result and unpacker.eof:
+            return dict(result)
+        self.clear()
+        return None
 
 
 class ActionModule(HostAction):
@@ -55,11 +94,20 @@ class ActionModule(HostAction):
         if params["locate"]:
             return self.run_module()
         try:
-            return self._inspect(params)
+            if not params["export"] or self._task.check_mode:
+                return self._inspect(params, None)
+            path = _expand(params["export"])
+            with atomic.staged(path, b"") as unfinished:  # the export gets its name when it is complete
+                with open(unfinished, "wb") as file:
+                    export = _Export(file)
+                    result = self._inspect(params, export)
+                gate.move(Path(unfinished), Path(path))
         except OSError as error:
-            raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
+            raise TaskFailure(f"{error.filename or params['export']} on the controller: {error.strerror}") from None
+        show(f"{wording.format_count(export.count, 'event')} exported to {path}")
+        return result
 
-    def _inspect(self, params: Result) -> Result:
+    def _inspect(self, params: Result, export: _Export | None) -> Result:
         here = inspecting.locate(_locate_here(params)) if params["backup"] and params["fetch"] else {}
         if here.get("rank", []) <= params["rank"]:
             params["fetch"] = None
@@ -67,7 +115,7 @@ class ActionModule(HostAction):
         if condition and condition["end"] > LARGE_BYTES and params["since"] is None:
             size, duration = format_byte_size(condition["end"]), meter.format_duration(condition["end"] / BYTES_PER_S)
             show(f"Reading up to {size} on {self.host}, which can take {duration}. To read less, add `-e since=2h`")
-        result = self._read(params, export=None if self._task.check_mode else params["export"])
+        result = self._begin_export(params, export) if export else self._read(params, export=None)
         found, page = result["summary"], {key: result.pop(key, None) for key in ("page", "next")}
         if condition and not params["backup"]:
             found["warnings"] += inspecting.compare_hosts(params["located"], self.host, found["end"])
@@ -79,11 +127,10 @@ class ActionModule(HostAction):
             html = page_log.render(params["cluster"], place, found, params["backup_times"])
             atomic.write(_expand(params["report"]), html.encode(), mode=0o644, durable=False)
             show(f"HTML report written to {_expand(params['report'])}")
-        if params["export"] and not self._task.check_mode:
-            count = self._export(params, page, found["end"])
+        if export:
+            self._finish_export(params, export, page, found["end"])
             if found["generated"] and params["stream"] is None:
                 show('Events marked "generated" come from projections or the server. Do not append them again')
-            show(f"{wording.format_count(count, 'event')} exported to {_expand(params['export'])}")
         return {**result, "changed": bool(params["export"])}
 
     def _read(self, params: Result, **more: t.Any) -> Result:
@@ -94,25 +141,30 @@ class ActionModule(HostAction):
             raise TaskFailure(str(result.get("msg")), codes=result.get("codes"))
         return result
 
-    def _export(self, params: Result, page: Result, end: int) -> int:
-        """Write the export, which gets its name when it is complete, and return the number of its events."""
-        path, count = _expand(params["export"]), 0
-        with atomic.staged(path, b"") as unfinished:
-            with open(unfinished, "ab") as stream, meter.step("exporting", end - page["next"]):
-                while True:
-                    for lines in inspecting.unpack_page(page["page"]):
-                        stream.write(lines)
-                        count += lines.count(b"\n")
-                    if (position := page["next"]) >= end:
-                        break
-                    page = self._read(params, export_from=position, until=params["until"] or str(end))
-                    if page["next"] <= position:
-                        raise TaskFailure("the log became shorter during the export. Run the playbook again")
-                    meter.advance(page["next"] - position)
-            if not count:
-                raise exporting.explain_empty(params["stream"])
-            gate.move(Path(unfinished), Path(path))
-        return count
+    def _begin_export(self, params: Result, export: _Export) -> Result:
+        """Return the summary and the first page. A stream brings everything at once, and leaves that page empty."""
+        # Only a module expands ~ and variables in paths for the host.
+        is_plain = not {"~", "$"} & {*str([self._task.args.get(name) for name in ("data", "path")])}
+        channel = transfer.Machine(self).open_stream() if is_plain and not params["fetch"] else None
+        if channel is None:
+            return self._read(params)
+        return export.receive(transfer.End(self.target, lambda: channel), {**params, "located": {}}) or self._read(
+            params
+        )
+
+    def _finish_export(self, params: Result, export: _Export, page: Result, end: int) -> None:
+        """Write this page and all that follow."""
+        with meter.step("exporting", end - page["next"]):
+            while True:
+                export.write(inspecting.unpack_page(page["page"]))
+                if (position := page["next"]) >= end:
+                    break
+                page = self._read(params, export_from=position, until=params["until"] or str(end))
+                if page["next"] <= position:
+                    raise TaskFailure("the log became shorter during the export. Run the playbook again")
+                meter.advance(page["next"] - position)
+        if not export.count:
+            raise exporting.explain_empty(params["stream"])
 
 
 def _describe_request(params: Result) -> str:

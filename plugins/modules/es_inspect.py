@@ -202,7 +202,7 @@ RULES: dict[str, t.Any] = {"mutually_exclusive": [("backup", "aside")]}
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True, **RULES)
     work = inspecting.survey if module.params["locate"] else inspecting.inspect
-    os.nice(10)  # the server comes first
+    os.nice(inspecting.NICE)
     finish(module, lambda: work(module.params))
 
 

@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces im
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.meter import Meter
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals, zipapp
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import arrival, channels
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.arrival import Message, Output
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.channels import Channel, Interrupted
@@ -84,6 +84,12 @@ class End:
         except Interrupted as error:
             raise Interrupted(error.problem, where=error.where or self.name) from None
 
+    def call(self, function: t.Callable[..., Message], params: t.Mapping[str, t.Any]) -> Output:
+        """Run a function of module_utils over a stream. Yield what it sends, and then its result."""
+        code = Path(zipapp.manager()).read_bytes()  # has all of module_utils
+        where = {"module": function.__module__, "function": function.__name__}
+        return self.run("call", [code], length=len(code), params=params, **where)
+
     def read_manifest(self, directory: str) -> bytes:
         output = self.run("read", parts=[(f"{directory}/{store.MANIFEST}", 0, None)])
         return b"".join(item for item in output if isinstance(item, bytes))
@@ -135,7 +141,7 @@ class End:
                         error.problem, where=error.where, hint="Run the playbook again to resume"
                     ) from None
                 show(f"{title}: interrupted, resuming in {PAUSE_S:.0f} s: {error}")
-                time.sleep(PAUSE_S)
+                time.sleep(PAUSE_S)  # nothing signals that the network is back
         return corrupt
 
     def _put(self, source: Source, files: t.Mapping[str, Piece], meter: Meter) -> t.Iterator[str]:
@@ -181,17 +187,24 @@ class Machine(End):
             raise ServiceError(done["stderr"].strip() or f"a command exited with {done['rc']}", where=self.name)
         return str(done["stdout"]).rstrip().endswith("there")
 
-    def _open(self) -> Channel:
+    def _find_python(self) -> str:
         action = self._action
         # For a delegated task, Ansible takes the variables of the other host.
         variables = action.variables.get("ansible_delegated_vars", {}).get(self.name, action.variables)
-        python = choose_python(action.resolve(variables.get("ansible_python_interpreter")))
-        if internals.is_openssh(action.connection):
+        return choose_python(action.resolve(variables.get("ansible_python_interpreter")))
+
+    def open_stream(self) -> Channel | None:
+        """Return a stream to the host; None unless OpenSSH gives one."""
+        connection = self._action.connection
+        if internals.is_openssh(connection):
             try:
-                return channels.open_stream(action.connection, action.connection.become, python)
+                return channels.open_stream(connection, connection.become, self._find_python())
             except ServiceError as error:
-                show(f"{self.name}: the backup travels in pieces, which is slow. A stream failed: {error}")
-        return channels.Commands(action, python)
+                show(f"{self.name}: transferring in pieces, which is slow. A stream failed: {error}")
+        return None
+
+    def _open(self) -> Channel:
+        return self.open_stream() or channels.Commands(self._action, self._find_python())
 
 
 def reach(action: Action, host: str) -> End | None:

@@ -33,9 +33,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.delta import bl
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
 from tests.doubles import logs
 from tests.doubles.database import back_up
-from tests.doubles.hosts import company as network
 from tests.doubles.hosts.company import ADDRESSES, HERE, on
-from tests.doubles.hosts.transfers import BACKUPS, DATA, Transfers
+from tests.doubles.hosts.transfers import BACKUPS, DATA, Transfers, measure_in_a_box
 
 MIB = 1024 * 1024
 CHUNKS_BAR, GROWTH_BAR, RSYNC_BAR = 4, 1.3, 1.5
@@ -147,17 +146,9 @@ def fill_empty_hosts(transfers: Transfers) -> tuple[float, float]:
     backup = back_up(SCRATCH / "db", SCRATCH, "20261218T201501Z", VERSION)
     send(backup.path.parent, "es1", BACKUPS)
     shutil.rmtree(SCRATCH)
-    on(
-        "es1",
-        "umask 077; mkdir -p ~root/.ssh; cat >~root/.ssh/id_ed25519",
-        (network.HOME / ".ssh/id_ed25519").read_text(),
-    )
-    for host in EMPTY:
-        on(host, "echo 'deploy ALL=NOPASSWD: /usr/bin/rsync' >/etc/sudoers.d/rsync")
-    copy = "rsync -aHS --fsync --rsync-path='sudo rsync' -e 'ssh -o StrictHostKeyChecking=no'"
-    copy += f" {BACKUPS}/ deploy@%s:{DATA}/r"
+    transfers.allow_rsync()
     began, processor = time.monotonic(), count_processor_seconds()
-    on("es1", f"{copy % ADDRESSES['es2']} & {copy % ADDRESSES['es3']}; wait $!")
+    transfers.rsync_to_others(f"{DATA}/r", "--fsync")
     theirs, between = time.monotonic() - began, count_processor_seconds()
     for host in EMPTY:
         on(host, f"rm -r {DATA}/r")
@@ -187,14 +178,7 @@ def measure(size: int) -> int:
 
 def main() -> int:
     mib = int(sys.argv[1]) if sys.argv[1:] else 64
-    if "LAB_HOSTS_IMAGE" in os.environ:
-        return measure(mib * MIB)
-    if not shutil.which("rsync"):
-        print("not measured: rsync is not installed", file=sys.stderr)
-        return 0
-    os.environ |= {"LAB_HOSTS_SIZE": f"{100 * mib + 4096}m", "LAB_HOSTS_DATA": f"{25 * mib + 640}m"}
-    status = network.in_a_box(__file__, str(mib), depends=f"{network.DEPENDS}, rsync")
-    return 0 if status == 77 else status
+    return measure_in_a_box(__file__, lambda: measure(mib * MIB), 25 * mib)
 
 
 if __name__ == "__main__":

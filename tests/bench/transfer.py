@@ -12,7 +12,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
 import re
 import shutil
 import subprocess
@@ -28,12 +27,11 @@ ROOT = Path(__file__).parents[2]
 sys.path[:1] = [str(ROOT), str(ROOT / "collections")]  # not this folder, whose site.py would hide Python's
 
 from tests.doubles.hosts import company as network
-from tests.doubles.hosts.company import ADDRESSES, DOMAIN, HOME, on
-from tests.doubles.hosts.transfers import BACKUPS, DATA, Transfers
+from tests.doubles.hosts.company import DOMAIN, HOME, on
+from tests.doubles.hosts.transfers import BACKUPS, DATA, RSYNC, Transfers, measure_in_a_box
 
 MIB = 1024 * 1024
 BAR, MEMORY_MIB = 2.0, 60
-RSYNC = "rsync -aHS --rsync-path='sudo rsync'"
 OTHERS = ("es2", "es3")
 
 
@@ -72,10 +70,7 @@ def measure_seconds(work: t.Callable[[], object]) -> float:
 def measure(mib: int) -> int:
     transfers = Transfers(mib * MIB, min(256, mib // 4) * MIB)
     transfers.leave_out_the_jump_host()
-    key = (HOME / ".ssh/id_ed25519").read_text()
-    on("es1", "umask 077; mkdir -p ~root/.ssh; cat >~root/.ssh/id_ed25519", key)
-    for name in ADDRESSES:
-        on(name, "echo 'deploy ALL=NOPASSWD: /usr/bin/rsync' >/etc/sudoers.d/rsync")
+    transfers.allow_rsync()
     peaks, rows = {"controller": 0.0, "machine": 0.0}, {}
 
     fetch = f"{RSYNC} deploy@es1.{DOMAIN}:{BACKUPS}/ {HOME}/by-rsync"
@@ -85,9 +80,7 @@ def measure(mib: int) -> int:
         rows["fetch"] = transfers.play("es1", "fetched").seconds, theirs
     shutil.rmtree(HOME / "backups")
 
-    copy = f"{RSYNC} -e 'ssh -o StrictHostKeyChecking=no' {BACKUPS}/ deploy@%s:/var/by-rsync"
-    both = f"{copy % ADDRESSES['es2']} & {copy % ADDRESSES['es3']}; wait $!"
-    theirs = measure_seconds(lambda: on("es1", both))
+    theirs = measure_seconds(lambda: transfers.rsync_to_others("/var/by-rsync"))
     for name in OTHERS:
         on(name, "rm -r /var/by-rsync")
     with watch_memory(peaks):
@@ -110,14 +103,7 @@ def measure(mib: int) -> int:
 
 def main() -> int:
     mib = int(sys.argv[1]) if sys.argv[1:] else 2048
-    if "LAB_HOSTS_IMAGE" in os.environ:
-        return measure(mib)
-    if not shutil.which("rsync"):
-        print("not measured: rsync is not installed", file=sys.stderr)
-        return 0
-    os.environ |= {"LAB_HOSTS_SIZE": f"{4 * mib + 4096}m", "LAB_HOSTS_DATA": f"{mib + 640}m"}
-    status = network.in_a_box(__file__, str(mib), depends=f"{network.DEPENDS}, rsync")
-    return 0 if status == 77 else status
+    return measure_in_a_box(__file__, lambda: measure(mib), mib)
 
 
 if __name__ == "__main__":

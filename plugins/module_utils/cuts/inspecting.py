@@ -7,7 +7,9 @@ from __future__ import annotations
 import base64
 import collections
 import contextlib
+import functools
 import itertools
+import os
 import typing as t
 import zlib
 from concurrent.futures import ThreadPoolExecutor
@@ -19,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.checking import check_range, list_known
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ConfigError,
+    EventStoreError,
     FormatError,
     Playbook,
     Remedy,
@@ -37,6 +40,8 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
 Params = t.Mapping[str, t.Any]
+Send = t.Callable[[t.Union[dict[str, t.Any], bytes]], None]
+NICE = 10  # the server comes first
 LAG_BYTES = 64 * 1024 * 1024  # running nodes are looked at at different moments, so their logs differ by this much
 CHECKED_BYTES = 256 * 1024 * 1024  # each host checks this much of the span before one is chosen
 BATCH_BYTES = 4 * 1024 * 1024
@@ -153,7 +158,20 @@ def _list_directories(params: Params) -> list[str]:
     return [str(Path(db, aside)) for db in params["data"]]
 
 
-def inspect(params: Params) -> dict[str, t.Any]:
+def stream_export(params: Params, send: Send) -> dict[str, t.Any]:
+    """Read the log once: send the whole export as a zlib stream, and return the ``result`` of ``inspect``.
+
+    The message ``begin`` (re)starts the export, ``line`` shows progress, and an empty one keeps the connection alive.
+    """
+    os.nice(NICE)
+    with meter.report_to(lambda line: send({"line": line})):
+        try:
+            return {"result": inspect(params, send)}
+        except EventStoreError:  # the controller then runs the module, which reports it in full
+            return {"result": None}
+
+
+def inspect(params: Params, send: Send | None = None) -> dict[str, t.Any]:
     """Return the summary of the log; with ``export_from``, the next part of the export."""
     directory = locate(params).get("directory")
     if directory is None and params["aside"]:
@@ -167,15 +185,18 @@ def inspect(params: Params) -> dict[str, t.Any]:
             remedies=[Remedy("To list the backups", Playbook("backups"))],
         )
     log = open_log(Path(directory), for_inspection=True)
-    return {"changed": False, "directory": directory, **log.read_intact(lambda: _read(log, params))}
+    return {"changed": False, "directory": directory, **log.read_intact(lambda: _read(log, params, send))}
 
 
-def _read(log: Log, params: Params) -> dict[str, t.Any]:
+def _read(log: Log, params: Params, send: Send | None) -> dict[str, t.Any]:
     stream = None if params["stream"] is None else params["stream"].encode()
     selection = selecting.select(log, *read_span(params), stream)
     selection.start = max(selection.start, params["export_from"] or 0)
     selection.check = check_range if params["export_from"] is None else None
-    page = _Page(stream, selection.end)
+    page = _Page(stream, selection.end, send)
+    if send:
+        send({"begin": True})
+        selection.alive = functools.partial(send, {})
     with meter.step("reading the log", selection.end - selection.start, read_only=True):
         events = selection.read()
         if params["export_from"] is not None:
@@ -190,10 +211,13 @@ def _read(log: Log, params: Params) -> dict[str, t.Any]:
 
 
 class _Page:
-    """A part of an export. It is compressed, which also keeps the events' data out of Ansible's logs."""
+    """A part of an export. It is compressed, which also keeps the events' data out of Ansible's logs.
 
-    def __init__(self, stream: bytes | None, end: int) -> None:
-        self._stream, self._next = stream, end
+    With ``send``, the page is passed on as it grows, and is never full.
+    """
+
+    def __init__(self, stream: bytes | None, end: int, send: Send | None) -> None:
+        self._stream, self._next, self._send = stream, end, send
         self._packer, self._packed = zlib.compressobj(1), bytearray()
 
     def fill(self, events: t.Iterator[Record]) -> t.Iterator[Record]:
@@ -211,9 +235,10 @@ class _Page:
                     size += len(piece)
                     if size >= batch_size:
                         packing.result()
+                        self._pass_on()
                         packing, pieces, size = thread.submit(self._pack, pieces), [], 0
                 # The events of an explicit transaction lie before its commit, so no page can end at one.
-                if len(self._packed) >= PAGE_BYTES and event.flags & COMMITTED:
+                if len(self._packed) >= PAGE_BYTES and event.flags & COMMITTED and not self._send:
                     self._next = event.end
                     break
             packing.result()
@@ -222,15 +247,38 @@ class _Page:
     def _pack(self, pieces: list[str]) -> None:
         self._packed += self._packer.compress("".join(pieces).encode())
 
+    def _pass_on(self) -> None:
+        if self._send and self._packed:
+            self._send(bytes(self._packed))
+            self._packed.clear()
+
     def describe(self) -> dict[str, t.Any]:
-        return {"page": base64.b64encode(self._packed + self._packer.flush()).decode(), "next": self._next}
+        self._packed += self._packer.flush()
+        self._pass_on()
+        return {"page": base64.b64encode(self._packed).decode(), "next": self._next}
 
 
 def unpack_page(page: str) -> t.Iterator[bytes]:
     """Yield the lines in a page of an export, in blocks."""
-    packed, unpacker, step = base64.b64decode(page), zlib.decompressobj(), 16 * 1024
+    return unpack(base64.b64decode(page), zlib.decompressobj())
+
+
+def unpack(packed: bytes, unpacker: zlib._Decompress) -> t.Iterator[bytes]:
+    """Decompress in steps, which bound the memory."""
+    step = 16 * 1024
     for start in range(0, len(packed), step):
         yield unpacker.decompress(packed[start : start + step])
 
 
-__all__ = ["compare_hosts", "inspect", "locate", "order_hosts", "read_span", "survey", "unpack_page"]
+__all__ = [
+    "NICE",
+    "compare_hosts",
+    "inspect",
+    "locate",
+    "order_hosts",
+    "read_span",
+    "stream_export",
+    "survey",
+    "unpack",
+    "unpack_page",
+]

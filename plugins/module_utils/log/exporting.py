@@ -28,31 +28,43 @@ def format_event(event: Record, *, with_data: bool = False) -> str:
     return "".join(format_pieces(event, with_data=with_data))[:-1]
 
 
-def format_pieces(event: Record, *, with_data: bool) -> t.Iterator[str]:
-    """Yield the line of an event in pieces of bounded size. Data that are not UTF-8 come in ``data_base64``."""
+def format_pieces(event: Record, *, with_data: bool) -> t.Iterable[str]:
+    """Return the line of an event in pieces of bounded size. Data that are not UTF-8 come in ``data_base64``."""
     flags, (second, fraction) = event.flags, divmod(event.time, SECOND)
     line = (
         f'{{"position": {event.position}, "time": "{_format_second(second)}.{fraction:07d}Z", '
-        f'"stream": {quote(event.stream.decode("utf-8", "replace"))}, "number": {event.number}, '
-        f'"type": {quote(event.type.decode("utf-8", "replace"))}, "id": "{event.id}", '
-        f'"size": {0 if flags & REDACTED else event.size}'
+        f'"stream": {_quote_name(event.stream)}, "number": {event.number}, '
+        f'"type": {_quote_name(event.type)}, "id": "{event.id}", "size": {0 if flags & REDACTED else event.size}'
     )
-    if with_data:
-        line += ', "generated": true' if is_generated(event) else ""
-        line += ', "json": true' if flags & JSON else ', "json": false'
-        if flags & PROPERTIES:  # a protobuf Struct, not the client's bytes
-            metadata = "properties_base64", base64.b64encode(event.metadata).decode()
-        else:
-            metadata = _encode("metadata", event.metadata)
-        for key, text in (_encode("data", event.data), metadata):
-            if len(text) <= PIECE_LENGTH:
-                line += f', "{key}": {quote(text)}'
-                continue
-            yield f'{line}, "{key}": "'
-            for start in range(0, len(text), PIECE_LENGTH):
-                yield quote(text[start : start + PIECE_LENGTH])[1:-1]
-            line = '"'
+    if not with_data:
+        return (line + "}\n",)
+    if is_generated(event):
+        line += ', "generated": true'
+    line += ', "json": true' if flags & JSON else ', "json": false'
+    if event.length <= PIECE_LENGTH and not flags & PROPERTIES:  # nearly all events
+        try:
+            return (f'{line}, "data": {quote(event.data.decode())}, "metadata": {quote(event.metadata.decode())}}}\n',)
+        except UnicodeDecodeError:
+            pass
+    return _add_content(line, event)
+
+
+def _add_content(line: str, event: Record) -> t.Iterator[str]:
+    if event.flags & PROPERTIES:  # a protobuf Struct, not the client's bytes
+        metadata = "properties_base64", base64.b64encode(event.metadata).decode()
+    else:
+        metadata = _encode("metadata", event.metadata)
+    for key, text in (_encode("data", event.data), metadata):
+        yield f'{line}, "{key}": "'
+        for start in range(0, len(text), PIECE_LENGTH):
+            yield quote(text[start : start + PIECE_LENGTH])[1:-1]
+        line = '"'
     yield line + "}\n"
+
+
+@functools.lru_cache(maxsize=4)  # few, because a name can be huge
+def _quote_name(name: bytes) -> str:
+    return quote(name.decode("utf-8", "replace"))
 
 
 @functools.lru_cache(maxsize=1)

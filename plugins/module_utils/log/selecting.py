@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import C
 from ansible_collections.eventstore.cluster.plugins.module_utils.log import finding
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import refuse
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.deletions import METADATA
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.page_cache import spare_cache
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import LAST_TICK, Point
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import WINDOW_BYTES, Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import COMMITTED, Record
@@ -26,7 +27,7 @@ class Selection:
     """The events that are committed between two positions. ``stream``: only this one, with its metadata.
 
     ``times`` narrows them where a wrong clock has put events of other times in between. ``check`` names the
-    corrupt files in each range of positions that was read.
+    corrupt files in each range of positions that was read, and ``alive`` is called after it.
     """
 
     log: Log
@@ -36,6 +37,7 @@ class Selection:
     times: range = ALL_TIMES
     warnings: list[str] = field(default_factory=list)
     check: t.Callable[[Log, int, int], list[str]] | None = None
+    alive: t.Callable[[], object] | None = None
 
     def read(self) -> t.Iterator[Record]:
         """Yield the events, and report progress."""
@@ -52,13 +54,15 @@ class Selection:
         return events if self.times == ALL_TIMES else (event for event in events if event.time in self.times)
 
     def _divide(self, start: int) -> t.Iterator[tuple[int, int]]:
-        for low in range(start, self.end, WINDOW_BYTES):
-            high = min(low + WINDOW_BYTES, self.end)
+        ranges = ((low, min(low + WINDOW_BYTES, self.end)) for low in range(start, self.end, WINDOW_BYTES))
+        for low, high in spare_cache(self.log, ranges):
             yield low, high
             self._finish(low, high)
 
     def _finish(self, low: int, high: int) -> None:
         meter.advance(high - low)
+        if self.alive:
+            self.alive()
         for fault in self.check(self.log, low, high) if self.check else ():
             warning = f"corruption in {fault}. Read another node with --limit"
             if warning not in self.warnings:
@@ -86,7 +90,7 @@ class Selection:
     def _find_metadata(self, stream: bytes) -> t.Iterable[tuple[int, int]]:
         """List the ranges that have events of a metadata stream, searching back from the end to its first event."""
         ranges = []
-        for low, high in self.log.list_ranges_back(self.end):
+        for low, high in spare_cache(self.log, self.log.list_ranges_back(self.end)):
             first = next((each for each in self.log.find_streams(stream, low, high) if each.stream == stream), None)
             self._finish(low, high)
             if first:

@@ -15,6 +15,7 @@ import errno
 import fcntl
 import glob
 import hashlib
+import importlib
 import itertools
 import json
 import os
@@ -37,6 +38,7 @@ END_BYTES = 128
 # A smaller file is sent, wherever else it may be.
 REUSED_BYTES = 4096
 _TRIED_FILES = 2
+_F_SETPIPE_SZ = 1031  # the module fcntl has it from Python 3.10 on
 _TAKEN = "another run has taken this directory for its backup. Run the playbook again when that has ended"
 _WANTED, _PART, _COPY = ".wanted", ".part", ".copy"
 
@@ -207,7 +209,16 @@ def note(request: Message, _feed: Feed) -> Output:
     yield {}
 
 
-WORKS = {work.__name__: work for work in (read, begin, reuse, write, put, publish, discard, note)}
+def call(request: Message, feed: Feed) -> Output:
+    """Call a ``function`` of a ``module`` in the zip file of the feed, with ``params`` and a way to send its output."""
+    with open(os.memfd_create("code"), "wb") as code:  # leaves nothing behind, and works on a full disk
+        code.writelines(feed.take(request["length"]))
+        code.flush()
+        sys.path.insert(0, f"/proc/self/fd/{code.fileno()}")
+        yield getattr(importlib.import_module(request["module"]), request["function"])(request["params"], _send)
+
+
+WORKS = {work.__name__: work for work in (read, begin, reuse, write, put, publish, discard, note, call)}
 
 
 def seal(directory: Path) -> None:
@@ -218,26 +229,33 @@ def seal(directory: Path) -> None:
 
 def serve() -> None:
     """Do the request on stdin. Bytes go out after a message with their ``length``, or as ``text`` in one."""
-    stdin, stdout = sys.stdin.buffer, sys.stdout.buffer
+    stdin = sys.stdin.buffer
     request = json.loads(stdin.readline())
-
-    def say(message: Message, data: bytes = b"") -> None:
-        stdout.write(MARK + json.dumps(message).encode() + b"\n")
-        stdout.write(data)
-        stdout.flush()
-
+    for pipe in (stdin, sys.stdout):
+        widen_pipe(pipe.fileno())
     blocks = iter(lambda: stdin.read1(BLOCK_BYTES), b"")  # type: ignore[union-attr] # it is a BufferedReader
     try:
         for item in WORKS[request["work"]](request, Feed(blocks)):
-            if not isinstance(item, bytes):
-                say(item)
-            elif request.get("as_text"):
-                say({"text": base64.b64encode(item).decode()})
+            if isinstance(item, bytes) and request.get("as_text"):
+                _send({"text": base64.b64encode(item).decode()})
             else:
-                say({"length": len(item)}, item)
+                _send(item)
     except OSError as error:
-        say({"error": error.strerror or str(error), "where": str(error.filename or request.get("directory", ""))})
-    say({"end": True})
+        _send({"error": error.strerror or str(error), "where": str(error.filename or request.get("directory", ""))})
+    _send({"end": True})
+
+
+def _send(item: Message | bytes) -> None:
+    message, data = ({"length": len(item)}, item) if isinstance(item, bytes) else (item, b"")
+    sys.stdout.buffer.writelines([MARK + json.dumps(message).encode() + b"\n", data])
+    sys.stdout.buffer.flush()
+
+
+def widen_pipe(descriptor: int) -> None:
+    """Let a pipe hold several blocks. With the default of 64 KiB, the processes at its ends keep waking each other."""
+    if sys.platform == "linux":
+        with contextlib.suppress(OSError):  # not a pipe, or over the user's limit
+            fcntl.fcntl(descriptor, _F_SETPIPE_SZ, 4 * BLOCK_BYTES)
 
 
 @contextlib.contextmanager
@@ -404,4 +422,4 @@ def _sync(directory: Path) -> None:
         os.close(descriptor)
 
 
-__all__ = ["MARK", "WORKS", "Feed", "Message", "Output", "digest", "locate_samples", "seal", "serve"]
+__all__ = ["MARK", "WORKS", "Feed", "Message", "Output", "digest", "locate_samples", "seal", "serve", "widen_pipe"]

@@ -15,6 +15,7 @@ import functools
 import itertools
 import json
 import os
+import re
 import select
 import shlex
 import subprocess
@@ -25,6 +26,7 @@ from pathlib import Path
 from ansible import constants
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import arrival, relays
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote.arrival import MARK, Message, Output
@@ -112,7 +114,7 @@ class Stream:
 
     def run(self, request: Message, payload: t.Iterable[bytes] = ()) -> Output:
         size = sum(length or 0 for _path, _start, length in request.get("parts", ()))
-        with contextlib.closing(self._start(size)) as process:
+        with contextlib.closing(self._start(is_large=size >= OWN_LOGIN_BYTES or request["work"] == "call")) as process:
             for block in itertools.chain([_encode(request)], payload):
                 is_taken = process.write(block)
                 yield from process.take_messages()
@@ -122,10 +124,10 @@ class Stream:
                 process.read(SILENCE_S)
                 yield from process.take_messages()
 
-    def _start(self, size: int) -> _Process:
-        if self._plain_argv and size >= OWN_LOGIN_BYTES:
+    def _start(self, *, is_large: bool) -> _Process:
+        if self._plain_argv and is_large:
             try:
-                return self._log_in(self._plain_argv)
+                return self._log_in(_prefer_aes(self._plain_argv))
             except Interrupted:  # it needs a password or a second factor, which the shared connection has had
                 self._plain_argv = None
         return self._log_in(self._argv)
@@ -167,6 +169,8 @@ class _Process:
         self._stdin, self._stdout = t.cast(
             "tuple[t.IO[bytes], t.IO[bytes]]", (self._process.stdin, self._process.stdout)
         )
+        for file in (self._stdin, self._stdout):
+            arrival.widen_pipe(file.fileno())
         os.set_blocking(self._stdin.fileno(), False)
         self.came = bytearray()
         self.has_ended = False
@@ -199,7 +203,7 @@ class _Process:
             raise Interrupted(relays.find_last_reason(self._errors.read() + said))
 
     def _receive(self) -> bool:
-        part = os.read(self._stdout.fileno(), MIB)
+        part = os.read(self._stdout.fileno(), arrival.BLOCK_BYTES)
         self.came += part
         return bool(part)
 
@@ -254,6 +258,16 @@ def open_stream(connection: t.Any, become: t.Any, python: str) -> Stream:
         if not become:
             raise
     return try_stream("-tt", "-e", "none")  # for su, and for sudo with requiretty
+
+
+def _prefer_aes(argv: t.Sequence[t.Any]) -> t.Sequence[t.Any]:
+    """Put AES-GCM first among the ciphers that ssh is configured to allow. ChaCha20, the default, costs more CPU."""
+    program, *words = argv
+    allowed = re.search(r"^ciphers (\S+)", programs.said(program, "-G", *words[:-1]), re.MULTILINE)
+    if not allowed:
+        return argv
+    ciphers = sorted(allowed[1].split(","), key=lambda name: "-gcm@" not in name)
+    return [program, "-o", f"Ciphers={','.join(ciphers)}", *words]
 
 
 @functools.cache

@@ -4,15 +4,30 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import shutil
 import subprocess
+import sys
+import typing as t
 from pathlib import Path
 
 from tests.doubles.database import Database, back_up
-from tests.doubles.hosts.company import ADDRESSES, DOMAIN, HERE, SUDO_PASSWORD, Company, Played, on
+from tests.doubles.hosts.company import (
+    ADDRESSES,
+    DEPENDS,
+    DOMAIN,
+    HERE,
+    HOME,
+    SUDO_PASSWORD,
+    Company,
+    Played,
+    in_a_box,
+    on,
+)
 
 BACKUPS, DATA = "/var/backups/eventstore/orders", "/var/lib/eventstore"
+RSYNC = "rsync -aHS --rsync-path='sudo rsync'"
 _SUMS = f"cd {BACKUPS}; find [!.]* -type f | sort | xargs cksum"
 
 
@@ -45,6 +60,18 @@ class Transfers:
         self.company.firewall("accept")
         del self.variables["ansible_ssh_common_args"]
 
+    def allow_rsync(self) -> None:
+        """Let the operator and the first machine run rsync as root on all machines."""
+        key = (HOME / ".ssh/id_ed25519").read_text()
+        on("es1", "umask 077; mkdir -p ~root/.ssh; cat >~root/.ssh/id_ed25519", key)
+        for name in ADDRESSES:
+            on(name, "echo 'deploy ALL=NOPASSWD: /usr/bin/rsync' >/etc/sudoers.d/rsync")
+
+    def rsync_to_others(self, target: str, options: str = "") -> None:
+        """Copy the backups of the first machine directly to both others at once."""
+        copy = f"{RSYNC} {options} -e 'ssh -o StrictHostKeyChecking=no' {BACKUPS}/ deploy@%s:{target}"
+        on("es1", f"{copy % ADDRESSES['es2']} & {copy % ADDRESSES['es3']}; wait $!")
+
     def play(self, hosts: str, state: str) -> Played:
         """Run es_restore with this state; the seconds are those of its task alone."""
         arguments = {"name": "es/database", "backup": self._name, "state": state, "data": DATA, "version": "3.4.0"}
@@ -68,3 +95,15 @@ class Transfers:
         """These machines have the same files as the first."""
         wanted = on("es1", _SUMS)
         assert [name for name in names if on(name, _SUMS) != wanted] == []
+
+
+def measure_in_a_box(script: str, measure: t.Callable[[], int], data_mib: int) -> int:
+    """Run a benchmark again in a box whose machines have rsync and room for ``data_mib``, and measure there."""
+    if "LAB_HOSTS_IMAGE" in os.environ:
+        return measure()
+    if not shutil.which("rsync"):
+        print("not measured: rsync is not installed", file=sys.stderr)
+        return 0
+    os.environ |= {"LAB_HOSTS_SIZE": f"{4 * data_mib + 4096}m", "LAB_HOSTS_DATA": f"{data_mib + 640}m"}
+    status = in_a_box(script, *sys.argv[1:], depends=f"{DEPENDS}, rsync")
+    return 0 if status == 77 else status

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import io
+import json
 import os
 import shutil
 import subprocess
@@ -15,11 +17,13 @@ from types import SimpleNamespace
 import pytest
 from ansible.plugins.loader import become_loader, get_shell_plugin
 
+from ansible_collections.eventstore.cluster.plugins.action import es_inspect
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import sample
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import channels
+from tests.doubles import logs
 from tests.doubles.database import Database, back_up
 
 MIB = 2**20
@@ -294,7 +298,11 @@ def test_a_machine_whose_ssh_ends_in_a_file_gets_the_rest(backup, tmp_path):
 def test_much_goes_without_compression_if_ssh_can_log_in_alone(backup, tmp_path, monkeypatch, own_login, logins):
     monkeypatch.setattr(channels, "OWN_LOGIN_BYTES", MIB)
     ssh = tmp_path / "ssh"
-    ssh.write_text(f'#!/bin/sh\necho "$1" >>$0.log; [ "$1" = -C ] || {own_login}; for last; do :; done; eval "$last"\n')
+    ssh.write_text(
+        '#!/bin/sh\n[ "$1" != -G ] || exec echo ciphers aes256-ctr,aes256-gcm@openssh.com\n'
+        '[ "$1" = -C ] || [ "$2" = Ciphers=aes256-gcm@openssh.com,aes256-ctr ] || exit 255\n'
+        f'echo "$1" >>$0.log; [ "$1" = -C ] || {own_login}; for last; do :; done; eval "$last"\n'
+    )
     ssh.chmod(0o755)
     connection = OpenSSH()
     connection._build_command = lambda *_arguments: [ssh, b"-C"]
@@ -365,3 +373,23 @@ def test_a_corrupt_file_gets_no_name_and_the_others_arrive(tmp_path: Path, fault
         (tmp_path / "b").unlink()
     assert transfer.Controller().put(transfer.Controller(), files, "es1") == [f"{tmp_path}/target/b"]
     assert {path.name: path.read_bytes() for path in (tmp_path / "target").glob("?")} == {"a": content, "c": content}
+
+
+@pytest.mark.parametrize(("fault", "count"), [("", 60), ("record", 50), ("connection", 0)])
+def test_an_export_over_a_stream_has_each_readable_event_once_or_nothing(tmp_path, fault, count):
+    writer, texts = logs.Writer(tmp_path, chunk_size=16 * MIB), [os.urandom(100_000).hex() for _event in range(60)]
+    writer.elect()
+    positions = []
+    for number, text in enumerate(texts):
+        positions.append(writer.position)
+        writer.write(b"s", number, text.encode())
+    with open(writer.close() / "chunk-000000.000000", "r+b") as chunk:
+        os.pwrite(chunk.fileno(), bytes(4 * (fault == "record")), 128 + positions[50])
+    params = {name: option.get("default") for name, option in es_inspect.ARGUMENTS.items()}
+    params |= {"cluster": "orders", "path": str(tmp_path), "data": [str(tmp_path)], "since": "0", "export": "file"}
+    login = 'eval "$0" | dd bs=4096 count=200 2>/dev/null' if fault == "connection" else None
+    file = io.BytesIO()
+    export = es_inspect._Export(file)
+    result = export.receive(transfer.End("es2", lambda: stream(login)), params)
+    assert [json.loads(line)["data"] for line in file.getvalue().splitlines()] == texts[:count]
+    assert (result["summary"]["events"] if result else 0) == export.count == count
