@@ -34,7 +34,7 @@
         table: true
       run_once: true
 
-    - name: Read the spans of time of each machine's logs and backups
+    - name: Read the time ranges of each machine's logs and backups
       eventstore.cluster.es_cut:
         step: find_spans
         cluster: "{{ preflight_plan.cluster_name }}"
@@ -42,7 +42,7 @@
         data: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options.Db') }}"
       register: backups_spans
 
-    - name: Show the spans of time that can be restored
+    - name: Show the time ranges that can be restored
       eventstore.cluster.es_cut:
         step: show_spans
         cluster: "{{ preflight_plan.cluster_name }}"

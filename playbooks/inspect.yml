@@ -31,7 +31,7 @@
           backup: "{{ backup_name | default(omit) }}"
           aside: "{{ lookup('eventstore.cluster.es_option', 'aside') or omit }}"
           since: "{{ lookup('eventstore.cluster.es_option', 'since') or omit }}"
-          until: "{{ lookup('eventstore.cluster.es_option', 'before') or omit }}"
+          before: "{{ lookup('eventstore.cluster.es_option', 'before') or omit }}"
           stream: "{{ lookup('eventstore.cluster.es_option', 'stream') or omit }}"
           show: "{{ lookup('eventstore.cluster.es_option', 'show') or omit }}"
           export: "{{ lookup('eventstore.cluster.es_option', 'export') or omit }}"
@@ -39,10 +39,10 @@
       ignore_unreachable: true # another host can be read instead
       register: inspect_found
 
-    - name: Find the leader, to spare it a long read
+    - name: Find the leader, to avoid reading from it
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
-      when: inspect_results | map(attribute='condition.end', default=0) | select('gt', 2 ** 30) | length > 1
+      when: inspect_results | map(attribute='condition.end', default=0) | select('gt', 2**30) | length > 1
       failed_when: false # the log can be read without a running cluster
       run_once: true
 

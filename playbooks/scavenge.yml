@@ -42,14 +42,14 @@
       | map(attribute='eventstore_backup_schedule', default='')) | selectattr(1) | map('first') | list }}"
     __backup_hosts: "{{ scavenge_scheduled | intersect(ansible_play_hosts) }}"
   tasks:
-    - name: Keep the events that the scavenge removes
+    - name: Back up before the scavenge
       when: scavenge_scheduled | length > 0 and lookup('eventstore.cluster.es_option', 'scavenge_backup')
         and not lookup('eventstore.cluster.es_option', 'scavenge_stop')
       block:
         - name: Make the backup
           ansible.builtin.include_tasks: tasks/back_up.yml
       rescue:
-        - name: Say how to scavenge without a backup
+        - name: Explain how to scavenge without a backup
           eventstore.cluster.es_refuse:
             msg: >-
               Nothing was scavenged, because the backup before it has failed: {{ ansible_failed_result.msg | default('see above') }}

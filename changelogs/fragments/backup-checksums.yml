@@ -4,7 +4,9 @@ minor_changes:
   - Long operations print their progress, rate and time left every 20 seconds. Read-only work on a host ends on Ctrl-C.
   - An interrupted backup resumes, unchanged Bloom filters are linked, and copies wait for the disk once in 16 MiB instead of once in each MiB.
   - The new variable ``eventstore_scavenge_backup`` requires or disables the backup before a scavenge, also for the timer.
+  - Large transfers over OpenSSH prefer AES-GCM if the SSH configuration allows it. Exports are streamed over OpenSSH in one pass over the log.
 bugfixes:
+  - A download with ``eventstore_backup_receive`` is stopped before it fills the disk.
   - >-
     Data loss: a corrupt chunk or index file passed ``backup`` and ``backup_verify``, and could displace the last intact backup. Both now compare the server's
     checksums, as do scheduled backups and ``move_data``. A corrupt node is skipped. The first backup after the upgrade reads the previous one once.

@@ -77,6 +77,8 @@ class ActionModule(HostAction):
         )
 
     def run_on_posix(self) -> Result:
+        if "before" in self._task.args:  # until is set below, and an alias would override it
+            self._task.args["until"] = self._task.args.pop("before")
         params = self.read_arguments(ARGUMENTS, **RULES)
         for name, point in zip(("since", "until"), inspecting.read_span(params)):
             if point and point.is_time:  # a duration must mean the same time in each part of an export

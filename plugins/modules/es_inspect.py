@@ -65,6 +65,7 @@ options:
   until:
     description: Like O(since). Only what was written before counts.
     type: str
+    aliases: [before]
   stream:
     description: Only the events of this stream count, and its metadata.
     type: str
@@ -183,7 +184,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "aside": {"type": "str"},
     "locate": {"type": "bool", "default": False},
     "since": {"type": "str"},
-    "until": {"type": "str"},
+    "until": {"type": "str", "aliases": ["before"]},
     "stream": {"type": "str"},
     "show": {"type": "str", "choices": list(wording.PARTS), "default": wording.ALL},
     "export": {"type": "str"},

@@ -291,11 +291,11 @@ class _Copy:
                     where = f"{self._request['directory']} of {self._receiver.name}"
                     hint = f"Run the playbook again: the transfer goes on with what is in {where}"
                     raise ServiceError(error.problem, where=error.where, hint=hint) from None
-                show(f"{subject}: the transfer goes on in {PAUSE_S:.0f} s. It was interrupted: {error}")
+                show(f"{subject}: interrupted, resuming in {PAUSE_S:.0f} s: {error}")
                 time.sleep(PAUSE_S)
         size, sent = format_byte_size(self._backup.size), format_byte_size(self._sent_bytes)
         seconds = time.monotonic() - began
-        show(f"{subject}: {sent} of the backup's {size} had to travel to {self._receiver.name}, in {seconds:.1f} s")
+        show(f"{subject}: transferred {sent} of {size} to {self._receiver.name} in {seconds:.1f} s")
 
     def ask(
         self, work: str, payload: t.Iterable[bytes] = (), meter: Meter | None = None, **more: t.Any

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A backup of 5 GB against ``cp -a`` of the same database, each until it is on the disk, and a node's writes meanwhile.
 
+``python tests/bench/backup.py [MB]``. It also times ``md5sum``, which a copy that checks each MD5 in turn cannot beat.
 Before each copy the page cache forgets the database, and the order changes from round to round. All the time another
 process appends to a file with fsync, as a node does at each write; it has priority, so that other programs count less.
 
@@ -30,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import c
 from tests.doubles.database import Database
 
 MB, CHUNK_BYTES = 1_000_000, 256 * 1024 * 1024
-SIZE_MB, ROUNDS, QUIET_S = 5000, 3, 5.0
+SIZE_MB, ROUNDS, QUIET_S = int(sys.argv[1]) if sys.argv[1:] else 5000, 3, 5.0
 EVENT, PAUSE_S = b"e" * 1000, 0.01
 BAR, WRITES_BAR, SMALL_BYTES = 1.5, 1.2, 10_000
 
@@ -103,12 +104,13 @@ def main() -> int:
         work: dict[str, t.Callable[[], object]] = {
             "backup": lambda: back_up(data, backups, 0),
             "cp -a": lambda: copy(data, target),
+            "md5sum": lambda: subprocess.check_output(["/usr/bin/md5sum", *data.glob("chunk-*")]),
             "nothing": lambda: time.sleep(QUIET_S),
         }
         seconds: dict[str, list[float]] = {each: [] for each in work}
         writes: dict[str, list[float]] = {each: [] for each in work}
         for number in range(ROUNDS):
-            for each in ("nothing", *(("backup", "cp -a") if number % 2 else ("cp -a", "backup")), "nothing"):
+            for each in ("nothing", *(("backup", "cp -a") if number % 2 else ("cp -a", "backup")), "md5sum", "nothing"):
                 forget(data)
                 took_s, times = beside_writes(folder, work[each])
                 seconds[each].append(took_s)
@@ -127,6 +129,7 @@ def main() -> int:
     slower = statistics.mean(writes["backup"]) / statistics.mean(writes["nothing"])
     expected = SIZE_MB * MB % CHUNK_BYTES + SMALL_BYTES
     print(f"backup against cp -a {ratio:.2f} (at most {BAR}), writes against none {slower:.2f} (at most {WRITES_BAR})")
+    print(f"backup against md5sum {min(seconds['backup']) / min(seconds['md5sum']):.2f}")
     print(f"the next one: {again_s * 1000:.0f} ms, {copied} bytes copied (at most {expected})")
     return int(ratio > BAR or slower > WRITES_BAR or copied > expected)
 

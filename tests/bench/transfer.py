@@ -90,7 +90,7 @@ def measure(mib: int) -> int:
     on("es2", f"cp -a {BACKUPS}/*/db/. {DATA}; rm -r {BACKUPS} {DATA}/chunk-000001.*")
     again = transfers.play("es2", "received")
     transfers.require_backup("es2")
-    (moved,) = re.findall(r"([\d.]+) MiB of the backup's", again.text)
+    (moved,) = re.findall(r"transferred ([\d.]+) MiB", again.text)
 
     for title, (ours, theirs) in rows.items():
         times = f"{ours:.1f} s ({mib / ours:.0f} MiB/s), rsync {theirs:.1f} s"

@@ -19,7 +19,7 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils import database, server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Again,
     FormatError,
@@ -90,6 +90,19 @@ class NodeFiles:
         """Return the bytes that the chunks take."""
         return sum(path.stat().st_blocks * 512 for path in self.data.glob("chunk-*"))
 
+    def measure_shared(self) -> int:
+        """Return the bytes of the chunks that set-aside data shares as hard links: replacing them frees nothing."""
+        sizes = {}
+        for old in self.data.glob(f"{database.ASIDE}*/chunk-*"):
+            with contextlib.suppress(FileNotFoundError):
+                status = old.stat()
+                if status.st_nlink > 1:
+                    sizes[status.st_ino] = status.st_blocks * 512
+        if not sizes:
+            return 0
+        with os.scandir(self.data) as entries:
+            return sum(sizes.get(entry.inode(), 0) for entry in entries)
+
     def measure_free_bytes(self, directory: Path) -> int:
         space = os.statvfs(directory)
         return space.f_bavail * space.f_frsize
@@ -130,6 +143,13 @@ class Scavenge:
         else:
             self._require_free(files.data, NEEDED_BYTES, "new chunks")
             self._require_free(files.index, tables, "new tables of the index")
+        shared = files.measure_shared()
+        if shared and (free := files.measure_free_bytes(files.data)) < shared + NEEDED_BYTES + tables:
+            raise self._build_refusal(
+                f"it could fill the disk. {shared // 2**20} MiB of chunks are hard-linked to data that a restore or "
+                f"repair set aside, so rewriting them takes new space, and {free // 2**20} MiB are free",
+                f"Delete {files.data}/{database.ASIDE}* if you will not go back to that data, or add space",
+            )
 
     def _require_free(self, directory: Path, needed: int, purpose: str) -> None:
         free = self._files.measure_free_bytes(directory)

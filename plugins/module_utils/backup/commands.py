@@ -4,11 +4,14 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 import shlex
 import shutil
+import signal
 import subprocess
+import threading
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import secret
@@ -16,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 LINE_BYTES = 65536
+POLL_S = 0.1
 _PROGRAMS = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin", "/snap/bin")
 STEPS = "Each step of the command must succeed; write '|| true' after one that may fail, such as mkdir or restic init"
 SHORTEST_SECRET = 4  # a shorter one is in every text
@@ -67,8 +71,16 @@ def _extend_path() -> str:
     return os.pathsep.join(dict.fromkeys([*os.environ.get("PATH", os.defpath).split(os.pathsep), *_PROGRAMS]))
 
 
-def run(command: str, variables: t.Mapping[str, str], show: t.Callable[[str], object] = len) -> Outcome:
-    """Run a command with more variables in its environment, and give each line of its output to ``show``."""
+def run(
+    command: str,
+    variables: t.Mapping[str, str],
+    show: t.Callable[[str], object] = len,
+    may_continue: t.Callable[[], bool] | None = None,
+) -> Outcome:
+    """Run a command with more variables in its environment, and give each line of its output to ``show``.
+
+    ``may_continue`` is polled meanwhile. If it returns False, the command is killed.
+    """
     bash = shutil.which("bash")  # the sh of Debian 12 has no pipefail
     shell = [bash, "--posix", "-e", "-o", "pipefail"] if bash else ["/bin/sh", "-e"]
     # A shell quotes the line in which it finds a syntax error.
@@ -78,20 +90,46 @@ def run(command: str, variables: t.Mapping[str, str], show: t.Callable[[str], ob
     with open(os.memfd_create("command"), "w", encoding="utf-8") as script:
         script.write(f"{command}\n")
         script.flush()
-        with programs.Program(
-            [*shell, f"/proc/self/fd/{script.fileno()}"],
-            env={**os.environ, "PATH": _extend_path(), **variables},
-            pass_fds=[script.fileno()],
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-        ) as program:
+        with (
+            programs.Program(
+                [*shell, f"/proc/self/fd/{script.fileno()}"],
+                env={**os.environ, "PATH": _extend_path(), **variables},
+                pass_fds=[script.fileno()],
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                start_new_session=bool(may_continue),
+            ) as program,
+            _supervise(program, may_continue) if may_continue else contextlib.nullcontext(),
+        ):
             while program.stdout and (raw := program.stdout.readline(LINE_BYTES)):
                 line = secret.redact_secrets(raw.decode("utf-8", "replace").rstrip(), hidden)
                 line = line.removeprefix(f"/proc/self/fd/{script.fileno()}: ")
                 show(line)
                 last_line = make_printable(line, 300) or last_line
     return Outcome(program.returncode, last_line)
+
+
+@contextlib.contextmanager
+def _supervise(program: programs.Program, may_continue: t.Callable[[], bool]) -> t.Iterator[None]:
+    """Wait for a program in its own process group. Kill the group when told to, or if this process is interrupted."""
+    over = threading.Event()
+
+    def watch() -> None:
+        while not over.wait(POLL_S) and may_continue():
+            pass
+        if program.returncode is None:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(program.pid, signal.SIGKILL)
+
+    thread = threading.Thread(target=watch)
+    thread.start()
+    try:
+        yield
+        program.wait()
+    finally:
+        over.set()
+        thread.join()
 
 
 __all__ = ["STEPS", "Outcome", "advise_on_steps", "find_secrets", "has_several_steps", "run"]

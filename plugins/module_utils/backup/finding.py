@@ -53,9 +53,12 @@ class Places:
         return min(copies, key=lambda backup: bool(backup["failed"]), default=None)
 
     def must_receive(self, name: str) -> bool:
-        """Tell whether a backup has to come from other storage: it is not here, or was sent and is corrupt here."""
+        """Tell whether a backup has to come from other storage: it is not here, or its log is corrupt here."""
         best = self.find(name)
-        return not best or bool(self.can_receive and best.get("corrupt_files") and best["sent"])
+        if not best:
+            return True
+        has_bad_log = any(not file.startswith("index/") for file in best.get("corrupt_files") or ())
+        return bool(self.can_receive and has_bad_log and best["sent"])
 
 
 def read_names(text: str) -> list[str]:

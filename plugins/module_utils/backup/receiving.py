@@ -8,6 +8,7 @@ import contextlib
 import os
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import commands, copying, mounts, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ConfigError,
@@ -38,10 +39,7 @@ def receive(backups: store.Store, name: str, command: str) -> store.Backup:
     mounts.require_mounted(str(backups.path))
     backups.create()
     with backups.unfinished(name) as directory:
-        outcome = commands.run(command, {"NAME": name, "BACKUP": str(directory)})
-        if outcome.code:
-            hint = HINT + commands.advise_on_steps(command)
-            raise ServiceError(f"exited with {outcome.code}: {outcome.last_line}", where=WHERE, hint=hint)
+        _download(backups, name, command, directory)
         backup = _find(directory, name)
         for part in (copying.DB, copying.INDEX):
             (backup.path / part).mkdir(0o700, exist_ok=True)  # object stores have no empty directories
@@ -63,6 +61,30 @@ def receive(backups: store.Store, name: str, command: str) -> store.Backup:
         backups.note_failure(name, corrupt)
     backups.note(name, store.SENT)
     return backup
+
+
+def _download(backups: store.Store, name: str, command: str, directory: Path) -> None:
+    """Run the command. The size is not known in advance, so stop it before it fills a disk that a node may use."""
+    before = free = backups.disk.measure_space(directory).free
+    reserve = min(copying.RESERVE_BYTES, before // 2)
+
+    def has_space() -> bool:
+        nonlocal free
+        free = backups.disk.measure_space(directory).free
+        step.add(max(0, before - free - step.done))
+        return free >= reserve
+
+    with meter.step(f"downloading backup {name}") as step:
+        outcome = commands.run(command, {"NAME": name, "BACKUP": str(directory)}, may_continue=has_space)
+    if outcome.code and free < reserve:
+        raise copying.NoSpace(
+            f"backup {name} does not fit: the download was stopped with {free // copying.MIB} MiB free",
+            where=str(backups.path),
+            hint="Nothing was kept. Add space, or set eventstore_backup_dir to another disk",
+        )
+    if outcome.code:
+        hint = HINT + commands.advise_on_steps(command)
+        raise ServiceError(f"exited with {outcome.code}: {outcome.last_line}", where=WHERE, hint=hint)
 
 
 def _find(directory: Path, name: str) -> store.Backup:

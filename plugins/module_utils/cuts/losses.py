@@ -120,7 +120,7 @@ def format_loss(loss: Loss, kept: Kept, sources: t.Iterable[Source] = ()) -> lis
             f"Dropped: {amount} up to {dropped['last']['time']}, and everything written after that",
         ]
     else:
-        lines = ["Dropped: no event so far, but all that is written until the stop"]
+        lines = ["Dropped: no events so far, plus anything written before shutdown"]
     lines += _format_deletions("Deletions undone", dropped)
     if shared < kept["end"]:
         lines.append(f"Comes back: the events from position {shared} to {kept['end']}, which the nodes do not have")

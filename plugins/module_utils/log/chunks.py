@@ -15,6 +15,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.links import open_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import HEADER_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import (
     FRAME_BYTES,
@@ -68,16 +69,6 @@ class Chunk(t.NamedTuple):
 def refuse(problem: str, where: object, hint: str = "Read the log of another node, or another backup") -> FormatError:
     """Return the error for a log that cannot be read."""
     return FormatError(problem, where=str(where), hint=hint, codes=[UNREADABLE])
-
-
-@contextlib.contextmanager
-def open_file(path: Path) -> t.Iterator[int]:
-    """Open a file of a node, whose account could have put a link or a pipe in its place."""
-    descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC)
-    try:
-        yield descriptor
-    finally:
-        os.close(descriptor)
 
 
 def read_chunk(path: Path) -> Chunk:

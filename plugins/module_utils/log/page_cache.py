@@ -8,7 +8,7 @@ import contextlib
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.links import open_file
 
 if t.TYPE_CHECKING:
     from pathlib import Path

@@ -277,7 +277,7 @@ class Log:
         return found[::-1]
 
     def _read_last_epoch(self) -> Epoch | None:
-        position = self._last_epoch
+        position = self._skip_later_epochs() if self.end <= self._last_epoch < self.written else self._last_epoch
         if 0 <= position < self.end:  # else unset or stale, as after a truncation
             try:
                 return self._read_epoch(position) if position >= self.start else None
@@ -288,6 +288,20 @@ class Log:
                 self._last_epoch = -1
         last = next((record for record in self.walk_back(self.end) if record.kind == EPOCH), None)
         return self._read_epoch(last.position) if last else None
+
+    def _skip_later_epochs(self) -> int:
+        """Follow the epochs behind a corrupt chunk back to the readable log: a search for one can take hours."""
+        position, names = self._last_epoch, sorted(filter(database.CHUNK.fullmatch, os.listdir(self.directory)))
+        with contextlib.suppress(FormatError, OSError):  # an epoch is in the corrupt chunk
+            while position >= self.end:
+                name = names[bisect.bisect(names, f"chunk-{position // self.chunks[0].size:06d}.~") - 1]
+                with open_chunk(read_chunk(self.directory / name), self.written) as reader:
+                    record = next(reader.walk(reader.seek(position)), None)
+                previous = records.parse_epoch(record).previous if record and record.position == position else position
+                if previous >= position:
+                    break
+                position = previous
+        return position
 
     def _read_epoch(self, position: int) -> Epoch:
         record = self.find_next(position)

@@ -15,7 +15,7 @@ MIB = 2**20
 
 def carry(transfers: Transfers, *, is_streamed: bool = True) -> None:
     played = transfers.play("es1", "fetched")
-    assert played.says("had to travel to the controller"), played.text
+    assert played.says("to the controller in"), played.text
     assert played.says("which is slow") != is_streamed, played.text
     shutil.rmtree(HOME / "backups")
     if is_streamed:

@@ -224,7 +224,7 @@ def test_an_interrupted_transfer_goes_on_by_itself(backup, tmp_path, lines):
     made = transfer.fetch(source, str(backup.path), str(tmp_path / "here"), 2, "es2")
     assert_same(made, backup)
     assert source.given == backup.size
-    assert sum("It was interrupted: es2: the connection ended" in line for line in lines) == 5
+    assert sum("interrupted, resuming in 0 s: es2: the connection ended" in line for line in lines) == 5
 
 
 @pytest.mark.parametrize("is_sound", [True, False])

@@ -6,8 +6,10 @@ from __future__ import annotations
 import json
 import shutil
 from pathlib import Path
+from unittest.mock import MagicMock
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import resuming, store
+from es_manager import jobs
 
 STORED = Path(__file__).parent / "stored/2.4.0/backups"
 
@@ -27,3 +29,14 @@ def test_the_journal_of_an_interrupted_backup(tmp_path: Path, monkeypatch) -> No
     monkeypatch.setattr(resuming.Partial, "_read_stamps", lambda _self, _name: stamps)  # git keeps no inodes or times
     files = resuming.Partial(store.Store(str(tmp_path), "orders"), "es1/database", {}).files
     assert {name: file.used for name, file in files.items()} == {"db/chunk-000000.000000": 1256}
+
+
+def test_the_settings_of_a_scavenge_without_backup_and_verification(tmp_path: Path, monkeypatch) -> None:
+    config, calls = tmp_path / "jobs.json", MagicMock()
+    config.write_text((STORED / "jobs.json").read_text().replace("/srv/lab/data", str(tmp_path)))
+    monkeypatch.setattr(jobs, "_look", lambda _settings: {"master": None})
+    monkeypatch.setattr(jobs, "back_up", calls.back_up)
+    monkeypatch.setattr(jobs.scavenge, "run", calls.scavenge)
+    assert jobs.main(["scavenge", "--config", str(config)]) == 0
+    calls.back_up.assert_not_called()
+    assert calls.scavenge.call_args.args[0].items() >= {"verify": False, "verify_rate": 50}.items()

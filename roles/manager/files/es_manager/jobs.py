@@ -35,7 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.http import tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import verifying
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record, verifying
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import (
     backup,
     calendar,
@@ -91,6 +91,12 @@ def main(arguments: t.Sequence[str]) -> int:
         raise
     print(text, file=sys.stderr if code else sys.stdout, flush=True)
     results.note(data, options.job, code, text)
+    if (
+        not code
+        and options.job == units.VERIFY
+        and any(record.read_faults(Path(node["data"])) for node in settings["nodes"])
+    ):
+        return units.FOUND_CORRUPTION
     return int(bool(code))
 
 

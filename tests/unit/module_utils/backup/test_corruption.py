@@ -280,3 +280,23 @@ def test_a_file_larger_than_the_buffers_is_copied_and_verified(tmp_path: Path) -
     with pytest.raises(disk.Corrupt):
         disk.copy_file(table, tmp_path / "bad", 2**40)
     assert (tmp_path / "bad").stat().st_size < file.size
+
+
+def test_a_download_is_stopped_before_it_fills_the_disk(node: Node, monkeypatch) -> None:
+    monkeypatch.setattr(disk.LOCAL, "measure_space", lambda path: disk.Space("", 0 if os.listdir(path) else 2**40))
+    with pytest.raises(ServiceError, match="does not fit"):
+        receiving.receive(node.backups, "name", 'touch "$BACKUP/big"; sleep 600 | cat')
+    assert os.listdir(node.backups.path) == []
+
+
+def test_a_scavenge_needs_space_for_chunks_that_are_linked_to_old_data(node: Node, monkeypatch) -> None:
+    db = node.database.path
+    files, old = scavenge.scavenge.NodeFiles(db, db / "no-index", db), db / "before-restore-1" / "chunk-000001.000009"
+    monkeypatch.setattr(files, "measure_free_bytes", lambda _directory: scavenge.scavenge.NEEDED_BYTES)
+    work = scavenge.scavenge.Scavenge(MagicMock(), MagicMock(version="24.10.4"), files)
+    old.parent.mkdir()
+    shutil.copy(node.locate(CHUNK), old.parent)
+    work.require_space()
+    os.link(node.locate(CHUNK), old)
+    with pytest.raises(ServiceError, match=r"Delete .*before-restore-"):
+        work.require_space()

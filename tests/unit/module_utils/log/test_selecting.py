@@ -154,3 +154,35 @@ def test_recent_metadata_are_found_without_reading_the_whole_log(
     assert count_bytes(lambda: finding.find_cut(log, snapshot)) < log.end / 10
     assert finding.find_cut(log, snapshot) == snapshot.value
     assert count_bytes(lambda: list(selecting.select(log, None, None, b"$$new").read())) < log.end / 10
+
+
+def test_the_epochs_before_a_missing_chunk_are_found_without_a_search(tmp_path: Path, monkeypatch) -> None:
+    writer, starts = logs.Writer(tmp_path, chunk_size=4096), []
+    for count in (5, 200, 50, 5):
+        starts.append(writer.position)
+        writer.elect()
+        for number in range(count):
+            writer.write(b"s", number)
+    (writer.close() / "chunk-000002.000000").unlink()
+    log = reading.Log(tmp_path, salvage=True)
+    del log.epochs
+    monkeypatch.setattr(log, "walk_back", None)
+    assert [epoch.position for epoch in log.epochs] == starts[:2]
+
+
+def test_only_chunks_that_were_not_cached_are_evicted(writer: logs.Writer, monkeypatch) -> None:
+    log, evicted = reading.Log(writer.directory), []
+    cold = log.chunks[1].path.stat().st_ino
+
+    def probe(descriptor: int, *_where: object) -> None:
+        if os.fstat(descriptor).st_ino == cold:
+            raise BlockingIOError
+
+    def advise(descriptor: int, _start: int, _length: int, advice: int) -> None:
+        if advice == os.POSIX_FADV_DONTNEED:
+            evicted.append(os.fstat(descriptor).st_ino)
+
+    monkeypatch.setattr(selecting, "WINDOW_BYTES", 1000)
+    monkeypatch.setattr(os, "preadv", probe)
+    monkeypatch.setattr(os, "posix_fadvise", advise)
+    assert (select(writer)[0], evicted) == (list(range(100)), [cold])
