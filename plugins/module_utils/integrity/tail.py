@@ -91,7 +91,7 @@ def _find_end(
     """Return ``end`` and ``written`` of the tail, and add to ``faults``."""
     active = _find_active(files, writer, chaser)
     walk = _walk(db, files, active, {writer, chaser})
-    is_chaser_valid = chaser in walk.passed or 0 <= chaser < active.start
+    is_chaser_valid = chaser in walk.passed or (0 <= chaser < active.start and not _is_inside_record(db, files, chaser))
     if writer in walk.passed and (chaser <= writer or not is_chaser_valid) and not active.fault:
         if not is_chaser_valid:
             faults[CHASER] = f"points to position {chaser}, where no record ends"
@@ -105,6 +105,13 @@ def _find_end(
     else:
         faults[active.name] = f"has a torn or corrupt record at position {walk.reached}; {WRITER} points to {writer}"
     return walk.whole, max(writer, chaser, walk.whole)
+
+
+def _is_inside_record(db: Path, files: t.Sequence[ChunkFile], position: int) -> bool:
+    for file in files:
+        if file.start < position < file.start + file.used and not (file.fault or file.is_scavenged):
+            return not any(read_records(db, file, position, is_exact=True))
+    return False
 
 
 def _walk(db: Path, files: t.Sequence[ChunkFile], active: ChunkFile, wanted: set[int]) -> _Walk:

@@ -118,3 +118,11 @@ def test_a_chunk_that_is_scavenged_during_the_listing_is_not_missing(db: Path, m
 
     monkeypatch.setattr(chunk_files, "describe", scavenge_first)
     assert [file.name for file in chunk_files.list_files(db) if file.fault] == []
+
+
+def test_a_chaser_may_lag_by_chunks_but_not_point_into_a_record(db: Path) -> None:
+    first_length = int.from_bytes((db / corruption.CHUNK).read_bytes()[128:132], "little") + 8
+    corruption.point(db / "chaser.chk", 5 * 131072 + first_length)
+    assert examine(db).faults == {}
+    corruption.shift(db / "chaser.chk", 1)
+    assert list(examine(db).faults) == ["chaser.chk"]
