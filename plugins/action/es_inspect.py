@@ -76,13 +76,17 @@ class ActionModule(HostAction):
             hint="Fetch a backup with eventstore_backup_fetch, and read it with es-manager.pyz inspect on Linux",
         )
 
-    def run_on_posix(self) -> Result:
+    def _read_params(self) -> Result:
         if "before" in self._task.args:  # until is set below, and an alias would override it
             self._task.args["until"] = self._task.args.pop("before")
         params = self.read_arguments(ARGUMENTS, **RULES)
         for name, point in zip(("since", "until"), inspecting.read_span(params)):
             if point and point.is_time:  # a duration must mean the same time in each part of an export
                 params[name] = self._task.args[name] = str(point)
+        return params
+
+    def run_on_posix(self) -> Result:
+        params = self._read_params()
         reachable = [host for host, found in params["located"].items() if "backups" in found]
         hosts = inspecting.order_hosts(params["located"], params["leader"]) or reachable or list(params["located"])
         if hosts and hosts[0] != self.host:

@@ -56,6 +56,7 @@ _READS_WITH = ("transform", "encryptionatrest", "licensing")
 _INDEX_OPTIONS = ("maxautomergeindexlevel", "indexbitnessversion", "useindexbloomfilters", "dblogformat")
 _INHERITED = (*_READS_WITH, *_INDEX_OPTIONS)
 # Ends the node when its standard input closes, which also happens if this process is killed.
+# The node gets 30 s to exit: a subshell cannot wait for its parent.
 _GUARD = (
     'exec 3<&0; (read -r _ <&3; trap "" TERM; kill 0; sleep 30; kill -9 0) >/dev/null 2>&1 & exec "$@" </dev/null 3<&-'
 )

@@ -117,7 +117,7 @@ class Log:
         while True:
             try:
                 return work()
-            except FormatError as error:  # noqa: PERF203
+            except FormatError as error:  # noqa: PERF203 -- once for each corrupt chunk
                 chunk = next((chunk for chunk in self.chunks if str(chunk.path) == error.where), None)
                 if chunk is None or chunk.is_encrypted or not chunk.path.exists():
                     raise
