@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Follows the README and the guides on hosts with systemd and OpenSSH, as an operator who has installed the tarball.
+"""Follows the README and the guides on hosts with systemd and OpenSSH, as an operator without root on the controller.
 
 Each command is read from its document, and runs in a shell on a terminal, so password prompts are real. The reader
 supplies only what a document cannot: the package, its checksum, the passwords, and the times of the incident.
@@ -156,10 +156,12 @@ def check_deployment(output: str) -> None:
 
 
 def follow_deployment_guide(venv: str) -> None:
+    """Install the last commit from a fresh clone, and deploy."""
     reader = Reader(read_blocks(DEPLOY, "yaml")[0], venv)
-    (tarball,) = HOME.glob("*.tar.gz")
+    run("git", "clone", "--quiet", "--depth=1", ROOT.as_uri(), HOME / "clone")
+    run("chown", "-R", OPERATOR, HOME / "clone")
     run("rm", "-r", HOME / ".ansible/collections")
-    commands = [command.replace("git+URL", tarball.name) for command in read_commands(DEPLOY)]
+    commands = [command.replace("git+URL", f"git+file://{HOME}/clone") for command in read_commands(DEPLOY)]
     outputs = {command: reader.enter(command) for command in commands}
     (site,) = (command for command in commands if ".site " in command and "--check" not in command)
     check_deployment(outputs[site])
@@ -199,6 +201,7 @@ def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
 
 
 def follow_readme_and_undo_guide(venv: str) -> None:
+    """Deploy from the installed tarball, make a mistake, and undo it in each way."""
     reader = Reader(read_readme_inventory(), venv)
     section = README.partition("## Deploy a new cluster")[2].rpartition("```")[2]
     outputs = [reader.enter(command) for command in re.findall(r"^    (\S.*)", section, re.MULTILINE)]
