@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Maintenance of exactly one slave, and only while the cluster can lose a node.
+# Maintenance of exactly one follower, and only while the cluster can lose a node.
 #   ansible-playbook examples/conditional.yml -i inventory
 # The first play chooses one host, and the second play works on that host only, regardless of forks, serial and --limit. A condition on
 # every host ("if the cluster can lose a node") would be true on all of them at the same time.
-- name: Choose one slave that the cluster can lose
+- name: Choose one follower that the cluster can lose
   hosts: eventstore
   gather_facts: false
   tasks:
@@ -20,7 +20,7 @@
         settle: 5
       run_once: true
 
-    - name: Choose the first machine without the master
+    - name: Choose the first host that is not the leader
       ansible.builtin.set_fact:
         conditional_host: "{{ ansible_facts.es_gossip.members | selectattr('in_sync')
           | rejectattr('host', 'equalto', ansible_facts.es_gossip.master.host) | map(attribute='host') | first | default('') }}"
@@ -33,7 +33,7 @@
           - conditional_nodes | length <= ansible_facts.es_gossip.can_lose
         fail_msg: >-
           Nothing was changed: the cluster can lose {{ ansible_facts.es_gossip.can_lose }} of its nodes, and
-          {{ conditional_host or 'a machine without the master' }} runs {{ conditional_nodes | length }} of those in sync
+          {{ conditional_host or 'a host that is not the leader' }} runs {{ conditional_nodes | length }} of those in sync
       vars:
         conditional_nodes: "{{ ansible_facts.es_gossip.members | selectattr('in_sync') | selectattr('host', 'equalto', conditional_host) }}"
       run_once: true
@@ -44,7 +44,7 @@
         groups: conditional_chosen
       changed_when: false
 
-- name: Work on the chosen slave
+- name: Work on the chosen follower
   hosts: conditional_chosen
   gather_facts: false
   tasks:

@@ -4,18 +4,18 @@ eventstore_cluster_name: orders
 eventstore_version: 26.0.4 # a release with long-term support
 eventstore_discovery: seeds
 eventstore_archive: "{{ inventory_dir }}/files/kurrentdb_{{ eventstore_version }}_amd64.deb"
-eventstore_archive_checksum: sha256:0000000000000000000000000000000000000000000000000000000000000000 # replace it with that of sha256sum FILE
+eventstore_archive_checksum: sha256:0000000000000000000000000000000000000000000000000000000000000000 # replace with the output of sha256sum FILE
 eventstore_certificates: "{{ inventory_dir }}/certificates"
 eventstore_database_options:
   RunProjections: All
 
 eventstore_backup_schedule: "02:30 UTC"
-eventstore_backup_dir: /var/backups/eventstore # put it on another disk than the data
-eventstore_backup_fetch: "{{ inventory_dir }}/backups" # where the playbook backup puts a copy
-# To survive the loss of all machines, send each scheduled backup elsewhere:
+eventstore_backup_dir: /var/backups/eventstore # use a different disk from the data
+eventstore_backup_fetch: "{{ inventory_dir }}/backups" # the backup playbook saves a copy here
+# To survive the loss of all hosts, send each scheduled backup off-site:
 # eventstore_backup_send: rclone copy "$BACKUP" "s3:backups/orders/$NAME"
 # eventstore_backup_receive: rclone copy "s3:backups/orders/$NAME" "$BACKUP"
-eventstore_scavenge_schedule: "Sun *-*-1..7 04:00 UTC" # removes deleted and expired events for good
+eventstore_scavenge_schedule: "Sun *-*-1..7 04:00 UTC" # permanently removes deleted and expired events
 eventstore_exporter_port: 9400
 
 eventstore_admin_password: "{{ vault_admin_password }}"
