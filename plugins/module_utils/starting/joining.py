@@ -11,6 +11,7 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import SEE_STATUS, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.members import REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
@@ -62,6 +63,10 @@ class Joining:
     def _is_copying(self, node: ServerView) -> bool:
         """Tell whether the log of this process of the node has grown. A clone has caught up, and waits for a place."""
         own = node.own
+        if not node.target and node.member and node.member.is_alive:  # only the gossip of the others describes it
+            own = node.member
+            if own.is_in_sync or own.state == REPLICA:
+                return True
         if not own or own.writer_checkpoint < 0:
             return False
         first = self._first_positions.setdefault(own.instance_id, own.writer_checkpoint)
