@@ -115,7 +115,7 @@ def check_new_nodes(
 def _report_outvoting(plan: Plan, with_data: t.Sequence[str], empty: t.Sequence[str], copy: Remedy) -> Problem:
     name, full = plan["cluster_name"], ", ".join(with_data)
     remove = Playbook("remove", {"stop_cluster": name, "database_remove_data": name}, _list_machines(with_data))
-    give_up = Remedy("To begin without any data", remove, Playbook("site"), discards=f"all events of {full}")
+    give_up = Remedy("To start with an empty database", remove, Playbook("site"), discards=f"all events of {full}")
     text = f"{', '.join(empty)} would start empty, and could be elected without {full}, which would delete its events"
     return Problem(EMPTY, text, "Nothing was changed", remedies=[copy, give_up])
 
@@ -126,12 +126,13 @@ def plan_recovery(
     checkpoints: Checkpoints,
     replicas: t.Collection[str] = (),
     corrupt: t.Mapping[str, t.Sequence[str]] | None = None,
+    given_up: t.Container[str] = (),
 ) -> dict[str, t.Any]:
     """Plan a recovery from the ``checkpoints`` of all machines that could be reached.
 
     The result has ``lines`` that explain it, the machines to start before there is quorum (``order``) and after it
     (``last``), and ``problems``, with which none is started. ``replicas``: the nodes that are deployed without a vote.
-    ``corrupt``: the corrupt files, by node.
+    ``corrupt``: the corrupt files, by node. ``given_up``: the hosts in ``start_empty``.
     """
     name = plan["cluster_name"]
     answer: dict[str, t.Any] = {"lines": [], "order": [], "last": [], "problems": []}
@@ -148,7 +149,7 @@ def plan_recovery(
         *(f"{node}: MISSING, its machine is unreachable" for node in survey.missing),
     ]
     lines += [
-        f"{_describe_position(replica, states, replica)}; a replica, which can lack acknowledged writes"
+        f"{_describe_position(replica, states, replica)}; a replica, which may be missing acknowledged writes"
         for replica in survey.replicas
     ]
     promoted = [each.name for each in survey.ranked if each.name in replicas or states.get(each.name) in READ_ONLY]
@@ -158,9 +159,9 @@ def plan_recovery(
         return {**answer, "lines": lines, "problems": [_report_writes_at_risk(plan, survey, size).facts()]}
     later = [*survey.empty, *survey.replicas]
     if corrupt:
-        full, later = _prefer_intact(full, corrupt, needed), _prefer_intact(later, corrupt, 0)
-        found = [report_corruption(files, node.partition("/")[0], node).facts() for node, files in corrupt.items()]
-        answer["corrupt"] = format_problem_lines(found)
+        full = _prefer_intact(full, corrupt, needed)
+        refilled, answer["corrupt"] = _plan_refills(survey, full, corrupt, given_up)
+        later = [*_prefer_intact(later, corrupt, 0), *refilled]
         lines += answer["corrupt"]
     hosts = _list_hosts(full)
     last = _list_hosts(later)  # replicas have no part in the quorum
@@ -171,10 +172,24 @@ def plan_recovery(
     running = [position for position in full if position.name in states]
     if len(running) >= needed:
         lines.append(
-            f"{len(running)} of them run and do not find each other; a start does not fix this. "
+            f"{len(running)} of them run and do not find each other; starting nodes will not fix this. "
             f"{Remedy('To see why', Playbook('status'))}"
         )
     return {**answer, "lines": lines, "order": hosts, "last": last}
+
+
+def _plan_refills(
+    survey: Survey, first: t.Container[Position], corrupt: t.Mapping[str, t.Sequence[str]], given_up: t.Container[str]
+) -> tuple[list[Position], list[str]]:
+    """Return the nodes that start empty once there is quorum, and the problem lines of those that stay corrupt."""
+    refilled = [each for each in (*survey.ranked, *survey.replicas) if each.host in given_up and each not in first]
+    names = {each.name for each in refilled}
+    found = [
+        report_corruption(files, node.partition("/")[0], node).facts()
+        for node, files in corrupt.items()
+        if node not in names
+    ]
+    return refilled, format_problem_lines(found)
 
 
 def _prefer_intact(ranked: t.Sequence[Position], corrupt: t.Container[str], needed: int) -> list[Position]:
@@ -208,13 +223,13 @@ def _list_machines(nodes: t.Iterable[str]) -> list[str]:
 
 def _report_replicas(plan: Plan, names: t.Sequence[str], reached: t.Container[str]) -> Problem:
     lost = [host for host in plan["hosts"] if host not in reached]
-    hint = "If the voters can run again, give all machines their former roles in the inventory, and recover the cluster"
+    hint = "If the voters can be brought back, restore the previous roles in the inventory and recover the cluster"
     if not lost and len(list_voting_nodes(plan)) == len(map_node_roles(plan)):
         hint += f". {PUT_LOST_BACK}"
     return Problem(
         "writes-at-risk",
-        f"nothing was started: the inventory gives a vote to {', '.join(names)}, which ran as read-only replicas. No "
-        "write has waited for a replica, so each of them can lack acknowledged writes",
+        f"nothing was started: the inventory gives a vote to {', '.join(names)}, which ran as read-only replicas. "
+        "Replication to them is asynchronous, so they may be missing acknowledged writes",
         hint,
         remedies=[advise_promotion(plan, lost)] if lost else [],
     )
@@ -300,8 +315,8 @@ def _advise_to_copy(
     commands += [Playbook("site")] if are_all_there else []
     source = ", ".join(full)
     purpose = (
-        f"If their data are permanently lost, the other nodes can copy those of {source}. new_cluster keeps these "
-        "data, and with the limit no leader is elected without them"
+        f"If their data is permanently lost, the other nodes can replicate from {source}. new_cluster keeps that "
+        "data, and --limit prevents an election without it"
     )
     return Remedy(purpose, *commands, discards=f"the last writes, if {source} had not received them")
 
@@ -313,11 +328,11 @@ def _advise_on_new_cluster(plan: Plan, survey: Survey, size: int) -> tuple[str, 
     if not survey.missing:
         return hint, [Remedy("To start a new cluster", Playbook("site"), discards=cost)]
     if _count_voters(plan, hosts) < quorum(size):
-        return "Start these machines, or install new ones with their names until a majority answers", []
+        return "Start these machines, or reinstall them under the same names, until a majority is reachable", []
     site = Playbook("site", {"quorum_until": "quorum", "new_cluster": name}, hosts)
     lost = ",".join(_list_machines(survey.missing))
     restore = Playbook("restore", {"backup_name": "latest", "stop_cluster": name, "lost": lost})
-    purpose = "If they never return, to start a new cluster without them and restore the latest backup"
+    purpose = "If they are permanently lost, to start a new cluster without them and restore the latest backup"
     remedy = Remedy(purpose, site, restore, discards=f"the data on {lost}, and {cost}")
     return "Start these machines, or restore a backup", [remedy]
 
