@@ -22,7 +22,7 @@ severities:
   certificate-warning:
     title: Only a warning when certificates are checked
     consequence: >-
-      The playbook prints a warning about the files in `eventstore_certificates`, and goes on.
+      The playbook prints a warning about the files in `eventstore_certificates` and continues.
   inventory:
     title: Playbooks refuse the inventory before they change anything
     consequence: >-
@@ -47,18 +47,18 @@ severities:
   start:
     title: A start of a node is refused
     consequence: >-
-      The task that would start a node fails, and the node's data stay as they are.
+      The task that would start a node fails, and the node's data is left unchanged.
   failure:
     title: A task fails after work has begun
     consequence: >-
       The playbook may already have changed or restarted something. Check the cluster with playbook `status` before you
-      go on.
+      continue.
 
 codes:
   address-absent:
     severity: [preflight]
     meaning: >-
-      A server is to listen on an IP address that no interface of the machine has.
+      A server is configured to listen on an IP address that no interface of the machine has.
     remedy: >-
       Correct `eventstore_int_ip` or `eventstore_ext_ip` of that host, or bring the interface up. The message lists the
       addresses that the machine has.
@@ -66,10 +66,10 @@ codes:
   address-moves:
     severity: [preflight]
     meaning: >-
-      The inventory has only the name of a machine, and that name now leads to another address than the one at which its
-      node is deployed.
+      The inventory has only the name of a machine, and that name now resolves to a different address from the one at
+      which its node is deployed.
     remedy: >-
-      Set `eventstore_int_ip` of that machine to the address that the node is to have.
+      Set `eventstore_int_ip` of that machine to the address that the node should use.
   address-twice:
     severity: [inventory]
     meaning: >-
@@ -136,21 +136,21 @@ codes:
       The backup is encrypted, and the node has encryption off, lacks one of its master keys, or has another key under
       that number.
     remedy: >-
-      Put the keys on all machines, set EncryptionAtRest and Licensing, and run playbook site first.
+      Put the keys on all machines, set `EncryptionAtRest` and `Licensing`, and run playbook `site` first.
   backup-missing:
     severity: [refusal]
     meaning: >-
-      No backup was named, or neither a machine, the controller nor the other storage has it.
+      No backup was named, or it was not found on the hosts, on the controller or in off-site storage.
     remedy: >-
-      Playbook backups lists the names. Set backup_name to one of them, or to latest.
+      Playbook `backups` lists the names. Set `backup_name` to one of them, or to `latest`.
   backup-not-mounted:
     severity: [refusal]
     meaning: >-
       The backup directory belongs on a disk that is not mounted. Backups would fill the file system below the mount
       point, so none is written or sent.
     remedy: >-
-      Mount the disk. If it is gone permanently, remove what the message names: the entry in `/etc/fstab`, the mount unit,
-      or the file in which the mount point was recorded.
+      Mount the disk. If it is gone permanently, remove what the message names: the entry in `/etc/fstab`, the mount
+      unit, or the file in which the mount point was recorded.
 
   backup-storage:
     severity: [refusal]
@@ -162,17 +162,17 @@ codes:
   backup-unknown:
     severity: [refusal]
     meaning: >-
-      It cannot be known whether the backup exists, or which one is the latest: a machine does not answer, other storage
-      cannot be listed, or the newest backup is, or may be, one that the old site has made after a promotion.
+      The playbook cannot tell whether the backup exists, or which one is the latest: a machine does not answer,
+      off-site storage cannot be listed, or the newest backup may have been taken by the old site after a failover.
     remedy: >-
-      Name the backup, or set eventstore_backup_list.
+      Name the backup, or set `eventstore_backup_list`.
   behind:
     severity: [stop]
     meaning: >-
       Enough nodes would remain after the stop, but too many of them are still catching up with the leader's log. With
       [no-majority], too few nodes would remain at all.
     remedy: >-
-      Wait some seconds, and run the playbook again. If the nodes do not catch up, run playbook `status`, and check
+      Wait a few seconds, and run the playbook again. If the nodes do not catch up, run playbook `status`, and check
       their disks and network.
 
   canary-unread:
@@ -181,8 +181,8 @@ codes:
       The leader acknowledged the canary, but 15 seconds later some nodes do not return it. Replication to these nodes
       is stalled or slow, whatever gossip says.
     remedy: >-
-      Stop no other node. Read the logs of the leader and of the nodes in the message; playbook `fetch_logs` downloads
-      them.
+      Do not stop any other node. Read the logs of the leader and of the nodes in the message; playbook `fetch_logs`
+      downloads them.
 
   canary-unwritten:
     severity: [failure]
@@ -190,16 +190,17 @@ codes:
       The leader did not acknowledge the canary, although the cluster looks healthy. Clients probably cannot write
       either, unless the message shows that only the user was rejected.
     remedy: >-
-      Stop no other node. Read the reason in the message and the log of the leader; playbook `fetch_logs` downloads it.
+      Do not stop any other node. Read the reason in the message and the log of the leader; playbook `fetch_logs`
+      downloads it.
 
   cannot-repair:
     severity: [refusal]
     meaning: >-
-      Playbook `repair` found no copy of a corrupt file that is safe to use. The message gives the reason for each node and
-      backup.
+      Playbook `repair` found no copy of a corrupt file that is safe to use. The message gives the reason for each node
+      and backup.
     remedy: >-
-      Bring back the hosts that could not be read, or scavenge the other nodes if they still have erased events. Otherwise
-      let the node replicate from scratch with `start_empty`, or restore a backup.
+      Bring back the hosts that could not be read, or scavenge the other nodes if they still have erased events.
+      Otherwise let the node replicate from scratch with `start_empty`, or restore a backup.
 
   cannot-resign:
     severity: [refusal]
@@ -212,8 +213,8 @@ codes:
   cannot-start:
     severity: [start]
     meaning: >-
-      The program of a service would not come up: its file or account is missing, a port or the database is in use, or a
-      certificate cannot be loaded. A running service is not stopped then.
+      A service would fail to start: its executable or account is missing, a port or the database is in use, or a
+      certificate cannot be loaded. A running service is left running.
     remedy: >-
       Correct each cause that the message names, and run the playbook again.
   certificate-denied:
@@ -316,8 +317,8 @@ codes:
   certificates-on-windows:
     severity: [refusal]
     meaning: >-
-      The directory for the certificates on a Windows machine did not take the permissions that keep the key private,
-      so the key was not sent.
+      Permissions could not be restricted on the certificate directory of a Windows machine, so the private key was not
+      sent.
     remedy: >-
       Set `eventstore_config_dir` to a directory on a drive with NTFS.
 
@@ -343,8 +344,8 @@ codes:
   claim-blocked:
     severity: [stop]
     meaning: >-
-      In a cluster without managers, a machine announces a stop by connecting to the other nodes from a reserved source
-      port. That connection failed, so two nodes could be stopped at the same time.
+      In a cluster without managers, a machine takes the restart lock by connecting to the other nodes from a reserved
+      source port. That connection failed, so two nodes could be stopped at the same time.
     remedy: >-
       In the firewalls, allow TCP between the nodes from the source ports that the message names.
 
@@ -360,15 +361,15 @@ codes:
   closed-directory:
     severity: [preflight]
     meaning: >-
-      The service account may not enter a parent of one of its directories, so the node could not write its data or its
-      log.
+      The service account has no permission to enter a parent of one of its directories, so the node could not write its
+      data or its log.
     remedy: >-
       Run `chmod o+x` on the directory that the message names, or choose another directory.
 
   cluster-dns:
     severity: [inventory]
     meaning: >-
-      The option `ClusterDns` is set to another name than `eventstore_cluster_dns`.
+      The option `ClusterDns` differs from `eventstore_cluster_dns`.
     remedy: >-
       Remove `ClusterDns` from the options, and set the name in `eventstore_cluster_dns` only.
 
@@ -402,7 +403,7 @@ codes:
   cluster-size-changes:
     severity: [preflight]
     meaning: >-
-      The inventory has another number of voting nodes than the `ClusterSize` with which the nodes run. Only playbook
+      The number of voting nodes in the inventory differs from the `ClusterSize` with which the nodes run. Only playbook
       `scale` changes the size in a safe order.
     remedy: >-
       Run playbook `scale`. If you have deleted machines from the inventory, first put them back with
@@ -415,7 +416,7 @@ codes:
       this node do not reach the real cluster.
     remedy: >-
       Stop the node, and correct its `ClusterSize`. If the other nodes form the cluster, move this node's data directory
-      away before you start it. Otherwise its data could replace those of the cluster.
+      away before you start it. Otherwise its data could replace the cluster's.
 
   cluster-size-unknown:
     severity: [preflight, refusal]
@@ -436,15 +437,15 @@ codes:
   copy-acts:
     severity: [inventory]
     meaning: >-
-      `eventstore_clone_of` says that this cluster is a clone of another one, but it has an archiver, or a plugin is not
-      turned off that would act on the systems of the original cluster: `Archive`, `AutoScavenge` or `Connectors`.
+      `eventstore_clone_of` says that this cluster is a clone of another one, but it has an archiver, or an enabled
+      plugin would act on the original cluster's external systems: `Archive`, `AutoScavenge` or `Connectors`.
     remedy: >-
       Remove the section that the message names from `eventstore_database_options` and `eventstore_environment`. Make an
       archiver `read_only`.
   cut-off:
     severity: [unhealthy]
     meaning: >-
-      A server answers the query, but other servers list it as dead in their gossip. This is normal for some seconds
+      A server answers the query, but other servers list it as dead in their gossip. This is normal for a few seconds
       after a start. From 20.6 on, a node that is in sync and dead to all others is reported as [dead-to-peers].
     remedy: >-
       If it persists, check the network and the firewalls from the other machines to the internal HTTP and TCP ports of
@@ -456,30 +457,32 @@ codes:
       A verification found files that fail their checksum, are missing, or differ from those of the other nodes. The
       node may serve wrong events, and may not survive a restart. It is not scavenged.
     remedy: >-
-      Run playbook `repair` with `--limit <host>`, and then playbook `verify_data`. Check the disk and memory of the host.
+      Run playbook `repair` with `--limit <host>`, and then playbook `verify_data`. Check the disk and memory of the
+      host.
 
   data-damaged:
     severity: [unhealthy, start, failure]
     meaning: >-
-      A node fails, or must not start, because a chunk or a checkpoint is missing or corrupt. The message names the file.
+      A node fails, or must not start, because a chunk or a checkpoint is missing or corrupt. The message names the
+      file.
     remedy: >-
-      Run playbook `repair` with `--limit <host>`, which replaces only that file. Or, if the other nodes have quorum, run
-      playbook `start` with `-e start_empty=<host>`: it moves all data aside, and the node replicates from scratch.
+      Run playbook `repair` with `--limit <host>`, which replaces only that file. Or, if the other nodes have quorum,
+      run playbook `start` with `-e start_empty=<host>`: it moves all data aside, and the node replicates from scratch.
 
   data-exchanged:
     severity: [preflight, start]
     meaning: >-
-      The data directory of a node holds other data than at its last run, and they could not be compared with those of
-      the other nodes, or its configuration is to move before they were. The same holds for the data of a replica
-      whose machine was reinstalled. If they differ, one side would delete its events.
+      A node's data was replaced since its last run, and either could not be compared with the other nodes or its
+      configuration would move before the comparison. This also applies to a replica whose machine was reinstalled. If
+      the databases differ, one side would delete its events.
     remedy: >-
-      Run playbook `start` on all machines, without `--limit`, so that the data are compared. To give up this node's
+      Run playbook `start` on all machines, without `--limit`, so that the data is compared. To discard this node's
       data while the others have quorum, add `-e start_empty=<host>`.
   data-left-behind:
     severity: [preflight, start]
     meaning: >-
-      The configuration would give a node another data directory, or an in-memory database, while its data are still in
-      the old directory. The node would start without them. With [data-missing], the data were not found at all.
+      The configuration would give a node another data directory, or an in-memory database, while its data is still in
+      the old directory. The node would start empty. With [data-missing], the data was not found at all.
     remedy: >-
       To move the data, run playbook `move_data`. If the change is a mistake, set `eventstore_data_dir`, `Db` or `MemDb`
       back. On Windows, stop the machine's services and move the directory yourself.
@@ -488,17 +491,17 @@ codes:
     severity: [unhealthy, preflight, start]
     meaning: >-
       A node had a database, and it is no longer there. Usually a disk is not mounted, or the directory was emptied.
-      With [data-left-behind], the data still exist in the old directory.
+      With [data-left-behind], the data still exists in the old directory.
     remedy: >-
-      Mount the disk, or move the data back. If they are lost and the other nodes have quorum, run playbook `start` with
+      Mount the disk, or move the data back. If it is lost and the other nodes have quorum, run playbook `start` with
       `-e start_empty=<host>`, and the node copies everything from the leader.
   data-newer:
     severity: [start]
     meaning: >-
       The data directory of a node was replaced by one that a newer version has used. The older server could damage
-      these data.
+      this data.
     remedy: >-
-      Put the node's own data back, or set `eventstore_version` to the version in the message. To give up these data
+      Put the node's own data back, or set `eventstore_version` to the version in the message. To discard this data
       while the other nodes have quorum, run playbook `start` with `-e start_empty=<host>`.
 
   data-twice:
@@ -513,7 +516,7 @@ codes:
   data-unreadable:
     severity: [preflight]
     meaning: >-
-      The checks could not find out where a node has its data, or could not read them. They cannot rule out that the
+      The checks could not find out where a node has its data, or could not read it. They cannot rule out that the
       node would start empty.
     remedy: >-
       Correct the file or the permissions that the message names. If the account may not read the data directory, run
@@ -541,8 +544,8 @@ codes:
   default-password:
     severity: [warning]
     meaning: >-
-      The user `admin` or `ops` still has the password `changeit`. Anyone who can reach the nodes can shut them down, and
-      as `admin` read and delete all data.
+      The user `admin` or `ops` still has the password `changeit`. Anyone who can reach the nodes can shut them down,
+      and as `admin` read and delete all data.
     remedy: >-
       Set `eventstore_admin_password`, and a password for `ops` in `eventstore_users`. Then run playbook `users`.
 
@@ -567,8 +570,8 @@ codes:
     meaning: >-
       A disk has no room for the next chunk of 256 MiB, or for the software. A node exits when it cannot create a chunk.
       Where the node is already deployed, `site` only warns, `rolling_restart` skips the machine, and upgrades are
-      refused. Nodes of 24.6.0 to 24.10.1 report the disk of `/` in place of that of their data, so `status` leaves them
-      out; the check of the machines in other playbooks sees the right disk.
+      refused. Versions 24.6.0 to 24.10.1 report the root file system instead of the data disk, so `status` skips them;
+      the preflight checks of other playbooks see the right disk.
     remedy: >-
       Free space on that disk, or enlarge it. To move an existing database to a larger disk, use playbook `move_data`: a
       changed directory alone would leave the data behind.
@@ -615,7 +618,7 @@ codes:
   drift:
     severity: [warning]
     meaning: >-
-      A node runs with another value of an option than the inventory has. Playbook `drift` fails on this code, and
+      A running node's option differs from the inventory (configuration drift). Playbook `drift` fails on this code, and
       playbook `status` does not.
     remedy: >-
       If the running value is right, put it into the inventory; always do so for `Db` and `Index`. Otherwise run
@@ -648,33 +651,34 @@ codes:
   even-cluster:
     severity: [inventory]
     meaning: >-
-      The inventory has an even number of voting nodes. Such a cluster tolerates no more failures than one with a node
-      less.
+      The inventory has an even number of voting nodes. Such a cluster tolerates no more failures than one with one node
+      fewer.
     remedy: >-
       Add or remove one voting node.
 
   fence-closed:
     severity: [preflight]
     meaning: >-
-      Firewall rules still keep out a machine that returns after a promotion. Its node is kept stopped.
+      Firewall rules still block a machine that is rejoining after a failover. Its node is kept stopped.
     remedy: >-
-      Remove the rules, and run playbook promote again.
+      Remove the rules, and run playbook `promote` again.
   fence-lost:
     severity: [preflight]
     meaning: >-
-      The inventory or the certificates have a port or a common name that would take away the fence of a promotion.
+      The inventory or the certificates have a port or a common name that would remove the fence that isolates the old
+      site.
     remedy: >-
       Use the port or the name that the message gives.
   fence-unreadable:
     severity: [preflight]
     meaning: >-
-      The file fence.json of a machine is damaged, or cannot be read.
+      A machine's `fence.json` is corrupt or unreadable.
     remedy: >-
       Copy it from another machine of the cluster.
   few-files:
     severity: [preflight]
     meaning: >-
-      The hard limit of open files is below 512 on a machine where the services do not run under systemd. A node does
+      The hard limit on open files is below 512 on a machine where the services do not run under systemd. A node does
       not start with so few.
     remedy: >-
       Raise `nofile` in `/etc/security/limits.conf`.
@@ -711,8 +715,8 @@ codes:
   foreign-data:
     severity: [preflight]
     meaning: >-
-      Files in a directory of the servers belong to another account than `eventstore_user`. The server might not be able
-      to write to them.
+      Files in a directory of the servers belong to an account other than `eventstore_user`. The server might not be
+      able to write to them.
     remedy: >-
       Run the `chown` command in the message while no service uses the files. If the services have always run under the
       other account, set `eventstore_user` to it.
@@ -783,16 +787,16 @@ codes:
   held:
     severity: [unhealthy, preflight, start]
     meaning: >-
-      A playbook has stopped this node, and keeps it stopped until its work is finished. That run is still going on, or
-      was interrupted. The message names the playbook and who ran it.
+      A playbook has stopped this node, and keeps it stopped until its work is finished. That run is still in progress,
+      or was interrupted. The message names the playbook and who ran it.
     remedy: >-
       Wait for that run. If it was killed, the message has the command that finishes it, with its arguments, and the one
       that abandons it: playbook `start` with `-e release_hold=<host>`.
   history-not-recorded:
     severity: [warning]
     meaning: >-
-      All nodes follow one leader, but the record of one names another restore than those of the others. It has returned
-      after a restore that left it out as lost, or an earlier release of the collection has refilled it. Its next start
+      All nodes follow one leader, but one node's history marker refers to a different restore. The node rejoined after
+      a restore that excluded it as lost, or was resynchronised by an earlier release of the collection. Its next start
       would be refused as [two-databases].
     remedy: >-
       Run playbook `start` while all nodes run. It corrects the record, and restarts nothing.
@@ -802,7 +806,7 @@ codes:
       A playbook had stopped and held a node, and before its next step someone has released the hold or taken it over.
       The node may have run since, so the step changes nothing.
     remedy: >-
-      Find out who else works on the cluster. Run playbook `status`, and then the playbook again.
+      Find out who else is working on the cluster. Run playbook `status`, and then the playbook again.
   http-prefix:
     severity: [inventory]
     meaning: >-
@@ -882,9 +886,9 @@ codes:
     severity: [unhealthy, stop, start]
     meaning: >-
       Files of a running node's log were deleted. The node still serves and acknowledges events from its open files, and
-      loses them when it exits. No playbook stops it, also not with `stop_cluster`.
+      loses them when it exits. No playbook stops it, not even with `stop_cluster`.
     remedy: >-
-      Do not stop the node, and do not reboot. Stop the clients that write, and run the command of the message, which
+      Do not stop the node, and do not reboot. Stop the clients that write, and run the command in the message, which
       copies the files from `/proc/PID/fd`. Then stop the service by hand, remove the cause, copy the files back, and
       run playbook `start`.
   log-unreadable:
@@ -905,7 +909,7 @@ codes:
   lost-node-runs:
     severity: [refusal]
     meaning: >-
-      The node of a machine that was declared lost runs, or could start at the next boot.
+      The node of a machine that was declared lost is running, or could start at the next boot.
     remedy: >-
       Correct `lost`, switch the machine off, or remove its node with `remove` and `--limit`.
   lost-unknown:
@@ -913,14 +917,15 @@ codes:
     meaning: >-
       `lost` names a machine that the inventory does not have, or the playbook does not read `lost`.
     remedy: >-
-      Use the names of the inventory, with commas. In other playbooks, leave machines out with `--limit`.
+      Use inventory host names, separated by commas. In other playbooks, leave machines out with `--limit`.
   machine-unreachable:
     severity: [unhealthy, refusal]
     meaning: >-
       `restore`, `scale` or `replace` needs a machine that does not answer. In playbook `status`, neither a machine nor
       its node answers.
     remedy: >-
-      Switch the machine on. If it never returns, run the command that the message shows, which has `-e lost=<host>`.
+      Switch the machine on. If it is permanently lost, run the command that the message shows, which has `-e
+      lost=<host>`.
   majority-lost:
     severity: [refusal]
     meaning: >-
@@ -971,7 +976,7 @@ codes:
   never-formed:
     severity: [unhealthy]
     meaning: >-
-      The nodes run, but each lists only itself in its gossip. They have not found each other. This is normal for some
+      The nodes run, but each lists only itself in its gossip. They have not found each other. This is normal for a few
       seconds after the first start.
     remedy: >-
       If it persists, check `GossipSeed`, or `DiscoverViaDns`, `ClusterDns` and `ClusterGossipPort`, on these machines.
@@ -996,10 +1001,10 @@ codes:
   no-ca:
     severity: [preflight]
     meaning: >-
-      The nodes use TLS, and the controller does not have the folder `ca` of `eventstore_certificates`, so it cannot ask
-      them.
+      The nodes use TLS, and the controller does not have the folder `ca` of `eventstore_certificates`, so it cannot
+      query them.
     remedy: >-
-      Fetch the certificate of the CA from a machine with the command that the message shows. It is no secret.
+      Fetch the certificate of the CA from a machine with the command that the message shows. It is not secret.
   no-canary:
     severity: [failure]
     meaning: >-
@@ -1034,8 +1039,8 @@ codes:
   no-drive:
     severity: [preflight]
     meaning: >-
-      A Windows machine does not have a drive that data, index, logs, configuration or software are to be on, or the
-      drive cannot be used. By default data and logs are on `d:`.
+      A Windows machine does not have a drive that is configured for data, index, logs, configuration or software, or
+      the drive cannot be used. By default data and logs are on `d:`.
     remedy: >-
       Bring the drive online, or set the variables that the message names to another drive.
   no-exec:
@@ -1074,8 +1079,8 @@ codes:
   no-lease:
     severity: [stop]
     meaning: >-
-      Too few managers answer to grant the lease, which prevents concurrent stops. A majority of them must grant it. With
-      [lease-held], somebody else holds it.
+      Too few managers answer to grant the lease, which prevents concurrent stops. A majority of them must grant it.
+      With [lease-held], somebody else holds it.
     remedy: >-
       Start the managers that the message names with playbook `start`. If they run, check the reason that the message
       gives for each one.
@@ -1171,7 +1176,7 @@ codes:
       KurrentDB 25.1 and 26.0 need the Visual C++ runtime on Windows, and neither the machine nor the archive has
       `vcruntime140_1.dll`.
     remedy: >-
-      Install Microsoft's Visual C++ Redistributable for x64 on the machine, or plan 26.1.0 or later.
+      Install Microsoft's Visual C++ Redistributable for x64 on the machine, or use 26.1.0 or later.
   no-seed:
     severity: [inventory]
     meaning: >-
@@ -1252,7 +1257,8 @@ codes:
     severity: [unhealthy]
     meaning: >-
       Fewer voting nodes are known than the cluster size says. The missing ones were never started, or have been down
-      for more than 30 minutes, after which gossip drops them, or run as replicas while playbook `promote` is half done.
+      for more than 30 minutes, after which gossip drops them, or run as replicas while playbook `promote` is
+      incomplete.
     remedy: >-
       Start the missing nodes with playbook `start`. Playbook `status` names them if the inventory lists all machines.
       If all nodes run, run playbook `promote`.
@@ -1309,10 +1315,10 @@ codes:
     severity: [failure]
     meaning: >-
       After a restart or a switchover, a node did not get back in sync in time, or the cluster did not become stable.
-      The playbook does not go on to another node.
+      The playbook does not continue with another node.
     remedy: >-
-      Stop no other node. Run playbook `status`, and read the log of the node that the message names. When the cluster
-      is healthy, run the playbook again.
+      Do not stop any other node. Run playbook `status`, and read the log of the node that the message names. When the
+      cluster is healthy, run the playbook again.
 
   not-cluster-wide:
     severity: [inventory]
@@ -1325,7 +1331,7 @@ codes:
     severity: [unhealthy]
     meaning: >-
       Playbook `status` has found no configuration for a planned node on its machine, as after a reinstallation. The
-      message says whether the data are there.
+      message says whether the data is there.
     remedy: >-
       Mount the data disk, if there is one, and run playbook `site`. For a machine without data, run the playbook that
       the message names: `replace` or `scale` if the cluster has quorum, and otherwise `recover`.
@@ -1357,7 +1363,7 @@ codes:
       A voting node answers, but is neither leader nor follower. Usually it is catching up after a start. It does not
       count for the quorum until then.
     remedy: >-
-      Wait while the number of bytes that it is behind falls. If that number or its state does not change, read the
+      Wait as long as its replication lag is decreasing. If the lag or its state does not change, read the
       node's log.
 
   not-itself:
@@ -1387,7 +1393,7 @@ codes:
   not-root:
     severity: [preflight]
     meaning: >-
-      The services are to run as `eventstore_user`, but Ansible's account is neither that user nor root.
+      The services should run as `eventstore_user`, but Ansible's account is neither that user nor root.
     remedy: >-
       Run the playbook with `--become`, or set `eventstore_user` to Ansible's account.
 
@@ -1398,7 +1404,7 @@ codes:
       playbook `take_over`, no systemd service runs the node that is to be taken over, or it runs in a container.
     remedy: >-
       Correct the cause, and run playbook `start` if the node does not start by itself. Before `take_over`, start the
-      node's existing service with `systemctl start`, or give it one as the guide to the take-over shows.
+      node's existing service with `systemctl start`, or give it one as the guide to taking over a cluster shows.
   not-settled:
     severity: [stop]
     meaning: >-
@@ -1454,21 +1460,20 @@ codes:
     severity: [unhealthy]
     meaning: >-
       After a promotion, machines of the old site are back, and their nodes still vote. With a majority they have their
-      own leader, and acknowledge writes that the new site never gets. The message names the valid site: that with the
-      newest history, or, if the machines cannot be read, the one that votes by the inventory.
+      own leader, and acknowledge writes that the new site never gets. The message names the valid site: the one with
+      the newest history or, if the machines cannot be read, the one that has the voters in the inventory.
     remedy: >-
       Point all clients to the valid site, and leave the fence as it is. With an inventory in which the valid site
-      votes, run playbook `promote` with `stop_cluster`. It puts the data of the old site aside, and makes replicas of
-      its nodes.
+      votes, run playbook `promote` with `stop_cluster`. It sets the old site's data aside and turns its nodes into
+      replicas.
   only-replicas:
     severity: [unhealthy]
     meaning: >-
-      No voter answers, and the read-only replicas that do have no leader. They serve reads and elect no leader. No
-      write has waited for them, so each can lack the last acknowledged writes.
+      No voter answers, and the read-only replicas that do have no leader. They serve reads but cannot elect a leader.
+      Replication to them is asynchronous, so they may be missing the last acknowledged writes.
     remedy: >-
-      If the voters can run again, start them with playbook `start`; then nothing is lost. If they never return,
-      exchange the roles in the inventory, and run playbook `promote` with `lost` and `stop_cluster`, as the message
-      shows.
+      If the voters can run again, start them with playbook `start`; then nothing is lost. If they are permanently lost,
+      swap the roles in the inventory, and run playbook `promote` with `lost` and `stop_cluster`, as the message shows.
   option-invalid:
     severity: [refusal]
     meaning: >-
@@ -1492,7 +1497,7 @@ codes:
   other-account:
     severity: [refusal]
     meaning: >-
-      Playbook `take_over` found that the node runs under another account than `eventstore_user`.
+      Playbook `take_over` found that the node runs under an account other than `eventstore_user`.
     remedy: >-
       Set `eventstore_user` to the account in the message. On Windows, let the former service run as LocalSystem first.
 
@@ -1524,7 +1529,7 @@ codes:
   other-option:
     severity: [refusal]
     meaning: >-
-      Playbook `take_over` found that the node runs with another value of an option than the inventory has. In contrast,
+      Playbook `take_over` found that an option of the running node differs from the inventory. In contrast,
       [other-options] is about JSON files on the machine.
     remedy: >-
       Put the running value into the inventory, as the message shows. If the message offers it and you want the change,
@@ -1547,7 +1552,7 @@ codes:
       version that its directory names.
     remedy: >-
       To keep the version, set `eventstore_version` to the one in the message. To upgrade, or to finish an interrupted
-      upgrade, run playbook `rolling_upgrade` or `full_stop_upgrade`. If you are sure that the data have the inventory's
+      upgrade, run playbook `rolling_upgrade` or `full_stop_upgrade`. If you are sure that the data has the inventory's
       version, add `-e preflight_last_version=<version>`.
 
   others-away:
@@ -1562,9 +1567,9 @@ codes:
     severity: [preflight]
     meaning: >-
       A machine has a node from before a promotion, or could have one. With new files or certificates, that node would
-      join the two sites.
+      reconnect the two sites.
     remedy: >-
-      Take the machine back with playbook promote, or leave it out with --limit.
+      Rejoin the machine with playbook `promote`, or exclude it with `--limit`.
   own-seed:
     severity: [inventory]
     meaning: >-
@@ -1576,10 +1581,10 @@ codes:
     severity: [preflight, start]
     meaning: >-
       A stopped service that this collection did not install, usually that of the vendor's package, has a database on
-      the machine or is set up to run this node. Going on could start a new, empty database beside the existing one.
+      the machine or is set up to run this node. Continuing could start a new, empty database beside the existing one.
     remedy: >-
-      To keep the data, start that service on all machines, and run playbook `take_over`. If nobody needs them, move
-      that service's configuration file away.
+      To keep the data, start that service on all machines, and run playbook `take_over`. If the data is not needed,
+      move that service's configuration file away.
 
   path-misread:
     severity: [preflight]
@@ -1608,10 +1613,11 @@ codes:
   pending-change:
     severity: [preflight, alert]
     meaning: >-
-      The inventory has a change, such as another directory, port or role, or a machine that leaves, and this playbook
-      does not make it. Playbook `status` reports a node that is deployed at another address than the one it has asked.
+      The inventory has a pending change that this playbook does not apply, such as a new directory, port or role, or a
+      machine being removed. Playbook `status` reports a node that is deployed at a different address from the one it
+      queried.
     remedy: >-
-      Finish the change with the playbook that the message names, or take it out of the inventory until then.
+      Apply the change with the playbook that the message names, or revert it in the inventory for now.
   plain-http:
     severity: [unhealthy]
     meaning: >-
@@ -1624,27 +1630,29 @@ codes:
   point-misnamed:
     severity: [refusal]
     meaning: >-
-      A variable such as until or restore_untill is passed, and restore_until is not. The whole backup would be restored,
-      without the events between it and that point.
+      A variable such as `until` or `restore_untill` was passed instead of `restore_until`. The whole backup would be
+      restored, without the events between it and that point.
     remedy: >-
-      Use restore_until. If the variable means something else, make it empty for this run.
+      Use `restore_until`. If the variable means something else, make it empty for this run.
   point-not-in-log:
     severity: [refusal]
     meaning: >-
-      No log on the machines or the controller has the point in `restore_until`. It is before the first record, after
-      the last one, a position at which no record begins or ends, or in a span that an earlier restore has replaced and
-      of which no log is left.
+      No log on the machines or the controller contains the restore target, `restore_until`. It is before the first
+      record, after the last one, a position at which no record begins or ends, or in a time range that an earlier
+      restore replaced and for which no log is left.
     remedy: >-
-      Playbook `backups` shows the spans of time that can be restored. Choose a time in one of them, or restore a whole
-      backup with `backup_name`. With both, `eventstore_backup_receive` brings that backup back and it is cut.
+      Playbook `backups` shows the time ranges that can be restored. Choose a time in one of them, or restore a whole
+      backup with `backup_name`. With both, `eventstore_backup_receive` downloads that backup, and it is restored up to
+      the target.
   point-scavenged:
     severity: [refusal]
     meaning: >-
       A scavenge may have removed events that the database still had at the point in `restore_until`. A node would start
       without them, and report no error.
     remedy: >-
-      Choose a time in the spans that playbook `backups` shows, or bring back a backup that was made between the point
-      and the scavenge. If that backup has scavenged chunks too, the same machine needs one from before the point.
+      Choose a time in the ranges that playbook `backups` shows, or retrieve a backup taken after the target time and
+      before the scavenge. If that backup has scavenged chunks too, the same machine needs one from before the target
+      time.
   port-clash:
     severity: [inventory]
     meaning: >-
@@ -1719,25 +1727,25 @@ codes:
   promote-archive:
     severity: [refusal]
     meaning: >-
-      The nodes have an archive, which both sites can use. At each start a node takes from the archive
-      what its log lacks.
+      The nodes have an archive, which both sites can use. At each start a node downloads the chunks that it is missing
+      from the archive.
     remedy: >-
       Revoke the lost machines' permission to read and write the archive, and add `-e archive_closed=<cluster name>`.
       Such a failover cannot be abandoned.
   promote-better-log:
     severity: [refusal]
     meaning: >-
-      A node that is not to vote has a better log than each planned voter, and would delete the difference. Or the best
-      log is corrupt.
+      A node that would be a replica is ahead of every planned voter, and would truncate the difference. Or the most
+      advanced log is corrupt.
     remedy: >-
-      Give it a vote in place of another node, repair it, or give up its data with `start_empty`.
+      Make it a voter instead of another node, repair it, or discard its data with `start_empty`.
   promote-leader-alive:
     severity: [refusal]
     meaning: >-
-      A leader is alive beside the nodes that would take over, or a voter that may return would be replaced.
+      A leader is still running outside the nodes that would take over, or a voter that may return would be replaced.
     remedy: >-
-      Move while all voters answer, which loses nothing. Or stop the voters that are left, and name the others in
-      `lost`.
+      Do a planned switchover while all voters are reachable, which loses nothing. Or stop the remaining voters, and
+      name the others in `lost`.
   promote-limited:
     severity: [refusal]
     meaning: >-
@@ -1747,26 +1755,26 @@ codes:
   promote-no-leader:
     severity: [refusal]
     meaning: >-
-      The cluster has no leader, but its voters are there, or the inventory gives no replica a vote.
+      The cluster has no leader, but its voters are still present, or the inventory promotes no replica.
     remedy: >-
-      Start the voters. If they are lost, exchange the roles in the inventory, and name their machines in `lost`.
+      Start the voters. If they are lost, swap the roles in the inventory, and name their machines in `lost`.
   promote-no-log:
     severity: [refusal]
     meaning: >-
-      No node that answers has a log from which the cluster could go on.
+      No node that answers has a log from which the cluster could continue.
     remedy: >-
-      Mount the disks of the replicas. If the data are lost, deploy a new cluster and restore a backup.
+      Mount the disks of the replicas. If the data is lost, deploy a new cluster and restore a backup.
   promote-old-site:
     severity: [refusal]
     meaning: >-
-      The inventory gives votes to nodes that lack the log of the cluster, as an inventory from before a promotion does.
+      The inventory lists voters that do not have the cluster's current log. It probably predates a failover.
     remedy: >-
-      Let these machines return as replicas first. `start_empty` gives up the data of the other site instead.
+      Rejoin these machines as replicas before you fail back. `start_empty` discards the other site's data instead.
   promote-unconfirmed:
     severity: [refusal]
     meaning: >-
-      Playbook `promote` would stop nodes without the check of their quorum, and the name of the cluster was not typed,
-      or is wrong.
+      Playbook `promote` would stop nodes without checking their quorum, and was not confirmed with the correct cluster
+      name.
     remedy: >-
       Read the logs and the steps that it has printed, and add `-e stop_cluster=<name>`.
   promote-unsupported:
@@ -1778,7 +1786,7 @@ codes:
   promote-voters-unknown:
     severity: [refusal]
     meaning: >-
-      The inventory lacks voters of the cluster, so no fence would be set against them.
+      Some of the cluster's voters are missing from the inventory, so they would not be fenced.
     remedy: >-
       Put their machines back with `eventstore_role: read_only`, and name them in `lost`.
   python-old:
@@ -1810,7 +1818,8 @@ codes:
   repair-loses-events:
     severity: [refusal]
     meaning: >-
-      The end of a node's log is torn or corrupt, and no running node is known to have the events that a cut would drop.
+      The end of a node's log is torn or corrupt, and no running node is known to have the events that truncating it
+      would drop.
     remedy: >-
       Start the other nodes first. If there are none, accept the loss with `-e repair_discard=<cluster name>`.
 
@@ -1834,25 +1843,25 @@ codes:
     severity: [warning, refusal]
     meaning: >-
       A read-only replica is more than 16 MiB behind the leader's log, so its clients read stale data. The quorum does
-      not depend on it. A backup of a replica is refused with this code if the replica does not get, within a minute,
-      what the leader had when the backup began.
+      not depend on it. A backup of a replica is refused with this code if the replica takes more than a minute to reach
+      the position that the leader had when the backup began.
     remedy: >-
       Check the disk and the network of that machine. Meanwhile, back up a voter.
   replica-leaderless:
     severity: [unhealthy, refusal]
     meaning: >-
-      The cluster has a leader, but a read-only replica does not follow it. This is normal for some seconds after an
+      The cluster has a leader, but a read-only replica does not follow it. This is normal for a few seconds after an
       election. A backup of such a replica is refused if it lacks writes.
     remedy: >-
       If it persists, read the replica's log, and check its network connection to the leader.
   restore-archive:
     severity: [refusal]
     meaning: >-
-      A node has the section Archive turned on, in its file, its environment or a JSON file, or one of these cannot be
-      read. It would take from the archive what the backup does not have.
+      A node has the section `Archive` enabled, in its file, its environment or a JSON file, or one of these cannot be
+      read. It would download events newer than the backup from the archive.
     remedy: >-
-      Restore a single node with --limit. To take the cluster back, turn the archive off on all machines first, and
-      later use a new bucket.
+      Restore a single node with `--limit`. To restore the whole cluster, turn the archive off on all machines first,
+      and later use a new bucket.
   restore-corrupt:
     severity: [refusal]
     meaning: >-
@@ -1864,7 +1873,7 @@ codes:
     meaning: >-
       The restored log has more chunks than the node may open. Up to 24.2, a node opens each chunk five times.
     remedy: >-
-      Raise LimitNOFILE in a drop-in of the unit, and run systemctl daemon-reload.
+      Raise `LimitNOFILE` in a drop-in for the unit, and run `systemctl daemon-reload`.
   restore-running:
     severity: [refusal]
     meaning: >-
@@ -1879,7 +1888,8 @@ codes:
     meaning: >-
       The files that a node needs for the restore do not fit beside its old data.
     remedy: >-
-      Add space, or remove old before-restore directories. With backup_name, restore_discard deletes the old data first.
+      Add space, or remove old `before-restore` directories. With `backup_name`, `restore_discard` deletes the old data
+      first.
   restore-undone:
     severity: [refusal]
     meaning: >-
@@ -1891,8 +1901,8 @@ codes:
   restore-unfinished:
     severity: [unhealthy, start]
     meaning: >-
-      A restore has begun to replace data, and has not seen the cluster healthy. It still runs, or has failed. A node
-      with a part of the new data is not started.
+      A restore started replacing data, but has not yet confirmed that the cluster is healthy. It is still running or
+      has failed. A partly restored node is not started.
     remedy: >-
       Run the command that playbook `status` shows. It keeps the events that were written since the nodes started.
   restored-before:
@@ -1908,24 +1918,24 @@ codes:
     severity: [preflight]
     meaning: >-
       A voter would become a read-only replica, or a replica a voter, without exactly one leader or with more possible
-      voters than ClusterSize.
+      voters than `ClusterSize`.
     remedy: >-
       Playbook `promote` changes roles in a safe order.
   role-differs:
     severity: [warning, refusal]
     meaning: >-
-      The cluster has quorum, but a node votes that the inventory has as a read-only replica, or the other way round. A
-      move to the other site has not begun or not finished, or the inventory is from before the move. Playbooks `scale`
-      and `replace` refuse to begin then.
+      The cluster has quorum, but a node's role (voter or read-only replica) differs from the inventory. A switchover or
+      failover is pending or incomplete, or the inventory predates it. Playbooks `scale` and `replace` refuse to run in
+      this state.
     remedy: >-
-      Run playbook `promote` to give the nodes the roles of the inventory. If a colleague has moved the cluster, use the
-      inventory of that move.
+      Run playbook `promote` to apply the roles in the inventory. If someone has failed over to the other site, use the
+      inventory from that failover.
   scale-unfinished:
     severity: [warning]
     meaning: >-
       Running nodes have different values of `ClusterSize`, because `scale` was interrupted.
     remedy: >-
-      Run `scale` again. To abandon a shrink, add `-e eventstore_leaving=false`. To abandon a growth, first set
+      Run `scale` again. To abandon scaling down, add `-e eventstore_leaving=false`. To abandon scaling up, first set
       `eventstore_leaving` for the new machines.
   scavenge-repeats-deletion:
     severity: [refusal]
@@ -1989,7 +1999,7 @@ codes:
   shared-machine:
     severity: [preflight]
     meaning: >-
-      A node of another cluster runs on a machine that playbook patch may reboot.
+      A node of another cluster runs on a machine that playbook `patch` may reboot.
     remedy: >-
       Stop that node with the inventory of its cluster, and patch this machine alone.
   shared-service:
@@ -1998,12 +2008,12 @@ codes:
       Playbook `take_over` would stop a systemd service and keep it from starting, but that service is not the node's
       own: it is cron, sshd, a supervisor or a boot script, or it runs other programs too.
     remedy: >-
-      Give the node a systemd service of its own, as the guide to the take-over shows. Then run `adopt` and `take_over`
-      again.
+      Give the node a systemd service of its own, as the guide to taking over a cluster shows. Then run `adopt` and
+      `take_over` again.
   single-node:
     severity: [refusal]
     meaning: >-
-      Playbook `scale` cannot make a cluster of a single node, or a single node of a cluster, while clients write.
+      Playbook `scale` cannot convert between a single node and a cluster without downtime.
     remedy: >-
       Schedule an outage. Make a backup, stop all nodes, and restore the backup on each machine of the new inventory.
 
@@ -2014,7 +2024,7 @@ codes:
       Empty nodes vote too, and could elect a leader that lacks acknowledged writes.
     remedy: >-
       Switch on all machines, and start the nodes that have data with playbook `recover`. Then run the playbook again
-      without `--limit`. Use `-e new_cluster=<cluster name>` only to give up all data that are not there now.
+      without `--limit`. Use `-e new_cluster=<cluster name>` only to abandon all data that is currently missing.
 
   subscription-no-consumer:
     severity: [warning]
@@ -2102,7 +2112,7 @@ codes:
   time-ambiguous:
     severity: [refusal]
     meaning: >-
-      The clock of a leader has stepped back, so the log passes the given time more than once.
+      A leader's clock was set back, so the given time occurs more than once in the log.
     remedy: >-
       Give one of the positions in the message in place of the time.
   tls-changes:
@@ -2144,8 +2154,8 @@ codes:
       The nodes of one cluster hold different databases, or some hold data from before a restore. When such nodes join,
       one side deletes its events.
     remedy: >-
-      Start no node until you know which database has the events that clients need. Playbook `status` shows how far each
-      log goes, and the commands that keep either database.
+      Do not start any node until you know which database has the events that clients need. Playbook `status` shows how
+      far each log goes, and the commands that keep either database.
 
   two-hops:
     severity: [refusal]
@@ -2192,7 +2202,7 @@ codes:
     meaning: >-
       The configuration file of a node is missing or cannot be read, so it is not known what the inventory would change.
     remedy: >-
-      Stop that machine with playbook stop and --limit, then run playbook site.
+      Stop that machine with playbook `stop` and `--limit`, then run playbook `site`.
   unknown-series:
     severity: [preflight]
     meaning: >-
@@ -2238,11 +2248,12 @@ codes:
   unsafe-index:
     severity: [inventory, preflight, refusal]
     meaning: >-
-      The directory of a node's index is that of its data, also through a link or a mount, or is another
-      planned directory, or has other files. At each start a node deletes every file there that is not a part of its
-      index.
+      A node's index directory is the same as its data directory (possibly through a link or mount) or another
+      configured directory, or contains unrelated files. At each start a node deletes every file there that is not a
+      part of its index.
     remedy: >-
-      Give `Index` a directory of its own, or remove the option, and run `move_data`. Move other files out of that directory.
+      Give `Index` a directory of its own, or remove the option, and run `move_data`. Move other files out of that
+      directory.
   user-refused:
     severity: [unhealthy]
     meaning: >-
@@ -2309,8 +2320,8 @@ codes:
       Playbook `recover` started nothing, because fewer than a majority of the nodes are reachable and have data. The
       missing nodes may hold acknowledged writes that no other node has.
     remedy: >-
-      Bring the missing machines back, and run the playbook again. If their data are permanently lost, restore a backup on
-      all machines, or continue from the remaining data with the commands in the message. Both can lose the latest
+      Bring the missing machines back, and run the playbook again. If their data is permanently lost, restore a backup
+      on all machines, or continue from the remaining data with the commands in the message. Both can lose the latest
       writes.
 
   writes-stop:

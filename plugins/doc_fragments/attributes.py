@@ -16,7 +16,7 @@ attributes:
     description: An action plugin of the same name does part of the work on the controller.
     support: full
   check_mode:
-    description: In check mode, says whether something would change, and changes nothing.
+    description: Can run in check mode (dry run) and report what would change without changing it.
     support: full
   diff_mode:
     description: With C(--diff), shows what changes, or would change in check mode.
@@ -39,6 +39,6 @@ attributes:
 options: {}
 attributes:
   safe_file_operations:
-    description: Replaces a file or directory in one step, so that no process reads an incomplete one.
+    description: Replaces files and directories atomically, so that no process reads an incomplete one.
     support: full
 """

@@ -10,22 +10,22 @@ class ModuleDocFragment:
     DOCUMENTATION = r"""
 options:
   endpoints:
-    description: The nodes of the cluster, unless O(cluster) has them. Managers are ignored.
+    description: The nodes of the cluster, if O(cluster) is not given. Managers are ignored.
     type: list
     elements: raw
   cluster_size:
     description: The cluster size, as C(ClusterSize) in the configuration of the nodes.
     type: int
   tls:
-    description: How to ask over TLS, as for M(eventstore.cluster.es_gossip_facts). By default, plain HTTP is used.
+    description: TLS settings, as for M(eventstore.cluster.es_gossip_facts). By default, plain HTTP is used.
     type: dict
     suboptions:
       ca:
-        description: A file or directory on the controller with the certificates of the CAs.
+        description: A file or directory on the controller with the CA certificates.
         type: path
         required: true
   user:
-    description: A user of the database.
+    description: The database user to log in as.
     type: str
     default: admin
   password:
@@ -39,11 +39,12 @@ attributes:
     CLUSTER = r"""
 options:
   cluster:
-    description: The cluster, as the plan of P(eventstore.cluster.es_plan#filter) has it in C(cluster).
+    description: The cluster's connection details. Pass the C(cluster) key of the plan from
+      P(eventstore.cluster.es_plan#filter).
     type: dict
     suboptions:
       name:
-        description: The name of the cluster, in messages and locks.
+        description: The cluster name, used in messages and locks.
         type: str
         required: true
       endpoints:
@@ -55,11 +56,11 @@ options:
         description: The cluster size, as C(ClusterSize) in the configuration of the nodes.
         type: int
       tls:
-        description: How to ask over TLS. By default, plain HTTP is used.
+        description: TLS settings. By default, plain HTTP is used.
         type: dict
         suboptions:
           ca:
-            description: A file or directory on the controller with the certificates of the CAs.
+            description: A file or directory on the controller with the CA certificates.
             type: str
             required: true
 """
@@ -76,12 +77,13 @@ options:
     type: path
     required: true
   cluster:
-    description: The cluster, as the plan of P(eventstore.cluster.es_plan#filter) has it in C(cluster).
+    description: The cluster's connection details. Pass the C(cluster) key of the plan from
+      P(eventstore.cluster.es_plan#filter).
     type: dict
     required: true
     suboptions:
       name:
-        description: The name of the cluster, in messages and locks.
+        description: The cluster name, used in messages and locks.
         type: str
         required: true
       endpoints:
@@ -93,15 +95,15 @@ options:
         description: The cluster size, as C(ClusterSize) in the configuration of the nodes.
         type: int
       tls:
-        description: How to ask over TLS. By default, plain HTTP is used.
+        description: TLS settings. By default, plain HTTP is used.
         type: dict
         suboptions:
           ca:
-            description: A file or directory on the controller with the certificates of the CAs.
+            description: A file or directory on the controller with the CA certificates.
             type: str
             required: true
       break_lease:
-        description: The owner of a lease to release first. The refusal names the owner.
+        description: Release the lease (restart lock) held by this owner first. The error message shows the owner.
         type: str
       owner:
         description: The owner of the lease. Set by the action plugin.
@@ -116,7 +118,7 @@ options:
     type: path
     default: /var/backups/eventstore
   executable:
-    description: The program of the node.
+    description: The server executable.
     type: path
     required: true
   version:
@@ -132,7 +134,7 @@ options:
     USERS = r"""
 options:
   users:
-    description: The users. Others stay as they are.
+    description: The users to manage. Unlisted users are left unchanged.
     type: list
     elements: dict
     default: []
@@ -142,10 +144,11 @@ options:
         type: str
         required: true
       password:
-        description: The password, required for a new user. That of a disabled user is not compared.
+        description: The password, required for a new user. A disabled user's password is not compared.
         type: str
       full_name:
-        description: The name for readers. By default it does not change, and a new user gets the login.
+        description: The display name. If omitted, an existing user's is left unchanged and a new user gets the login
+          name.
         type: str
       groups:
         description: All groups of the user, such as C($ops). By default they do not change, and a new user has none.

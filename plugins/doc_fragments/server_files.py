@@ -10,8 +10,8 @@ class ModuleDocFragment:
     DOCUMENTATION = r"""
 options:
   force:
-    description: Whether to replace a damaged file, which is not UTF-8 or does not have the form that the server reads.
-      By default such a file is refused, because it may contain something you need. Use V(true) with O(backup).
+    description: Whether to replace a file that is not valid UTF-8 or that the server could not parse. By default such a
+      file is refused, because it may contain something you need. Use V(true) with O(backup).
     type: bool
     default: false
   backup:

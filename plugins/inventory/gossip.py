@@ -9,11 +9,11 @@ name: gossip
 short_description: Inventory from a running Event Store cluster
 version_added: 2.0.0
 description:
-  - Asks one or more servers of a cluster for the other members, then asks all of them. The requests come from the
-    controller, over HTTP, or over HTTPS with O(tls).
+  - Discovers the members of a cluster from one or more of its servers, then queries all of them. The requests come from
+    the controller, over HTTP, or over HTTPS with O(tls).
   - The controller must reach the HTTP port of the servers, because Ansible has no connection to a machine while it
-    reads an inventory. If it has ssh only, list the machines in a file; the playbooks need no other port.
-  - Servers with the same internal IP address are one machine. Its host has that address as its name, unless an earlier
+    reads an inventory. If only SSH is allowed, list the machines in a file; the playbooks need no other port.
+  - Servers with the same internal IP address are one machine. The host is named after that address, unless an earlier
     inventory source has a host with this C(eventstore_int_ip), C(ansible_host) or name, which then gets the variables.
   - Each machine is in the group O(group) and in a group for each role that its servers have now, such as C(leader),
     C(follower), C(manager) or C(clone). C(master) and C(slave) have the same hosts as C(leader) and C(follower). A
@@ -21,12 +21,12 @@ description:
   - The hosts get the variables C(es_internal_ip), C(es_roles) (the groups of roles), C(es_state), C(es_version) and
     C(es_lag_bytes) of the first database node, and C(es_nodes) and C(es_manager) (entries of C(members) and C(managers)
     as M(eventstore.cluster.es_gossip_facts) returns them). New hosts also get C(ansible_host). The group O(group) gets
-    C(es_gossip), all that this module returns.
+    C(es_gossip), the complete facts of that module.
   - The name of the configuration file has to end in C(gossip.yml), C(gossip.yaml), C(eventstore.yml) or
     C(eventstore.yaml).
 notes:
-  - Ansible reads an inventory once, before the first play, and a role may have moved since then. If a task must run on
-    the leader, or must not, ask again with M(eventstore.cluster.es_gossip_facts).
+  - Ansible reads an inventory once, before the first play, and the leader may have changed since then. If a task must
+    run on the leader, or must not, query the cluster again with M(eventstore.cluster.es_gossip_facts).
 extends_documentation_fragment:
   - constructed
   - inventory_cache
@@ -38,13 +38,13 @@ options:
     choices: [eventstore.cluster.gossip]
   endpoints:
     description: HTTP addresses of servers, as V(IP:PORT) or V(NAME:PORT), with the external HTTP port. By default that
-      is 30778 for managers and 2113 for database nodes. All addresses of a name are asked. One server that answers is
+      is 30778 for managers and 2113 for database nodes. All addresses of a name are queried. One reachable server is
       enough.
     type: list
     elements: str
     required: true
   nameservers:
-    description: Name servers to ask instead of the system's, as IP or IP:PORT. Needs C(dnspython).
+    description: Name servers to use instead of the system's, as IP or IP:PORT. Needs C(dnspython).
     type: list
     elements: str
     default: []
@@ -60,7 +60,7 @@ options:
         type: str
         required: true
   user:
-    description: A user of the database, for nodes that show their gossip only to users
+    description: A database user, for nodes that show their gossip only to authenticated users
       (C(OverrideAnonymousEndpointAccessForGossip) is V(false)). Only with O(tls).
     type: str
     version_added: 2.1.0
@@ -69,7 +69,7 @@ options:
     type: str
     version_added: 2.1.0
   timeout:
-    description: Seconds for one round of requests, which asks all servers at once.
+    description: Timeout in seconds for one poll of all servers, which are queried in parallel.
     type: float
     default: 2.0
   group:

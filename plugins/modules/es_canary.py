@@ -11,14 +11,14 @@ short_description: Write a new event and read it from every node
 version_added: 2.0.0
 description:
   - Fails if the leader does not acknowledge a new event at once, or if a node that answers does not have it soon after.
-    A cluster can look healthy in gossip and still acknowledge no write.
+    A cluster can look healthy in gossip and still fail to acknowledge writes.
   - Writes one small event each time to the stream C(eventstore.cluster-canary).
-  - Needs events over HTTP, which nodes from 20.6 on have only with C(EnableAtomPubOverHttp).
+  - Requires the HTTP API for events, which from 20.6 on must be enabled with C(EnableAtomPubOverHttp).
 options:
   user:
     description: A user who may write to the stream.
   password:
-    description: The password of O(user). Without it, the event is written without a user, which 3.x and 4.x permit.
+    description: The password of O(user). Without it, the event is written anonymously, which 3.x and 4.x permit.
   required:
     description: Whether the task fails if the event is not written. If not, RV(event) is empty.
     type: bool

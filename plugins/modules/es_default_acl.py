@@ -17,8 +17,8 @@ description:
   - Nodes from 20.6 on need C(EnableAtomPubOverHttp=true). The module refuses nodes that run with C(Insecure), which
     enforce no ACL.
   - A user who may write the metadata of a stream can set its ACL, or truncate it. The module warns if
-    O(user_streams.write_metadata) is wider than another permission, if a name is neither a user nor a group, and if
-    stream policies replace ACLs.
+    O(user_streams.write_metadata) is granted more widely than another permission, if a name is neither a user nor a
+    group, and if stream policies replace ACLs.
 options:
   user_streams:
     description: The default ACL of all streams whose name does not begin with C($).
@@ -37,11 +37,11 @@ options:
         type: list
         elements: str
       read_metadata:
-        description: Users and groups that may read the metadata of a stream, which contain its own ACL.
+        description: Users and groups that may read the metadata of a stream, which contains its own ACL.
         type: list
         elements: str
       write_metadata:
-        description: Users and groups that may change these metadata, and so the ACL of the stream.
+        description: Users and groups that may change a stream's metadata, including its ACL.
         type: list
         elements: str
   system_streams:

@@ -8,14 +8,13 @@ module: es_distribution
 short_description: Unpack a version of the Event Store software next to the others
 version_added: 1.0.0
 description:
-  - Unpacks a zip, tar.gz or deb archive to a directory of its own, completely or not at all. If the archive has a
-    single top directory, unpacks the content of that directory.
+  - Atomically unpacks a zip, tar.gz or deb archive to a directory of its own. If the archive has a single top-level
+    directory, unpacks the content of that directory.
   - From a Debian package, unpacks only the files of the server, on any distribution. Nothing is installed, so versions
-    can exist side by side, and no script of the package starts or stops a service.
+    can exist side by side, and no package script starts or stops a service.
   - Refuses an archive with a wrong checksum, or one that could write outside the directory, before it writes anything.
   - Neither reads nor transfers the archive if the software is already installed. Without an archive, checks that it is.
-  - Also installs programs that consist of one file, such as the built-in manager, and creates the directories of the
-    services.
+  - Also installs single-file programs, such as the built-in manager, and creates the service directories.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.attributes.files
@@ -54,18 +53,18 @@ options:
     default: false
   url:
     description: URL of the archive, C(http) or C(https), from which the host downloads it. It must not contain a user
-      or a password, because it is shown. Use a C(.netrc) file of the user on the host instead.
+      or a password, because it appears in the output. Use a C(.netrc) file of the user on the host instead.
     type: str
   package:
     description: A package and its version, such as V(kurrentdb=26.1.2). C(apt-get) or C(dnf) fetches it from the
-      repositories of the host and checks signatures, after an update of its lists if it does not know the version. The
-      package is unpacked like an archive, not installed, so the previous version stays on the disk, and the names of
-      the vendor's packages do not matter.
+      repositories of the host and checks signatures, refreshing its package lists first if the version is not found.
+      The package is unpacked like an archive, not installed, so the previous version stays on the disk, and the names
+      of the vendor's packages do not matter.
     type: str
     version_added: 2.0.0
   copy_of:
-    description: A directory of the host that has this version of the software, such as V(/usr/share/eventstore) of an
-      installed package. It is copied with everything that was changed or added there, except data. For a program in
+    description: A directory on the host that contains this version of the software, such as V(/usr/share/eventstore) of
+      an installed package. It is copied with everything that was changed or added there, except data. For a program in
       V(/usr/bin), only the program and its libraries are copied.
     type: path
     version_added: 2.1.0
@@ -83,7 +82,7 @@ options:
     type: int
     default: 0
   programs:
-    description: Programs that consist of one file, executable for all users. V(absent) does not remove them.
+    description: Single-file programs to install, executable by all users. V(absent) does not remove them.
     type: list
     elements: dict
     default: []
@@ -103,8 +102,8 @@ options:
     description:
       - Directories of the services, parents first, created with mode 0750 for O(owner) and O(group). An existing
         directory keeps its mode.
-      - The module follows no link that O(owner) could have created, and does not change the owner of a directory that
-        contains files of other users.
+      - The module does not follow links that O(owner) could have created, and does not change the owner of a directory
+        that contains files of other users.
     type: list
     elements: path
     default: []
@@ -124,7 +123,7 @@ notes:
   - On Windows the archive is a zip, which the controller downloads from O(url). O(owner), O(group) and
     O(remote_src) are refused, and directories inherit their permissions. Only the session of an elevated administrator
     can remove a version, because no other session shows all processes.
-  - Not tested on Windows itself, but with Ansible's Windows connections against a simulated host.
+  - Tested with Ansible's Windows connections against a simulated host, not on real Windows.
 """
 
 EXAMPLES = r"""

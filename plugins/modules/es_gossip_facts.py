@@ -9,29 +9,30 @@ module: es_gossip_facts
 short_description: Query all servers of a cluster and report whether it has quorum
 version_added: 1.0.0
 description:
-  - Asks all given managers and nodes for their gossip at the same time, with one deadline for all, and returns the
-    state of the cluster as the fact C(es_gossip).
-  - Trusts no single answer. The cluster has quorum if exactly one node reports itself as leader, and enough nodes that
-    this leader knows report themselves as in sync with it. So the result is right even if a dead leader is still
-    listed, a frozen leader looks alive to others, a seed was never reached, or a node runs as a separate cluster.
-  - Runs on the controller by default, without a connection to the host of the task. That takes some milliseconds and
-    works for Windows hosts too. If the controller does not reach the servers, a Linux machine of the cluster sends
-    the queries for it, see the variable C(eventstore_query_from).
+  - Queries the gossip of all given managers and nodes in parallel, with a shared timeout, and returns the state of the
+    cluster as the fact C(es_gossip).
+  - The answers are cross-checked. The cluster has quorum if exactly one node reports itself as leader, and enough nodes
+    that this leader knows report themselves as in sync with it. The result is therefore correct even if a dead leader
+    is still listed, a frozen leader looks alive to others, a seed was never reached, or a node runs as a separate
+    cluster.
+  - Runs on the controller by default, without a connection to the host of the task. That takes a few milliseconds and
+    works for Windows hosts too. If the controller cannot reach the servers, a Linux machine of the cluster relays the
+    queries; see the variable C(eventstore_query_from).
   - Works with 3.x to 26.1, over plain HTTP or with O(tls).
 options:
   endpoints:
     description:
-      - The servers to ask, unless O(cluster) has them. List all nodes, because only nodes that answer count for the
-        quorum. The plan of P(eventstore.cluster.es_plan#filter) contains such a list.
+      - The servers to query, if O(cluster) is not given. List all nodes, because only nodes that answer count towards
+        the quorum. The plan of P(eventstore.cluster.es_plan#filter) contains such a list.
       - Each is a string C(HOST:PORT), or a dictionary with C(address) and optionally C(name) and C(host) (for
         messages), C(kind), C(internal), C(server_name) and C(cluster_size).
       - C(address) is the HTTP address, the external one if a node has two. Its host is an IP address or the name of one
         server.
-      - C(kind) is C(database) or C(manager). By default the answer shows it.
+      - C(kind) is C(database) or C(manager). By default it is detected from the response.
       - C(internal) is the address that identifies a server in gossip, up to 5.x the internal HTTP address and later the
-        advertised one. Set it if no answer may contain it, for example for a node that may be down.
-      - C(server_name) is the name or IP address that the certificate of the node must carry, if that is not the host of
-        C(address). It may carry C(cluster_dns) instead, if that is given too. Only with O(tls).
+        advertised one. Set it if it might not appear in any response, for example for a node that may be down.
+      - C(server_name) is the name or IP address that the node's certificate must cover, if that is not the host of
+        C(address). It may cover C(cluster_dns) instead, if that is given too. Only with O(tls).
       - C(cluster_size) is the C(ClusterSize) with which the node runs, if that is not O(cluster_size), for example
         while the size of a cluster changes.
     type: list
@@ -43,7 +44,7 @@ options:
     type: int
   tls:
     description: Use TLS, which nodes from 20.6 on need unless they run with C(Insecure). The certificate of each node
-      must be signed by O(tls.ca), and carry the host of the endpoint or its C(server_name). This check cannot be
+      must be signed by O(tls.ca), and cover the host of the endpoint or its C(server_name). This check cannot be
       switched off. No client certificate is sent.
     type: dict
     version_added: 2.0.0
@@ -52,14 +53,15 @@ options:
         description:
           - A file with certificates of CAs in PEM or DER form, or a directory with such files whose names end
             in C(.crt), C(.cert), C(.cer), C(.pem) or C(.der). The CAs of the system are not trusted.
-          - It is read on the machine that asks, see O(from). On the controller, a relative path is looked up like that
-            of a file to copy, and in the current directory.
+          - It is read on the machine that sends the queries; see O(from). On the controller, a relative path is looked
+            up like that of a file to copy, and in the current directory.
         type: path
         required: true
   user:
-    description: A user of the group C($ops) or C($admins), for gossip that is not open to all
-      (C(OverrideAnonymousEndpointAccessForGossip) is C(false)). Only with O(tls). Sent only to trusted nodes, and only
-      to a URL that has answered 401 without it. Nodes refuse a wrong password even where everyone may ask.
+    description: A user in the group C($ops) or C($admins), for nodes that do not allow anonymous gossip requests
+      (C(OverrideAnonymousEndpointAccessForGossip) is C(false)). Only with O(tls). The credentials are sent only to
+      trusted nodes, and only to a URL that has answered 401 without them. Nodes refuse a wrong password even where
+      anonymous access is allowed.
     type: str
     version_added: 2.0.0
   password:
@@ -67,26 +69,26 @@ options:
     type: str
     version_added: 2.0.0
   timeout:
-    description: Seconds for one sweep of all endpoints.
+    description: Timeout in seconds for one poll of all endpoints.
     type: float
     default: 2.0
   until:
     description:
-      - Repeat the sweep until this condition is true.
-      - V(none) makes one sweep, and never fails because of the cluster's state. Some advice is harmful if it is wrong
+      - Poll until this condition is true.
+      - V(none) polls once and never fails because of the cluster's state. Some advice is harmful if it is wrong
         (C(several-masters), C(cluster-size-one), C(gossip-not-ready), C(master-silent)). Before it gives such advice,
-        the module repeats the sweep for some seconds to see whether the problem persists.
+        the module keeps polling for a few seconds to see whether the problem persists.
       - V(answered) requires that every endpoint answers.
       - V(quorum) requires RV(ansible_facts.es_gossip.has_quorum).
       - V(healthy) requires RV(ansible_facts.es_gossip.healthy).
-      - V(steady) requires a stable cluster. It is healthy, and since the previous sweep there was no election, and no
+      - V(steady) requires a stable cluster. It is healthy, and since the previous poll there was no election, and no
         node started, exited or stopped answering. Use it with O(settle) to wait after a change.
     type: str
     choices: [none, answered, quorum, healthy, steady]
     default: none
   await_election:
     description:
-      - Whether O(until=none) waits up to 15 seconds for the end of an election, which in one sweep looks like a lost
+      - Whether O(until=none) waits up to 15 seconds for an election to finish, which in a single poll looks like a lost
         quorum. Use it if later tasks depend on the leader or the quorum.
       - The module does not wait if the nodes that answer follow one leader, or are too few to elect one.
     type: bool
@@ -97,8 +99,8 @@ options:
     type: float
     default: 60.0
   copying:
-    description: Whether to wait longer than O(wait_timeout) while a node copies data from the others and makes
-      progress. On the controller, the module then prints the progress after each O(wait_timeout).
+    description: Whether to wait longer than O(wait_timeout) while a node is catching up and making progress. On the
+      controller, the module then prints the progress after each O(wait_timeout).
     type: bool
     default: false
     version_added: 2.1.0
@@ -107,9 +109,8 @@ options:
     type: float
     default: 0.0
   watch:
-    description: Seconds for which the module repeats the sweep. RV(ansible_facts.es_gossip.watched) contains the events
-      in this time; the other facts are those of the last sweep. Not together with O(until), which watches while it
-      waits.
+    description: Seconds to keep polling. RV(ansible_facts.es_gossip.watched) contains the events of this period; the
+      other facts come from the last poll. Cannot be combined with O(until), which also records events while it waits.
     type: float
     default: 0.0
     version_added: 2.0.0
@@ -120,14 +121,15 @@ options:
     default: true
     version_added: 2.0.0
   try_default_password:
-    description: Whether to try the default password, V(changeit), on the leader, once for C(admin) and C(ops). If that
-      works, RV(ansible_facts.es_gossip.problems) has the advice C(default-password).
+    description: Whether to try the default password, V(changeit), on the leader, once each for C(admin) and C(ops). If
+      that works, RV(ansible_facts.es_gossip.problems) contains the warning C(default-password).
     type: bool
     default: false
     version_added: 2.0.0
   from:
-    description: The machine that sends the queries. V(target) is for networks in which only the hosts reach each other,
-      and needs Python on the host. If the task itself says V(controller), no machine sends them for the controller.
+    description: The machine that sends the queries. V(target) is for networks in which the servers are reachable only
+      from the hosts, and needs Python on the host. If the task explicitly sets V(controller), the queries are never
+      relayed.
     type: str
     choices: [controller, target]
     default: controller
@@ -213,9 +215,9 @@ ansible_facts:
           type: bool
         healthy:
           description: Whether the cluster has quorum, all answers agree, and RV(ansible_facts.es_gossip.problems)
-            contains only advice (C(clock-skew), C(versions-differ), C(old-member), C(unreached-seed),
-            C(replica-lagging), C(certificate-ends-soon), C(default-password)). M(eventstore.cluster.es_health) looks at
-            disks and projections too.
+            contains only warnings (C(clock-skew), C(versions-differ), C(old-member), C(unreached-seed),
+            C(replica-lagging), C(certificate-ends-soon), C(default-password)). M(eventstore.cluster.es_health) also
+            checks disks and projections.
           type: bool
         agreed:
           description: Whether all answers show the same live nodes in the same states, with one leader.
@@ -238,9 +240,10 @@ ansible_facts:
             - All nodes, in the order of O(endpoints), then nodes that are only in gossip.
             - C(asked) says whether the node is one of O(endpoints), C(answers) whether it answers, and C(is_alive)
               whether any server lists it as alive. C(lag_bytes) is null if it is unknown, and C(free_bytes) until
-              M(eventstore.cluster.es_health) has asked for it.
+              M(eventstore.cluster.es_health) has read it.
             - From 2.3.0 on, C(is_replica) says whether it is a read-only replica, and is null if no gossip lists the
-              node. C(lag_s) is to a replica what C(loss_s) is to RV(ansible_facts.es_gossip.standby).
+              node. C(lag_s) is a replica's lag in seconds, measured like C(loss_s) in
+              RV(ansible_facts.es_gossip.standby).
           type: list
           elements: dict
           sample:
@@ -261,10 +264,12 @@ ansible_facts:
           description:
             - The read-only replicas, or null if there are none. C(replicas) is their number, and C(answering) the
               number of those that answer.
-            - C(loss_s) is what a loss of all voters would cost now. The oldest write that the replica C(best) lacks is
-              at most so many seconds old; 0 means that it lacks none.
-            - Both are null if that is unknown. That is so without one leader, if no replica answers, and if none has
-              what the leader had at the first sweep. The module waits up to 2 seconds for that, or for O(watch).
+            - C(loss_s) is the data that would be lost if all voters failed now (the current RPO). It is an upper bound,
+              in seconds, on the age of the oldest write missing from the replica C(best). 0 means that no write is
+              missing.
+            - Both are null if there is not exactly one leader, if no replica answers, or if none has reached the
+              leader's position from the first poll. The module waits up to 2 seconds for that, or for the duration of
+              O(watch).
           type: dict
           sample: {replicas: 3, answering: 3, best: node4/database, loss_s: 0.05}
           version_added: 2.3.0
@@ -298,8 +303,8 @@ ansible_facts:
                  usages: [digitalSignature, keyEncipherment, serverAuth, clientAuth]}}
         watched:
           description:
-            - Events from the first sweep of O(watch) or O(until) to the last.
-            - C(calm_s) is how long the cluster has been stable at the last sweep, which means quorum under one leader
+            - Events from the first poll of O(watch) or O(until) to the last.
+            - C(calm_s) is how long the cluster has been stable at the last poll, which means quorum under one leader
               and epoch, and no node that started, exited or stopped answering. C(elections) counts new epochs and
               changes of the leader. C(two_masters_s) is the longest uninterrupted time with two leaders (split brain),
               and C(two_masters) names them. C(no_quorum_s) is the longest time without quorum.

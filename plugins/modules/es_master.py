@@ -23,7 +23,7 @@ options:
     default: 15.0
     version_added: 2.4.0
   user:
-    description: A user of the group C($admins) or C($ops).
+    description: A user in the group C($admins) or C($ops).
   password:
     description: The password of O(user). Only used over TLS.
   machine:

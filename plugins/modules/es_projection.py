@@ -10,19 +10,19 @@ module: es_projection
 short_description: Manage the projections of a cluster
 version_added: 2.1.0
 description:
-  - Creates, changes, stops and removes continuous projections. Asks the leader over HTTP, from the controller, and
-    changes only what differs. With C(--diff), shows the lines of a query that change.
-  - After a change of its query, a projection continues from its last checkpoint. It cannot do that if the query changes
-    from streams to C(fromAll), or from C(fromAll) to streams. Then the module changes nothing, unless O(reset) names
+  - Creates, changes, stops and removes continuous projections. Connects to the leader over HTTP from the controller,
+    and changes only what differs. With C(--diff), shows the lines of a query that change.
+  - When its query changes, a projection continues from its last checkpoint. It cannot do that if the query changes from
+    streams to C(fromAll), or from C(fromAll) to streams. In that case the module changes nothing, unless O(reset) names
     the projection.
   - Refuses an empty query, settings with which nodes cannot start a projection, and the removal of a system projection,
     before it changes anything.
   - The nodes need C(RunProjections=All).
 options:
   projections:
-    description: The projections. Others stay as they are, and so do options that you do not set. Apart from name,
-      query, file, emit and state, these are settings that the vendor's documentation describes. Nodes of 3.x do not
-      have them. To change one, the module stops the projection for a moment.
+    description: The projections to manage. Unlisted projections and omitted options are left unchanged. Apart from
+      name, query, file, emit and state, these are settings that the vendor's documentation describes. Nodes of 3.x do
+      not have them. To change one, the module briefly stops the projection.
     type: list
     elements: dict
     required: true
@@ -40,14 +40,15 @@ options:
           starts at the directory of the inventory, or else where Ansible looks for the files of a task.
         type: str
       emit:
-        description: Whether the query may write events. By default this does not change, and a new projection may not.
+        description: Whether the query may emit events. If omitted, an existing projection keeps its setting and a new
+          one cannot emit.
         type: bool
       track_emitted_streams:
         description: Whether the projection lists the streams that it writes to.
         type: bool
       projection_execution_timeout:
-        description: The milliseconds that the query may take for one event. Only newer versions have it for single
-          projections.
+        description: The time limit for processing one event, in milliseconds. Only newer versions support this setting
+          per projection.
         type: int
       checkpoint_after_ms:
         description: The minimum number of milliseconds between two checkpoints.
@@ -56,7 +57,7 @@ options:
         description: The number of handled events after which a checkpoint is written, 1 or more.
         type: int
       checkpoint_unhandled_bytes_threshold:
-        description: The number of bytes of other events after which a checkpoint is written, at least
+        description: The number of bytes of unhandled events after which a checkpoint is written, at least
           O(projections[].checkpoint_handled_threshold).
         type: int
       pending_events_threshold:
@@ -69,8 +70,8 @@ options:
         description: The maximum number of writes at the same time.
         type: int
       state:
-        description: Whether the projection runs, is stopped, or does not exist. Events that a removed projection has
-          written stay.
+        description: Whether the projection runs, is stopped, or does not exist. Removing a projection does not delete
+          the events that it emitted.
         type: str
         choices: [present, disabled, absent]
         default: present

@@ -10,16 +10,16 @@ module: es_subscription
 short_description: Manage the persistent subscriptions of a cluster
 version_added: 2.1.0
 description:
-  - Creates, changes and removes persistent subscriptions. Asks the leader over HTTP, from the controller, and changes
-    only what differs.
+  - Creates, changes and removes persistent subscriptions. Connects to the leader over HTTP from the controller, and
+    changes only what differs.
   - A changed subscription continues from its last checkpoint. Its consumers lose their connection and have to connect
     again.
   - Refuses persistent subscriptions to C($all), which nodes accept only from gRPC clients.
 options:
   subscriptions:
-    description: The persistent subscriptions. Others stay as they are, and so do settings that you do not set. A new
-      subscription gets the server's defaults for HTTP, which differ from those of the vendor's clients. It starts at
-      the first event, takes at most 10 consumers, and sends an event again after 10 seconds.
+    description: The persistent subscriptions to manage. Unlisted subscriptions and omitted settings are left unchanged.
+      A new subscription gets the server's defaults for HTTP, which differ from those of the vendor's clients. It starts
+      at the first event, allows at most 10 consumers, and retries an event after 10 seconds.
     type: list
     elements: dict
     required: true
@@ -29,7 +29,7 @@ options:
         type: str
         required: true
       group:
-        description: The name of the group of consumers.
+        description: The name of the consumer group.
         type: str
         required: true
       start_from:
@@ -47,11 +47,11 @@ options:
         description: How long a consumer may take before the event is sent again.
         type: int
       max_retry_count:
-        description: How many times an event is sent again before it is parked.
+        description: How many times an event is retried before it is parked.
         type: int
       max_subscriber_count:
-        description: The maximum number of consumers. Nodes before 3.6 do not show it, so they get it only with another
-          change.
+        description: The maximum number of consumers. Nodes before 3.6 do not report this setting, so it is applied only
+          together with another change.
         type: int
       buffer_size:
         description: The number of events to read ahead, more than O(subscriptions[].read_batch_size).
@@ -66,7 +66,7 @@ options:
         description: The minimum time between two checkpoints.
         type: int
       min_check_point_count:
-        description: The number of handled events that a checkpoint needs.
+        description: The minimum number of handled events before a checkpoint is written.
         type: int
       max_check_point_count:
         description: The number of handled events after which a checkpoint is written at once.

@@ -12,7 +12,7 @@ description:
   - A Windows service may listen on an HTTP URL only if the URL is reserved for its account. Event Store needs four
     reservations on each machine, for the internal and the external HTTP URL of the manager and of the node.
   - Compares permissions and accounts, not their names, so the language of Windows does not matter. Replaces a wrong
-    reservation, reads the new one, and restores the old one if the new one has no effect.
+    reservation, reads the new one back, and restores the old one if the new one has no effect.
   - Runs C(netsh http show urlacl), C(add) and C(delete) through the connection, and needs no Python on the host. The
     account of the connection must be an administrator.
   - Fails on Linux, which has no URL reservations.
@@ -28,7 +28,7 @@ options:
     elements: str
   user:
     description: The account for which the URLs are reserved. A SID, a name that the host can resolve, or the English
-      name of a built-in account, in any language of Windows.
+      name of a built-in account, which works in any Windows display language.
     type: str
     default: NT AUTHORITY\LOCAL SERVICE
   sddl:
@@ -53,10 +53,10 @@ extends_documentation_fragment:
 attributes:
   platform: {platforms: windows}
 notes:
-  - Reservations of other prefixes on the same ports stay, and RV(conflicts) reports them. Because of them, Windows can
-    refuse the URL to a node, or send requests to another process.
+  - Reservations of other prefixes on the same ports are left unchanged, and RV(conflicts) reports them. They can make
+    Windows refuse the URL to a node, or send requests to another process.
   - C(become) and C(async) are refused on Windows hosts, because they would have no effect.
-  - Not tested on Windows itself, but with Ansible's Windows connections against a simulated host.
+  - Tested with Ansible's Windows connections against a simulated host, not on real Windows.
 """
 
 EXAMPLES = r"""
@@ -86,7 +86,7 @@ sddl:
   type: str
   sample: D:(A;;GX;;;LS)
 conflicts:
-  description: Reservations of other prefixes on the same ports, each with the reason of the conflict.
+  description: Reservations of other prefixes on the same ports, each with the reason for the conflict.
   returned: success
   type: list
   elements: dict

@@ -10,14 +10,15 @@ module: es_user
 short_description: Manage the users of a cluster and replace the default passwords
 version_added: 2.0.0
 description:
-  - Creates, changes and removes users of the database. Asks the leader over HTTP, from the controller, and changes only
-    what differs. After a change, waits until every node that answers knows it.
+  - Creates, changes and removes database users. Connects to the leader over HTTP from the controller, and changes only
+    what differs. After a change, waits until every reachable node has applied it.
   - Works with 3.x to 26.1. Nodes from 20.6 on that run with C(Insecure) have no users.
-  - If O(user) still has the password of new clusters, V(changeit), replaces it with O(password) first.
-  - Returns and logs no password. Up to 5.x passwords go over plain HTTP, because these nodes have no TLS for it.
+  - If O(user) still has the default password, V(changeit), replaces it with O(password) first.
+  - Passwords are never returned or logged. Up to 5.x they are sent over plain HTTP, because these nodes have no TLS for
+    HTTP.
 options:
   user:
-    description: A user of the group C($admins), who changes the others.
+    description: The user to log in as. It must be in the group C($admins).
   password: {required: true}
   cluster_size: {version_added: 2.1.0}
   cluster: {version_added: 2.1.0}

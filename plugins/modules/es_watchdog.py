@@ -35,9 +35,9 @@ options:
     description: The permissions of the file. On Windows, the file inherits them from its directory. By default, a new
       file gets V(0644), and an existing file keeps its permissions.
 notes:
-  - The manager reads the file when it starts. This module restarts no manager.
+  - The manager reads the file when it starts. This module does not restart it.
   - On Windows, writes CRLF and no BOM. A file that differs only in these is not changed.
-  - Not tested on Windows itself, but with Ansible's Windows connections against a simulated host.
+  - Tested with Ansible's Windows connections against a simulated host, not on real Windows.
 """
 
 EXAMPLES = r"""
