@@ -174,8 +174,8 @@ def _make_arguments(plan: Plan, host: str, untried: t.Container[str] = ()) -> Re
     machine = plan["hosts"][host]
     if not machine["certificates"]:
         raise TaskFailure(
-            f"The plan has no certificates for {host}: its nodes run without TLS. "
-            "Nodes from 20.6 on have it, unless eventstore_tls is insecure"
+            f"The plan has no certificates for {host}: its nodes run without TLS. TLS is enabled from 20.6 on, unless "
+            "eventstore_tls is insecure"
         )
     return {
         "directory": machine["certificates"]["directory"],
@@ -195,6 +195,6 @@ def _require_valid(problems: t.Sequence[Problem]) -> list[str]:
     wrong = [problem for problem in problems if problem.code not in checks.ADVICE]
     lines = format_problem_lines([problem.facts() for problem in wrong or problems])
     if wrong:
-        text = "\n".join(["The certificates were given to no machine:", *lines])
+        text = "\n".join(["No certificates were installed:", *lines])
         raise TaskFailure(text, codes=[problem.code for problem in wrong])
     return lines

@@ -31,9 +31,9 @@ class ActionModule(HostAction):
         result = super().run_on_posix()
         if result.get("unattended_reboot"):
             result.setdefault("warnings", []).append(
-                f"{self.host} reboots by itself after updates, time: {result['unattended_reboot']} "
-                "(unattended-upgrades or dnf-automatic). It does not ask the cluster, and machines with the same time "
-                "go down together. Set Automatic-Reboot to false, or reboot = never, and run "
+                f"{self.host} reboots automatically after updates, time: {result['unattended_reboot']} "
+                "(unattended-upgrades or dnf-automatic). These reboots ignore the quorum, and machines with the same "
+                "schedule go down together. Set Automatic-Reboot to false, or reboot = never, and run "
                 f"{Playbook('patch')}"
             )
         if result.get("pinned_release"):

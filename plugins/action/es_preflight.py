@@ -137,7 +137,7 @@ class ActionModule(HostAction):
         given = {name: self.variables.get(name) for name in settings.SCHEDULES.values()}
         for name, schedule in self._templar.template(given).items():
             if schedule:
-                hint = "Leave it out for Windows machines"
+                hint = "Remove it for Windows machines"
                 result["problems"].append(
                     Problem("not-for-windows", f"{name} is set, and Windows has no timers", hint).facts()
                 )

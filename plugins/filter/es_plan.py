@@ -43,8 +43,9 @@ name: es_plan
 version_added: 1.0.0
 short_description: Plan an Event Store cluster from the inventory
 description:
-  - Turns the C(eventstore_*) variables of all machines of a cluster into one plan, with the options, seeds, files,
-    directories and ports of every node and manager. Role P(eventstore.cluster.preflight#role) documents the variables.
+  - Turns the C(eventstore_*) variables of all machines of a cluster into a plan, the cluster's desired state, with the
+    options, seeds, files, directories and ports of every node and manager. Role P(eventstore.cluster.preflight#role)
+    documents the variables.
 extends_documentation_fragment: eventstore.cluster.filters.machines
 positional: _input, hostvars
 options:
@@ -132,8 +133,8 @@ def _read_value(host: str, name: str, variables: t.Mapping[str, t.Any], hostvars
         hint = "Fix the variable in the inventory"
         if FACT.search(problem):
             hint = (
-                "This is a fact, and the playbooks gather none. Write ansible_host or the address itself, or run "
-                "Ansible's module setup before, with fact_caching"
+                "This is a fact, and the playbooks do not gather facts. Use ansible_host or the address itself, or "
+                "run the setup module first with fact_caching enabled"
             )
         raise TopologyError(problem, where=where, hint=hint) from None
 

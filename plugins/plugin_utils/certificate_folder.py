@@ -111,19 +111,19 @@ class Folder:
         if missing and not self._authority_key:
             text = f"there is no certificate for {', '.join(missing)}"
             hint = (
-                f"Put {BUNDLE} and {KEY} into a directory for each machine there; or {FOLDER}/{AUTHORITY_KEY}, the key "
-                "of your CA, to have them signed"
+                f"Put {BUNDLE} and {KEY} into a directory for each machine there; or {FOLDER}/{AUTHORITY_KEY}, the "
+                "key of your CA, to generate them"
             )
             create = Remedy("To create a CA", Playbook("certificates", {"new_ca": "true"}))
             return [Problem("certificate-missing", text, hint, self._root, [] if self._fence_name else [create])]
         if self._unfenced and not self._authority_key:
             text = (
                 f"the certificates of {', '.join(self._unfenced)} do not have the common name {self._fence_name}, "
-                "which keeps the nodes of a lost site out"
+                "which fences off the lost site"
             )
             hint = (
                 f"Put certificates of the same CA with that name there; or {FOLDER}/{AUTHORITY_KEY}, the key of the "
-                "CA, to have them signed"
+                "CA, to generate them"
             )
             return [Problem(LOST, text, hint, self._root)]
         return checks.find_certificate_problems(self._describe_cluster())

@@ -137,7 +137,7 @@ def _list_facts(gossip: ClusterFacts, names: Names, word: str, work: Cell) -> t.
     yield "To do", *work
     cost = overview.describe_standby(gossip)
     if cost:
-        yield "A loss of the voters would cost", cost.text, cost.tone
+        yield "Data loss on site failover (RPO)", cost.text, cost.tone
     versions = sorted({node["es_version"] for node in gossip["members"] if node["es_version"]})
     yield "Version", ", ".join(versions) or "unknown", DOUBTFUL if len(versions) != 1 else PLAIN
     skew = gossip["clock_skew_s"]

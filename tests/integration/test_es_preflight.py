@@ -652,7 +652,7 @@ def test_a_log_directory_that_the_account_cannot_enter(today, look):
     closed.mkdir(mode=0o700)
     given["directories"] = [*given["directories"], f"{closed}/log"]
     text = only(look(given), "closed-directory")
-    assert text == f"eventstore may not enter {closed}, and is to write to {closed}/log"
+    assert text == f"eventstore has no permission to enter {closed}, but must write to {closed}/log"
     closed.chmod(0o711)
     assert look(given)["problems"] == []
 
@@ -666,7 +666,7 @@ def test_a_machine_that_leaves_before_it_had_a_service_needs_no_account(today, l
 def test_a_home_for_dotnet(today, look):
     home = pwd.getpwnam("daemon").pw_dir
     text = only(look(today(eventstore_user="daemon")), "no-home")
-    assert text.startswith(f"the home of daemon, {home}, is no directory to which its services can write")
+    assert text.startswith(f"the home of daemon, {home}, is not writable by its services")
     me = {"eventstore_user": pwd.getpwuid(os.getuid()).pw_name}
     assert look(today(**me, eventstore_service_provider="process"))["problems"] == []
     assert codes(look(today(**me))) == ["no-home"]  # a unit may not write there

@@ -90,7 +90,7 @@ def test_status_and_drift_ask_where_the_nodes_are_deployed(site: Site) -> None:
     said = site.done(STATUS, *pending)
     assert "3 of 3 nodes in sync" in said
     assert "pending-change" in said
-    assert "runs with NodePort 2113, planned is 2213" in site.refused("playbooks/drift.yml", *pending)
+    assert "runs with NodePort 2113, but the inventory has 2213" in site.refused("playbooks/drift.yml", *pending)
 
 
 def test_a_lost_node_undoes_no_restore(site: Site) -> None:

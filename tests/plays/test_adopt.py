@@ -60,8 +60,8 @@ def test_an_option_that_no_node_runs_with_yet_is_named(gossip: Site, tmp_path: P
     finally:
         config.write_text(before)
     named = [line for line in (tmp_path / "adopted.yml").read_text().splitlines() if line.startswith("# - drift")]
-    assert [line.partition(" Write into the plan ")[0] for line in named] == [
-        f"# - drift: {gossip.net}.12/database: runs with StatsPeriodSec 30, planned is 77."
+    assert [line.partition(" Update the inventory to match the node,")[0] for line in named] == [
+        f"# - drift: {gossip.net}.12/database: runs with StatsPeriodSec 30, but the inventory has 77."
     ]
 
 

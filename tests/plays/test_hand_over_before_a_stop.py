@@ -60,7 +60,7 @@ def test_another_node_leads_before_the_leader_is_stopped(site: Site) -> None:
     said, gap_s = roll(site, "-e", "eventstore_admin_password=changeit")
     assert gap_s < STOPPING_S / 2, said
     assert "is stopped without a switchover" not in said
-    assert "the longest time in which no write was acknowledged was" in said
+    assert "the longest write outage was" in said
     assert "which can be stopped now" in said
 
 

@@ -71,7 +71,10 @@ def test_move_master_restarts_the_machine_of_the_master(cluster: Site) -> None:
 def test_drift_is_told_by_option_and_node(cluster: Site) -> None:
     assert "As planned: node1/database, node2/database, node3/database" in run(cluster, "drift", *ADMIN)
     other = ("-e", '{"eventstore_database_options": {"StatsPeriodSec": 61}}')
-    expected = r"drift: node1/database, node2/database, node3/database: runs with StatsPeriodSec \d+, planned is 61\. "
+    expected = (
+        r"drift: node1/database, node2/database, node3/database: "
+        r"runs with StatsPeriodSec \d+, but the inventory has 61\. "
+    )
     said = run(cluster, "drift", *ADMIN, *other, fails=True)
     assert re.search(expected, said)
     assert "eventstore.cluster.rolling_restart" in said
@@ -202,7 +205,7 @@ def test_the_operator_s_tasks_and_the_canary_are_around_each_turn(cluster: Site)
         f"http://{cluster.nodes[0]}/streams/eventstore.cluster-canary/0/forward/100", "-H", "Accept: application/json"
     )[1]
     assert len(json.loads(stream)["entries"]) > 20  # it writes during the turns, too
-    assert "the longest time in which no write was acknowledged was" in text
+    assert "the longest write outage was" in text
 
 
 def test_a_turn_that_fails_ends_the_roll_with_a_bundle(cluster: Site) -> None:

@@ -115,7 +115,7 @@ def _explain_unwritten(node: Target, reason: str) -> ServiceError:
     return ServiceError.of(Problem("canary-unwritten", text, _HINT, node.name, [_LOGS]))
 
 
-_HINT = "Stop no other node, and read the log of the leader"
+_HINT = "Do not stop any other node. Check the leader's log"
 _LOGS = Remedy("To download the logs", Playbook("fetch_logs"))
 
 __all__ = ["STREAM", "Pulse", "write_canary"]

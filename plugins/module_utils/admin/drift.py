@@ -17,21 +17,21 @@ if t.TYPE_CHECKING:
 
 # Of the class of change of an option, see config.options.CHANGES.
 _SITE = Playbook("site")
-_OR_KEEP = "Write into the plan what runs, or change the node"
+_OR_KEEP = "Update the inventory to match the node, or apply the inventory's value"
 # How an option changes -> the hint and the remedy.
 REMEDIES = {
-    "none": ("It has no effect on a node that runs", Remedy("To write the file", _SITE)),
-    "reload": ("The node takes the value from its file at a SIGHUP or a restart", Remedy("To write the file", _SITE)),
-    "restart": (_OR_KEEP, Remedy("To restart it with the planned value", _SITE, Playbook("rolling_restart"))),
+    "none": ("It has no effect on a running node", Remedy("To update the configuration file", _SITE)),
+    "reload": ("The node reloads this option on SIGHUP or restart", Remedy("To update the configuration file", _SITE)),
+    "restart": (_OR_KEEP, Remedy("To restart it with the inventory's value", _SITE, Playbook("rolling_restart"))),
     "cluster": (
         f"All nodes need the same value. {_OR_KEEP}",
-        Remedy("To stage the planned value for a stop and a start of the whole cluster", _SITE),
+        Remedy("To stage the inventory's value for a full cluster restart", _SITE),
     ),
 }
-SEEDS = ("A node reads its seeds when it starts, so it needs no restart for them", Remedy("To write the file", _SITE))
+SEEDS = ("Seeds are only used at startup, so no restart is required", Remedy("To update the configuration file", _SITE))
 # With another directory, the node would begin without its data or build its index again.
 _DATA = frozenset({"Db", "Index"})
-DATA = "Write into the plan what runs: with the planned directory, the node would start without its data"
+DATA = "Update the inventory to match the node: with the inventory's directory, the node would start without its data"
 # Only for the start of the process.
 _SKIPPED = frozenset({"Help", "Version", "WhatIf", "Config"})
 
@@ -47,7 +47,8 @@ def find_drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], w
         if name == record.OPTION and text.startswith(record.NAME_PREFIX):  # playbook promote has chosen it
             continue
         shown = (
-            f"runs with {name} {make_printable(text) or 'unset'}, planned is {make_printable(setting.raw) or 'unset'}"
+            f"runs with {name} {make_printable(text) or 'unset'}, but the inventory has "
+            f"{make_printable(setting.raw) or 'unset'}"
         )
         if name in _DATA:
             problems.append(Problem("drift", shown, DATA, where))

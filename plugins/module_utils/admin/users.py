@@ -86,7 +86,7 @@ def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]
             raise ConfigError("this user is listed twice", where=where, hint="Remove one of the entries")
         if user.name == admin and (user.state != PRESENT or (user.groups is not None and ADMINS not in user.groups)):
             raise ConfigError(
-                f"this is the user that changes the others; without {ADMINS} no one could change it back",
+                f"this user manages the others; without {ADMINS} it would be locked out",
                 where=where,
                 hint=f"Keep it present and in {ADMINS}, or set eventstore_admin_user to another administrator",
             )
@@ -97,7 +97,7 @@ def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]
 def _refuse_line_break(user: Wanted, where: str) -> None:
     if re.search(r"[\r\n]", user.password or ""):
         raise ConfigError(
-            "the password has a line break, so the one that was typed would not work",
+            "the password contains a line break, so it would not work when typed",
             where=where,
             hint="Nothing was changed. Encrypt it with ansible-vault encrypt_string --prompt, or with printf %s in "
             "place of echo; in YAML, write it on one line",
@@ -112,8 +112,8 @@ def require_readable(wanted: t.Iterable[Wanted], versions: t.Iterable[str]) -> N
             if unread and user.state == PRESENT and re.search(unread, f"{user.name}{user.password or ''}"):
                 characters = "ASCII characters without a colon" if ":" in unread else "ASCII characters"
                 raise ConfigError(
-                    f"nodes of {version} read only {characters} when a user logs in, and the name or the password of "
-                    f"{user.name} has others: {user.name} would be locked out",
+                    f"nodes of {version} accept only {characters} at login, and the name or the password of "
+                    f"{user.name} contains other characters: {user.name} would be locked out",
                     where=f"users, {user.name}",
                     hint="Nothing was changed. Use another one, or upgrade to 23.10 or later first",
                 )
@@ -236,7 +236,7 @@ class Users:
         ).last
         if late:
             raise GossipError(
-                f"user {wanted.name} was changed, but {AGREE_S:g} s later these nodes do not know it: "
+                f"user {wanted.name} was changed, but {AGREE_S:g} s later these nodes have not applied the change: "
                 f"{', '.join(late)}",
                 hint="Check that they replicate from the leader",
                 remedies=[SEE_STATUS],

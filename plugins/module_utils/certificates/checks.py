@@ -39,8 +39,8 @@ SIGNATURE, AGREEMENTS = "digitalSignature", frozenset({"keyEncipherment", "keyAg
 SERVER, CLIENT = "serverAuth", "clientAuth"
 
 HINT_OF_USAGES = (
-    "Get one with the key usages digitalSignature and keyEncipherment, and the extended key usages serverAuth and "
-    "clientAuth"
+    "Use a certificate with the key usages digitalSignature and keyEncipherment, and the extended key usages "
+    "serverAuth and clientAuth"
 )
 
 SERVER_ONLY = "DisableClientAuthEkuValidation"  # for public CAs, which do not issue clientAuth any more
@@ -146,9 +146,9 @@ def find_key_fault(text: str, version: str) -> str:
     if not lines:
         return "is empty"
     if lines[0] not in headers:
-        return f"does not begin with {' or '.join(headers)}: no other line, blank or not, may come first"
+        return f"does not begin with {' or '.join(headers)}: nothing may precede it, not even a blank line"
     if not lines[-1].startswith("-----END "):
-        return "has another line, blank or not, after the end of the key"
+        return "has an extra line, possibly blank, after the end of the key"
     return ""
 
 
@@ -159,7 +159,7 @@ def _check_cas(cluster: Cluster) -> t.Iterator[Problem]:
     if not cluster.authorities:
         yield Problem(
             REFUSED,
-            "no node starts without the certificate of a CA that it trusts",
+            "nodes cannot start without a trusted CA certificate",
             "Put the certificate of the nodes' CA into the folder ca, in a file whose name "
             "ends in .crt, .cert, .cer, .pem or .der, in lower case",
         )
@@ -167,14 +167,15 @@ def _check_cas(cluster: Cluster) -> t.Iterator[Problem]:
         if not certificates:
             yield Problem(
                 REFUSED,
-                "no node starts with this file among the CAs: it holds no certificate that can be read",
+                "nodes cannot start with this file among the CAs: it holds no certificate that can be read",
                 "Remove it from the folder, or fix it",
                 path,
             )
         elif not certificates[0].is_self_signed:
             yield Problem(
                 REFUSED,
-                f"no node starts with this file among the CAs: the {certificates[0].certificate} is not self-signed",
+                f"nodes cannot start with this file among the CAs: the {certificates[0].certificate} is not "
+                "self-signed",
                 "Keep only root certificates there. An intermediate CA's certificate belongs in node.crt, after the "
                 "node's own",
                 path,
@@ -206,10 +207,12 @@ def _check_start(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         )
     for seen in chain:
         if seen.certificate.ends <= cluster.now:
-            yield Problem(REFUSED, f"the node would not start: the {seen.certificate} has expired", "Get a new one")
+            yield Problem(
+                REFUSED, f"the node would not start: the {seen.certificate} has expired", "Renew the certificate"
+            )
         if seen.certificate.begins > cluster.now:
             text = f"the node would not start: the {seen.certificate} is not yet valid"
-            yield Problem(REFUSED, text, "Check the clock of the controller, or get a new one")
+            yield Problem(REFUSED, text, "Check the controller's clock, or reissue the certificate")
     is_read = node.reserved_name and not server_traits.traits(cluster.version).shared_name
     if is_read and not _is_named(cluster, node.leaf.common_name, node.reserved_name):
         yield Problem(
@@ -270,8 +273,8 @@ def _check_names(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         yield Problem(
             DENIED,
             f"the other nodes connect to {', '.join(missing) or 'it'}, which its {node.leaf.certificate} does not name",
-            "Get one that has each name and address among its alternative names; or let each machine advertise a name "
-            "that it covers, such as es1.example.org with *.example.org (eventstore_advertise_host)",
+            "Use a certificate with every name and address as a subject alternative name (SAN); or have each machine "
+            "advertise a name that it covers, such as es1.example.org with *.example.org (eventstore_advertise_host)",
         )
 
 
@@ -282,15 +285,15 @@ def _check_client_names(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         yield Problem(
             CLIENTS,
             f"clients are told to connect to {', '.join(missing)} (AdvertiseHostToClientAs), which the "
-            f"{node.leaf.certificate} does not name: they refuse it",
-            "Get a certificate that has this name, too, or change the option",
+            f"{node.leaf.certificate} does not cover, so they will reject it",
+            "Add this name to the certificate, or change the option",
         )
     addresses = [name for name in _find_uncovered(node, node.names) if is_ip(name)]
     if addresses and not node.client_names and not any(_check_names(cluster, node)):
         yield Problem(
             CLIENTS,
-            f"clients are told to connect to {', '.join(addresses)}, which the {node.leaf.certificate} does not name: "
-            "those that verify it refuse it",
+            f"clients are told to connect to {', '.join(addresses)}, which the {node.leaf.certificate} does not "
+            "cover, so clients that verify it will reject it",
             "Set AdvertiseHostToClientAs to a name of each machine that the certificate covers",
         )
 
@@ -309,7 +312,7 @@ def _check_strength(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         yield Problem(
             DENIED,
             f"nothing could connect to the node: its {node.leaf.certificate} has {what}",
-            f"Get one with an RSA key of at least {MIN_BITS} bits and a signature with SHA-256",
+            f"Use a certificate with an RSA key of at least {MIN_BITS} bits and a SHA-256 signature",
         )
 
 
@@ -333,8 +336,8 @@ def _advise_on_common_names(version: str) -> str:
     same = "Get certificates with the same common name for all nodes"
     if server_traits.traits(version).shared_name:
         return (
-            f"{same}, and set CertificateReservedNodeCommonName to that name unless it is {COMMON_NAME}. Or upgrade to "
-            f"23.10 or later: {version} compares the option letter by letter, also a wildcard"
+            f"{same}, and set CertificateReservedNodeCommonName to that name unless it is {COMMON_NAME}. Or upgrade "
+            f"to 23.10 or later: {version} compares the option literally, even a wildcard"
         )
     return f"{same}, or set CertificateReservedNodeCommonName on all of them to a wildcard such as *.es.example.org"
 
@@ -344,13 +347,14 @@ def _check_usages(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
     if missing and server_traits.traits(cluster.version).key_usages:
         yield Problem(
             DENIED,
-            f"the other nodes do not accept it as a node: its {node.leaf.certificate} is not for {missing}",
+            f"the other nodes do not accept it as a node: its {node.leaf.certificate} is not valid for {missing}",
             advise_on_usages(cluster.version, missing.split(" and ")),
         )
     elif missing:
         yield Problem(
             USAGES,
-            f"from 24.2 on the others do not accept it as a node: its {node.leaf.certificate} is not for {missing}",
+            f"from 24.2 on the others do not accept it as a node: its {node.leaf.certificate} is not valid for "
+            f"{missing}",
             f"Before an upgrade: {HINT_OF_USAGES[0].lower()}{HINT_OF_USAGES[1:]}",
         )
 
@@ -379,7 +383,7 @@ def _check_expiry(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
             yield Problem(
                 ENDS_SOON,
                 f"{int(left_s // 86400)} days are left until the {seen.certificate} expires",
-                "Get a new one",
+                "Renew the certificate",
                 remedies=[Remedy("Then", Playbook("renew_certificates"))],
             )
 

@@ -49,9 +49,9 @@ def advise_to_fetch_cas(directory: str, looks: t.Mapping[str, t.Mapping[str, t.A
         if commands:
             return Problem(
                 "no-ca",
-                f"the controller has no {directory}, and cannot ask the nodes without the certificate of their CA",
-                "Nothing was changed. Set eventstore_certificates to the folder that has it. Or take it from a machine,"
-                f" with your inventory, and run the playbook again: {', then '.join(commands)}",
+                f"the controller has no {directory}, and cannot query the nodes without their CA certificate",
+                "Nothing was changed. Set eventstore_certificates to the folder that contains it. Or fetch it from a "
+                f"machine (add your inventory to the command) and run the playbook again: {', then '.join(commands)}",
             )
     return None
 

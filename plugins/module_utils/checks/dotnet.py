@@ -78,9 +78,9 @@ def _check_directories(machine: InspectedMachine) -> Problems:
         if closed:
             yield Problem(
                 "closed-directory",
-                f"{machine['user']} may not enter {closed}, and is to write to {path}",
-                "Plan another directory, or open that one",
-                remedies=[Remedy("To let all accounts enter it", Shell("", f"chmod o+x {shlex.quote(closed)}"))],
+                f"{machine['user']} has no permission to enter {closed}, but must write to {path}",
+                "Choose another directory, or change its permissions",
+                remedies=[Remedy("To give all accounts access", Shell("", f"chmod o+x {shlex.quote(closed)}"))],
             )
 
 
@@ -109,8 +109,7 @@ def _check_home(machine: InspectedMachine) -> Problems:
         name, home = user.pw_name, user.pw_dir
         yield Problem(
             "no-home",
-            f"the home of {name}, {home}, is no directory to which its services can write, and .NET keeps the lock of "
-            "the database there",
+            f"the home of {name}, {home}, is not writable by its services, and .NET keeps the database lock there",
             f"sudo usermod --home {choose_account_home(machine)} {name}; while processes of {name} run, "
             "change its line with sudo vipw",
         )
@@ -133,7 +132,7 @@ def _check_inherited_variables(machine: InspectedMachine) -> Problems:
         if name.upper().startswith(traits.prefixes):
             yield Problem(
                 "inherited-variable",
-                f"systemd gives {name} to every service, and a node reads each such variable as an option",
+                f"systemd passes {name} to every service, and a node reads each such variable as an option",
                 "Remove it from DefaultEnvironment in /etc/systemd/system.conf",
                 remedies=[Remedy("Then", Shell("", f"systemctl unset-environment {name}"))],
             )

@@ -35,7 +35,7 @@ def check_mount(existing: str, home: str) -> t.Iterator[Problem]:
     if os.path.exists(existing) and os.statvfs(existing).f_flag & os.ST_NOEXEC:
         yield Problem(
             NO_EXEC,
-            f"{existing} is mounted with noexec, so that no program in {home} can start",
+            f"{existing} is mounted with noexec, so programs in {home} cannot run",
             "Set eventstore_root to a directory on another file system",
         )
 
@@ -98,7 +98,7 @@ def _report_label(action: str, kind: str, pattern: str, relabel: str) -> Problem
     return Problem(
         NO_EXEC,
         f"SELinux does not let systemd {action}, whose type is {kind}",
-        "The package policycoreutils-python-utils has semanage",
+        "semanage is in the package policycoreutils-python-utils",
         remedies=[Remedy("To label it", label, Shell("", relabel))],
     )
 

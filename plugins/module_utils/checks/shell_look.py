@@ -17,8 +17,8 @@ SCRIPT = (
 )
 # The first word of a line of its output -> what is wrong, and what to do.
 _FAULTS = {
-    "full": ("the disk of {} is full", "Make room on it"),
-    "read-only": ("{} cannot be written", "Check dmesg for errors of the disk, repair it, and mount it for writing"),
+    "full": ("the disk of {} is full", "Free some disk space"),
+    "read-only": ("{} cannot be written", "Check dmesg for disk errors, repair the disk, and remount it read-write"),
     "python": ("it has no {}", "Install Python and PyYAML"),
 }
 
@@ -29,8 +29,8 @@ def explain_failed_look(reason: str, output: str) -> Problem:
     faults = group_by_statement((fault, place) for fault, _blank, place in lines if fault in _FAULTS)
     if not faults:
         hint = (
-            "Check the machine, the login and the password for sudo. Until then, status cannot tell why a node does "
-            "not run there, or which database it has"
+            "Check the machine, the login and the sudo password. Until then, status cannot tell why a node does not "
+            "run there, or which database it has"
         )
         return Problem("not-looked-at", f"the machine could not be inspected: {reason}", hint)
     found = "; ".join(_FAULTS[fault][0].format(", ".join(places)) for fault, places in faults.items())

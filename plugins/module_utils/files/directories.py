@@ -81,7 +81,9 @@ class _Walk:
             self._is_safe = self._is_safe and not self._untrusted.may_replace_in(os.fstat(self.at))
             name = self._todo.pop()
             if name == ".." and not self._is_safe:
-                raise _make_refusal(self._path, "a link on the way leads upwards from where another account can write")
+                raise _make_refusal(
+                    self._path, "a symbolic link in the path leads out of a directory that another account can write to"
+                )
             try:
                 self._step(name)
             except FileNotFoundError:
@@ -196,7 +198,7 @@ def _refuse_foreign(descriptor: int, path: str, uid: int, known: t.Collection[st
             raise ServiceError(
                 f"belongs to user {owner}, but contains {name} of user {other}",
                 where=path,
-                hint="It was not changed. Plan another directory",
+                hint="It was not changed. Choose another directory",
                 remedies=[
                     Remedy("If the services own all its content", Shell("", f"chown -R {uid} {shlex.quote(path)}"))
                 ],
@@ -207,8 +209,8 @@ def _make_refusal(path: str, problem: str) -> ServiceError:
     return ServiceError(
         problem,
         where=path,
-        hint="Nothing was done. Set the path to the link's target, or remove the link. A link of root's is followed"
-        " where only root can write",
+        hint="Nothing was done. Set the path to the link's target, or remove the link. A link is followed if "
+        "root owns it and only root can write to its directory",
     )
 
 

@@ -116,7 +116,7 @@ def require_no_database(directory: AnyPath) -> None:
 def remove_file(path: Path) -> None:
     """Remove one file of a database, if it is there. The caller has made sure with ``require_unused``."""
     if not database.is_known_file(path.name):
-        raise DistributionError("is not a file of a database", where=str(path), hint="It was left alone")
+        raise DistributionError("is not a database file", where=str(path), hint="It was left alone")
     path.unlink(missing_ok=True)
 
 

@@ -114,7 +114,7 @@ def read_access(params: t.Mapping[str, t.Any]) -> sweep.Access | None:
             )
         return None
     if bool(user) != bool(password):
-        raise GossipError("expected both or none of user and password", where="user" if password else "password")
+        raise GossipError("expected user and password together, or neither", where="user" if password else "password")
     if ":" in user:
         raise GossipError("expected a user without a colon", where="user")  # it would end the name (RFC 7617)
     return sweep.Access(tls.build_context_from_path(params["tls"]["ca"]), user, password)

@@ -25,8 +25,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.http import swe
 UNREACHABLE = "unreachable"
 _ADDRESS = "Set the external HTTP address of a running manager or database node"
 _UNREACHED = (
-    "This inventory needs the HTTP port of a server from the controller: check address and firewall. If the controller "
-    "reaches the machines by ssh only, list them in an inventory file, with which the playbooks need no other port"
+    "This inventory plugin must reach a server's HTTP port from the controller: check the address and the firewall. "
+    "If only SSH is allowed, list the machines in an inventory file; the playbooks then need no other port"
 )
 _REMEDIES = {
     tls.UNTRUSTED: "Set ca to the CA that signed the nodes' certificates: their TrustedRootCertificatesPath",

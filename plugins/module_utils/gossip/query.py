@@ -73,7 +73,7 @@ def read_endpoints(entries: t.Sequence[t.Any], *, names: bool = False) -> list[v
             raise GossipError(
                 f"entries {first} and {number} are both {target.address}",
                 where="endpoints",
-                hint="List each endpoint once: a node that counts twice could make a quorum alone",
+                hint="List each endpoint once: a node that is counted twice could look like a quorum",
             )
     return targets
 

@@ -36,18 +36,18 @@ def check_forgotten_nodes(cluster: ClusterView) -> Findings:
         yield Problem(
             "node-forgotten",
             f"only {known} of {cluster.cluster_size} voters are known, and the other nodes are read-only replicas: a "
-            "move of the votes is half done, or voters are down for more than 30 minutes",
+            "site failover is incomplete, or voters have been down for more than 30 minutes",
             "",
             remedies=[
-                Remedy("To give each node the role that the inventory has for it", Playbook("promote")),
+                Remedy("To apply the roles in the inventory", Playbook("promote")),
                 Remedy("To start all nodes of the inventory", Playbook("start")),
             ],
         )
     elif known < cluster.cluster_size:
         yield Problem(
             "node-forgotten",
-            f"only {known} of {cluster.cluster_size} nodes are known: the others are down for more than 30 minutes, or "
-            "were never started",
+            f"only {known} of {cluster.cluster_size} nodes are known: the others have been down for more than 30 "
+            "minutes, or were never started",
             "Start the missing nodes",
             remedies=[Remedy("To start all nodes of the inventory", Playbook("start"))],
         )
@@ -59,7 +59,7 @@ def check_dead_managers(cluster: ClusterView) -> Findings:
         yield Problem(
             "dead-manager",
             text,
-            f"Start the manager on {node.place}, unless it is starting now: without it, a crashed node is not "
+            f"Start the manager on {node.place}, unless it is already starting: without it, a crashed node is not "
             "restarted. If you have removed this manager, wait: a dead member is dropped after 30 minutes",
         )
 
@@ -102,7 +102,7 @@ def check_unresolved_seeds(cluster: ClusterView) -> Findings:
     reporters, places = _describe_reporters(cluster, seeds)
     yield Problem(
         "gossip-port" if is_port else "unresolved-seed",
-        f"{reporters} did not reach {join_names(map(str, seeds))} yet, given as seeds; {which}",
+        f"{reporters} could not reach the gossip seeds {join_names(map(str, seeds))} yet; {which}",
         f"If a manager or a node should be there, start it, and check the network to it from {places}. If not, correct "
         "GossipSeed on these machines, or ClusterGossipPort and the records of ClusterDns",
     )
@@ -128,9 +128,10 @@ def check_unreached_seeds(cluster: ClusterView) -> Findings:
         reporters, places = _describe_reporters(cluster, seeds)
         yield Problem(
             "unreached-seed",
-            f"{reporters} did not reach {join_names(map(str, seeds))}, given as seeds, and no node has these addresses",
-            f"Ignore this if new nodes will be started there. If not, or after the loss of their site, on {places} "
-            "correct GossipSeed, or the records of ClusterDns",
+            f"{reporters} could not reach the gossip seeds {join_names(map(str, seeds))}, and no node has these "
+            "addresses",
+            "Ignore this if new nodes will be started there. Otherwise, or if their site is lost, correct GossipSeed "
+            f"on {places} or the ClusterDns records",
         )
 
 
@@ -180,7 +181,7 @@ def check_cut_off(cluster: ClusterView) -> Findings:
                 "dead-to-peers",
                 f"{node.label} says that it is {node.state}, but is dead in the gossip of {blind}: they cannot reach "
                 f"it at {node.key}{describe_presented(node.view.answer.certificate) if node.view else ''}",
-                f"It may lack votes in the next election. Check that its certificate carries {node.key.host}, has not "
+                f"It may miss votes in the next election. Check that its certificate covers {node.key.host}, has not "
                 "expired, and is signed by a CA in the others' TrustedRootCertificatesPath. Then check the network "
                 "and the firewalls between the nodes",
             )
@@ -207,10 +208,10 @@ def check_surplus_node(cluster: ClusterView) -> Findings:
     for node in _find_surplus(cluster):
         yield Problem(
             "surplus-node",
-            f"{node.label} is a member ({describe_liveness(node)}), but the leader has the {cluster.cluster_size} "
-            "nodes of its ClusterSize already: it makes the node exit with code 0 each time that it joins",
-            f"Stop the node on {node.place} for good, or make it a ReadOnlyReplica, or set a ClusterSize that "
-            "counts it on all nodes, the leader last",
+            f"{node.label} is a member ({describe_liveness(node)}), but the leader already has {cluster.cluster_size} "
+            "nodes, its ClusterSize, so this node exits with code 0 whenever it joins",
+            f"Stop the node on {node.place} permanently, make it a ReadOnlyReplica, or increase ClusterSize on all "
+            "nodes, the leader last",
         )
 
 
@@ -237,7 +238,7 @@ def check_unexpected_member(cluster: ClusterView) -> Findings:
             yield Problem(
                 "not-asked",
                 f"{node.label} is a member ({describe_liveness(node)}), but was not queried",
-                "Add it to endpoints: only nodes that answer themselves count for the quorum",
+                "Add it to endpoints: only nodes that answer directly count towards the quorum",
             )
         elif node.is_alive:
             yield Problem(

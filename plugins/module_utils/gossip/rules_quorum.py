@@ -45,7 +45,7 @@ def _report_untrusted_majority(cluster: ClusterView) -> Problem | None:
     return Problem(
         QUORUM_UNKNOWN,
         f"whether the cluster has quorum is not known: the certificates of {join_names(untrusted)} are not trusted",
-        "Restart no node, and disconnect none from the others: it could not rejoin",
+        "Do not restart or disconnect any node: it would be unable to rejoin",
         remedies=[Remedy("If they have expired", Playbook("renew_certificates"))],
     )
 
@@ -61,9 +61,9 @@ def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
         QUORUM_UNKNOWN,
         f"whether the cluster has quorum is not known: {join_names(node.name for node in unreached)} cannot be reached"
         + "".join(f"; {detour}" for detour in detours),
-        "The nodes may be working: recover nothing yet. Check that the machines run, and that the controller "
-        "reaches the HTTP port of the nodes or logs in to a machine (ansible -m ping). eventstore_query_from "
-        "chooses between these ways",
+        "The nodes may be working: recover nothing yet. Check that the machines are up, and that the controller can "
+        "reach the nodes' HTTP port or log in to a machine (ansible -m ping). eventstore_query_from selects which is "
+        "used",
     )
 
 
@@ -112,15 +112,15 @@ def check_voter_count(cluster: ClusterView) -> Findings:
         yield Problem(
             "cluster-size",
             f"{in_sync} nodes are leader or in sync, but cluster_size is {size}",
-            "Set cluster_size to ClusterSize of the nodes' configuration; the quorum depends on it. If they are equal, "
-            "set the same ClusterSize on all nodes",
+            "Set cluster_size to the nodes' ClusterSize, as the quorum depends on it. If it already matches, make "
+            "sure that all nodes have the same ClusterSize",
         )
     elif allows_split_brain((node.target and node.target.cluster_size) or size for node in voters):
         yield Problem(
             "cluster-size",
             f"{len(voters)} nodes have a vote, but cluster_size is {size}: in a network partition both sides could "
             "elect a leader (split brain), and the writes to one of them would be lost",
-            "Stop the surplus nodes, clones first, or set ClusterSize on all nodes to their number",
+            "Stop the surplus nodes, clones first, or set ClusterSize on all nodes to the number of voters",
         )
 
 
@@ -136,7 +136,11 @@ def check_several_leaders(cluster: ClusterView) -> Findings:
             f"{claims}. Writes to one of them are missing on the others",
             f"This may last some seconds after an election. If it persists, {_advise_on_split_brain(cluster)}",
         ),
-        Problem("no-master", f"{claims}, in one sweep", f"This may last some seconds after an election. {ASK_AGAIN}"),
+        Problem(
+            "no-master",
+            f"{claims}, seen in one poll only",
+            f"This may last some seconds after an election. {ASK_AGAIN}",
+        ),
     )
 
 
@@ -216,7 +220,7 @@ def check_nodes_in_sync(cluster: ClusterView) -> Findings:
                 continue  # more nodes than ClusterSize: the rest stay clones
             lag = cluster.lag_bytes(node)
             behind = "" if lag is None else f", {lag} bytes behind the leader"
-            hint = "The node is copying missing data: wait. If the number does not fall, check its log"
+            hint = "The node is catching up: wait. If the lag does not decrease, check its log"
         yield Problem("not-in-sync", f"{node.label} is {node.state}{behind}", hint)
 
 
@@ -257,7 +261,7 @@ def check_follower_lag(cluster: ClusterView) -> Findings:
             yield Problem(
                 "lagging",
                 f"{node.label} is {node.state}, but {lag} bytes behind the leader",
-                f"Check disk and network of {node.place}; do not stop another node until it has caught up",
+                f"Check the disk and network of {node.place}; do not stop another node until it has caught up",
             )
 
 
@@ -277,7 +281,7 @@ def check_read_only_replicas(cluster: ClusterView) -> Findings:
             yield Problem(
                 "replica-lagging",
                 f"the read-only replica {node.label} is {lag} bytes behind the leader",
-                f"Check disk and network of {node.place}; the quorum does not depend on it",
+                f"Check the disk and network of {node.place}; the quorum does not depend on it",
             )
 
 
@@ -291,8 +295,8 @@ def check_clock_skew(cluster: ClusterView) -> Findings:
         "clock-skew",
         f"the clocks differ by {cluster.clock_skew_s:.0f} s: {clocks[0][1]} has the slowest, {clocks[-1][1]} the "
         "fastest",
-        f"Enable time synchronisation on these machines; from {members.ALLOWED_SKEW_S} s on, servers log an error "
-        "with each gossip",
+        f"Enable time synchronisation on these machines; at {members.ALLOWED_SKEW_S} s or more, servers log an error "
+        "for every gossip message",
     )
 
 
@@ -304,7 +308,7 @@ def check_same_version(cluster: ClusterView) -> Findings:
         details = "; ".join(f"{version} on {join_names(names)}" for version, names in sorted(versions.items()))
         newest = max(filter(None, map(parse_release, versions)), default=None)
         finish = Playbook("rolling_upgrade", {"upgrade_accept": str(newest)} if newest else {})
-        remedy = Remedy("Finish the upgrade, with the newest of them as eventstore_version", finish)
+        remedy = Remedy("Set eventstore_version to the newest of these versions and finish the upgrade", finish)
         yield Problem("versions-differ", f"the nodes run different versions: {details}", "", remedies=[remedy])
 
 

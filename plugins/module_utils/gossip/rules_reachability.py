@@ -100,7 +100,11 @@ def check_silent_leader(cluster: ClusterView) -> Findings:
                     f"{text}. Writes are not acknowledged, and there may be no election while the others see it alive",
                     f"The process hangs or is frozen, or its network is down. On {node.place} check the process. If "
                     "it does not recover, kill it, so that the others elect a new leader"
-                    + (". Option WatchdogSilenceLimit lets the built-in manager do so" if cluster.managers else ""),
+                    + (
+                        ". Set WatchdogSilenceLimit to have the built-in manager do this automatically"
+                        if cluster.managers
+                        else ""
+                    ),
                 ),
                 Problem("master-silent", text, f"The process hangs or is frozen. {ASK_AGAIN}"),
             )
@@ -237,8 +241,8 @@ _FAULTS = {
     tls.WRONG_NAME: Problem(
         "certificate-name",
         "{label} is not trusted, its certificate is for another name: {why}",
-        "Query it at an address or name that the certificate carries, or set server_name to one. If the other nodes "
-        "use this address too, install a certificate that carries it on {place}: until then they see the node as dead",
+        "Query it at an address or name that the certificate covers, or set server_name to one. If the other nodes "
+        "use this address too, install a certificate that covers it on {place}: until then they see the node as dead",
     ),
     tls.EXPIRED: Problem(
         "certificate-expired",
@@ -256,9 +260,8 @@ _FAULTS = {
     tls.HANDSHAKE: Problem(
         "tls-handshake",
         "{label} cannot be queried: {why}",
-        "A key of 1024 bits or a SHA-1 signature is accepted at the start, but every connection then fails: "
-        "install another certificate on {place}, and reload by SIGHUP or restart. Otherwise check what listens at "
-        "{address}",
+        "A 1024-bit key or a SHA-1 signature is accepted at startup, but every connection then fails: install "
+        "another certificate on {place}, and reload by SIGHUP or restart. Otherwise check what listens at {address}",
     ),
     sweep.REFUSED: _build_no_answer(
         "Nothing is listening on {address}. Check on {place} that the {kind} is running, and that {options} match. If "

@@ -60,7 +60,7 @@ def check_single_cluster(inventory: t.Sequence[HostVariables]) -> t.Iterator[Pro
         own = _find_covering_groups(inventory, groups) if DEFAULT_NAME in names else []
         text = f"the groups {', '.join(own)} can each be a cluster, and {NAME} is not set"
     if own or len(names) > 1:
-        way = "" if own else f": put the machines of each into a group, and name it in the extra variable {VARIABLE}"
+        way = "" if own else f": give each cluster its own group, and select one in the extra variable {VARIABLE}"
         remedies = [Remedy(f"For {group}", Again({VARIABLE: group})) for group in own]
         one = f"If this is one cluster, set {NAME} once for all machines"
         yield Problem(

@@ -49,10 +49,10 @@ def check_cluster_wide_changes(plan: Plan, looks: t.Mapping[str, t.Mapping[str, 
         stop = Playbook("stop", {"stop_cluster": plan["cluster_name"]})
         yield Problem(
             CHANGES_TOGETHER,
-            f"{', '.join(names)} must change on all nodes together, but servers run on {', '.join(changes)}. One that "
-            "restarts alone would not find the others",
+            f"{', '.join(names)} must change on all nodes together, but servers are running on {', '.join(changes)}. "
+            "A node restarted on its own would not find the others",
             "Nothing was changed",
-            remedies=[Remedy("To make the change, while no client can read or write", stop, Playbook("site"))],
+            remedies=[Remedy("To apply the change, with downtime", stop, Playbook("site"))],
         )
 
 
@@ -75,7 +75,7 @@ def advise_to_stop_all(cluster: str, variables: t.Mapping[str, str] | None = Non
     """Return the way to deploy a change that all nodes must get together. ``variables``: more for both playbooks."""
     more = dict(variables or {})
     stop, start = Playbook("stop", {"stop_cluster": cluster, **more}), Playbook("start", more)
-    return Remedy("To deploy them, while no client can read or write", stop, start)
+    return Remedy("To deploy them, with downtime", stop, start)
 
 
 def _read_value(text: str | None, option: Option) -> object:

@@ -44,13 +44,13 @@ _DERIVED = {
     "ClusterSize": Problem("cluster-size", "ClusterSize is {given}, but the plan has {planned} voting nodes", _REMOVE),
     "DiscoverViaDns": Problem(
         "dns-unplanned",
-        "DiscoverViaDns is true, but eventstore_discovery is seeds, which the server ignores then",
+        "DiscoverViaDns is true, but eventstore_discovery is seeds, so the server would ignore the seeds",
         "Remove {name} from {variable}, or set eventstore_discovery: dns",
     ),
     "ClusterDns": Problem("cluster-dns", "ClusterDns is {given}, but eventstore_cluster_dns is {planned}", _REMOVE),
     # The addresses of the DNS name are asked at this port; at a wrong one no one answers (#1585).
     "ClusterGossipPort": Problem(
-        "gossip-port", "ClusterGossipPort is {given}, but the servers that are asked listen on {planned}", _REMOVE
+        "gossip-port", "ClusterGossipPort is {given}, but the seed servers listen on {planned}", _REMOVE
     ),
     "EnableWatchdog": Problem(
         "watchdog-off",
@@ -94,7 +94,7 @@ def _list_discovered(plan: Plan) -> list[PlannedServer]:
 def _check_cluster_size(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     size = plan["cluster_size"]
     if size == 0:
-        text = "no node of the cluster votes, so none can become its leader"
+        text = "the cluster has no voting node, so it cannot elect a leader"
         yield Problem("no-voting-node", text, "Remove eventstore_role from three machines")
     elif size == 1 and server_traits.traits(plan["version"]).managers:
         yield Problem(
@@ -104,8 +104,11 @@ def _check_cluster_size(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Pr
             "Add machines to the group until there are three, or three nodes to eventstore_nodes",
         )
     elif size % 2 == 0:
-        text = f"the cluster has {size} voting nodes, an even number: it can lose no more nodes than one of {size - 1}"
-        yield Problem("even-cluster", text, f"Plan {size + 1} nodes, or one less")
+        text = (
+            f"the cluster has {size} voting nodes, an even number: it tolerates no more failures than a cluster of "
+            f"{size - 1}"
+        )
+        yield Problem("even-cluster", text, f"Use {size + 1} nodes, or remove one")
 
 
 def _check_derived_options(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
@@ -149,7 +152,7 @@ def _check_wildcards(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Probl
         if wrong:
             yield Problem(
                 "wildcard-address",
-                f"{' and '.join(wrong)}: {addresses.ANY_IP} does not say at which address the others reach the server",
+                f"{' and '.join(wrong)}: {addresses.ANY_IP} is not an address that other servers can connect to",
                 "Set eventstore_advertise_host, or up to 5.x IntIpAdvertiseAs and ExtIpAdvertiseAs in "
                 "eventstore_database_options; or the machine's own address in eventstore_int_ip and eventstore_ext_ip",
                 server.label,
@@ -331,11 +334,11 @@ def _check_indexes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problem
 def _check_roles(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     for server in _list_servers(plan, "database") if plan["cluster_size"] == 1 else ():
         if server.role != "voting":
-            hint = "Give a vote to three machines, or set eventstore_leaving: true for this one"
+            hint = "Configure three voting machines, or set eventstore_leaving: true for this one"
             yield Problem("no-start", "a cluster of one voter cannot have a replica", hint, server.label)
     archivers = [server.label for server in _list_servers(plan, "database") if server.role == "archiver"]
     if len(archivers) > 1:
-        text = f"{' and '.join(archivers)} are archivers, and a cluster has one"
+        text = f"{' and '.join(archivers)} are archivers, but a cluster can have only one"
         yield Problem("archiver-twice", text, "Set eventstore_role: archiver for one machine")
     without = []
     for server, service in list_planned_servers(plan["hosts"]) if archivers else ():

@@ -60,8 +60,7 @@ def _choose_own_address(host: str, said: Said, resolved: t.Container[str]) -> st
         return candidates[0]
     return Problem(
         "wrong-value",
-        f"{NOT_SET}, and the name of the machine does not tell which of its IPv4 addresses is meant: "
-        f"{', '.join(own) or 'it has none'}",
+        f"{NOT_SET}, and the host name does not identify one of its IPv4 addresses: {', '.join(own) or 'it has none'}",
         "Set eventstore_int_ip of this host to the one at which the other machines reach it",
         host,
     )

@@ -73,7 +73,7 @@ def list_left_behind(server: Facts) -> t.Iterator[str]:
     for setting in server.get("left_behind", []):
         yield f"{setting} of {unit} is not carried over"
     for name in server.get("machine_variables", []):
-        yield f"{name} is a variable of the machine, and wins over the inventory until you remove it"
+        yield f"{name} is a system environment variable, and overrides the inventory until you remove it"
     if server.get("hides_variables"):
         yield f"the variables that {unit} gives to its node cannot be read; {Playbook('drift')} compares the options"
 
@@ -118,13 +118,16 @@ def _check_data(where: str, planned: MachinePlan, server: Facts) -> t.Iterator[P
 def check_unaccepted(where: str, server: Facts, accept: Remedy) -> t.Iterator[Problem]:
     """Refuse, until the operator accepts it, what may make the node run with other options."""
     if server.get("unconverted"):
-        text = f"{server['unit']} sets {', '.join(server['unconverted'])}, and the new service takes no variables"
-        hint = "Set them for the whole machine, as with setx /M, which a service gets after a reboot"
+        text = (
+            f"{server['unit']} sets {', '.join(server['unconverted'])}, and the new service does not support "
+            "environment variables"
+        )
+        hint = "Set them system-wide, for example with setx /M; services see them after a reboot"
         yield Problem("variable-missing", text, hint, where, [accept])
     for reason in server.get("unsure", []):
         compare = Remedy("To check the inventory", Playbook("drift"))
         yield Problem(
-            "other-option", f"it may run with other options than were read: {reason}", "", where, [compare, accept]
+            "other-option", f"its running options may differ from those found: {reason}", "", where, [compare, accept]
         )
 
 
@@ -145,7 +148,7 @@ def report_missing_service(where: str, *, back: bool) -> Problem:
         text = "no other service has run this node, or that service was deleted"
         stop = Remedy("To stop it", Playbook("stop", limit=[where.partition("/")[0]]))
         return Problem("no-way-back", text, "Stop the node, and create a service by hand", where, [stop])
-    return Problem("not-running", "no service of Windows runs this node", "Start its service with net start", where)
+    return Problem("not-running", "no Windows service runs this node", "Start its service with net start", where)
 
 
 def _normalize(path: str) -> str:

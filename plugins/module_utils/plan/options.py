@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.sentences impor
 
 VARIABLE = "eventstore_environment"
 COMMAND_LINE_ONLY = {
-    "Config": "the server does not follow it there (measured on 3.4.0)",
+    "Config": "the server ignores it there (measured on 3.4.0)",
     **dict.fromkeys(("Help", "Version", "WhatIf"), "the server would only print, and exit"),
 }
 
@@ -75,9 +75,9 @@ def check_environment(inventory: t.Sequence[HostVariables]) -> list[Problem]:
 
 def _check_variable(variables: HostVariables, tables: list[OptionSet], name: str, given: object) -> Problem | None:
     if not re.fullmatch(r"[A-Za-z_][A-Za-z0-9_]*", name):
-        return Problem("wrong-value", f"{VARIABLE} has {name!r}, which is not a name of a variable", "Fix the name")
+        return Problem("wrong-value", f"{VARIABLE} has {name!r}, which is not a valid variable name", "Fix the name")
     if not isinstance(given, str) or "\n" in given or "\0" in given:
-        return Problem("wrong-value", f"{name} in {VARIABLE} is not a string of one line", "Put the value in quotes")
+        return Problem("wrong-value", f"{name} in {VARIABLE} is not a single-line string", "Put the value in quotes")
     if tables[0].keyed:
         return _check_prefix(variables["version"], name)
     option = next((known for table in tables for known in table if known.environment_name == name), None)

@@ -100,7 +100,7 @@ def check_version_is_set(plan: Plan, gossip: t.Mapping[str, t.Any]) -> Problem |
     if others:
         running = ".".join(others[0].split(".")[:3])
         return Problem("no-version", f"{NAME} is not set, and the nodes run {running}", f"Set {NAME}: {running}")
-    text = f"{NAME} is not set, and the nodes speak TLS, as they do from 20.6 on"
+    text = f"{NAME} is not set, and the nodes use TLS, as they do from 20.6 on"
     hint = f"Set {NAME}, and eventstore_certificates to a folder with their CA's certificate in ca/ca.crt"
     return Problem(
         "quorum-unknown", text, hint, remedies=[Remedy("To write an inventory with both", Playbook("adopt"))]
@@ -122,8 +122,8 @@ def check_new_deployment(
         return Problem("no-version", f"{NAME} is not set, and no database node has run here", _suggest_version(""))
     if server_traits.is_known(version) is None and accepted != version:
         newest = server_traits.RELEASES[-1]
-        text = f"{NAME} is {version}, and this collection knows nothing later than {newest}"
-        accept = Remedy(f"To deploy {version} as if it was {newest}, type it", Again({"upgrade_accept": version}))
+        text = f"{NAME} is {version}, but the newest version known to this collection is {newest}"
+        accept = Remedy(f"To confirm deploying {version} as if it were {newest}", Again({"upgrade_accept": version}))
         return Problem("unknown-series", text, "Upgrade the collection", remedies=[accept])
     return None
 

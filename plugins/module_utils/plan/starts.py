@@ -102,8 +102,9 @@ def _note_shared_client_addresses(plan: Plan) -> None:
             continue
         for node in sharing:
             plan["hosts"][node.host]["notes"].append(
-                f"{node.name}: {len(sharing)} nodes tell clients the same address, {address}, so a client that is sent "
-                "to the leader can reach a follower again. Set a separate client name or port for each node"
+                f"{node.name}: {len(sharing)} nodes advertise the same address to clients, {address}, so a client "
+                "that is redirected to the leader can reach a follower again. Set a separate client name or port for "
+                "each node"
             )
 
 
@@ -146,7 +147,7 @@ def _find_enabling_variable(effective: layers.Effective, option: str) -> str:
 def _check_dev_mode(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
     """Refuse Dev in a cluster: with it, a node makes a certificate for localhost, and trusts no other node."""
     if variable := _find_enabling_variable(effective, "Dev"):
-        text = "Dev is true, with which a node ignores its certificate and finds no other node"
+        text = "Dev is true, which makes a node ignore its certificate and disables discovery"
         hint = f"Remove Dev from {variable}. To run without certificates, set eventstore_tls: insecure"
         yield Problem("dev-mode", text, hint, label)
 
@@ -161,7 +162,9 @@ def _check_licence(version: str, service: ServicePlan, label: str) -> t.Iterator
 def _check_disable_tls(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
     """Refuse DisableTls: from 20.6 on the collection sends passwords over TLS only, so it cannot operate the node."""
     if variable := _find_enabling_variable(effective, "DisableTls"):
-        text = "DisableTls is true, with which a node wants passwords over plain HTTP; this collection sends none there"
+        text = (
+            "DisableTls is true, which requires passwords over plain HTTP; this collection never sends them unencrypted"
+        )
         hint = f"Remove DisableTls from {variable}. To run without certificates and users, set eventstore_tls: insecure"
         yield Problem("wrong-option", text, hint, label)
 

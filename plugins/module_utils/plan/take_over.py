@@ -115,7 +115,7 @@ def _check_typed_names(cluster_name: str, *, changes: str, back: str) -> t.Itera
     for option, typed in (("take_over_changes", changes), ("take_over_back", back)):
         if typed not in ("", cluster_name):
             text = f"{option} is {typed!r}, and the cluster is {cluster_name!r}"
-            yield Problem("wrong-name", text, "Type the cluster's name")
+            yield Problem("wrong-name", text, "Confirm with the cluster's name")
 
 
 def _match_nodes(host: str, planned: MachinePlan, facts: Facts, leader_name: str | None) -> list[NodeMatch]:
@@ -232,7 +232,7 @@ def _check_service(where: str, planned: MachinePlan, node: NodePlan, server: Fac
         text = f"it runs as {server['user']}, and eventstore_user is {planned['user']}"
         yield Problem("other-account", text, f"Set eventstore_user: {server['user']}", where)
     if server["data"] and not _has_data_of(node, server):
-        text = f"it has its data in {server['data']}, and the plan in {node['data'][0]}"
+        text = f"its data is in {server['data']}, but the inventory has {node['data'][0]}"
         yield Problem("other-data", text, f"Set eventstore_data_dir: {server['data']}", where)
     if server.get("dependants"):
         text = f"systemd would stop {', '.join(server['dependants'])} together with {server['unit']}, permanently"
@@ -245,7 +245,7 @@ def _report_difference(where: str, difference: Difference, accept: Remedy) -> Pr
     name, running, planned, variable = difference
     remedies = []
     if name == "ClusterSize":
-        hint = "Put all machines of the cluster into the inventory, and no other"
+        hint = "List exactly the machines of this cluster in the inventory"
     elif name == "Insecure":
         hint = f"Set eventstore_tls: {'insecure' if running else 'certificates'}"
     elif variable not in (OPTIONS, ENVIRONMENT):
@@ -253,7 +253,7 @@ def _report_difference(where: str, difference: Difference, accept: Remedy) -> Pr
     else:
         hint = f"Remove {name} from {variable}" if running is None else f"Set {variable}: {{{name}: {running}}}"
         remedies = [accept]
-    text = f"it runs with {name} {_format_value(running)}, and the plan has {_format_value(planned)}"
+    text = f"it runs with {name} {_format_value(running)}, but the inventory has {_format_value(planned)}"
     return Problem("other-option", text, hint, where, remedies)
 
 
@@ -275,7 +275,7 @@ def _check_variables(where: str, node: NodePlan, server: Facts, accept: Remedy) 
     """Refuse a plan that lacks environment variables of the running node."""
     missing = [name for name in server.get("variables", []) if name not in node["environment"]]
     if missing:
-        text = f"it runs with {', '.join(missing)} in its environment, and the plan does not"
+        text = f"it runs with {', '.join(missing)} in its environment, which the inventory does not set"
         hint = f"Set these variables in {ENVIRONMENT}, secrets encrypted by ansible-vault encrypt_string"
         yield Problem("variable-missing", text, hint, where, [accept])
 
@@ -330,7 +330,7 @@ def _report_missing_service(where: str, other: str, *, back: bool) -> Problem:
         return Problem("no-way-back", text, "", where, remedies)
     if back:
         text = "no other service has run this node, or its package was removed"
-        return Problem("no-way-back", text, "Install the package of the version that runs, and run it again", where)
+        return Problem("no-way-back", text, "Install the package of the running version, and run it again", where)
     hint, remedy = ("", Remedy("To start it", start)) if other else (OWN_SERVICE, ADOPT)
     return Problem("not-running", "no systemd service runs this node", hint, where, [remedy])
 
@@ -348,7 +348,7 @@ def _check_cluster(plan: Plan, gossip: Facts, stopped: t.Container[str], stop: s
     if away or not gossip["has_quorum"]:
         text = f"not in sync: {', '.join(away)}" if away else "it has no quorum"
         if any(problem["code"] == QUORUM_UNKNOWN for problem in gossip.get("problems", ())):
-            text = "no node could be asked, so whether it has quorum is not known"
+            text = "no node could be queried, so whether it has quorum is not known"
         yield Problem("not-healthy", text, "", plan["cluster_name"], [SEE_STATUS])
 
 
@@ -366,12 +366,12 @@ def _describe_change(host: str, node: NodePlan, server: Facts) -> t.Iterator[str
     for directive in server.get("directives", []):
         yield f"{host}: {directive} of {server['unit']} is not carried over"
     if server.get("directives"):
-        yield f"{host}: put what you need of these into /etc/systemd/system/{node['service']}.service.d"
+        yield f"{host}: copy the settings that you need to /etc/systemd/system/{node['service']}.service.d"
     for other in server.get("followers", []):
         yield f"{host}: {other} starts {server['unit']} or waits for it; change it to {node['service']}.service"
     if server.get("changed"):
         names = ", ".join(server["changed"][:5])
-        yield f"{host}: changed or added in {server['folder']}, and lost with the next upgrade: {names}"
+        yield f"{host}: changed or added in {server['folder']}, and will be lost at the next upgrade: {names}"
 
 
 def _put_mixed_versions_first(machines: t.Mapping[str, Facts], problems: list[Problem]) -> list[Problem]:
@@ -395,8 +395,8 @@ def _check_shared_databases(host: str, facts: Facts, change: MachineChange | Non
     )
     for directory, units in running.items():
         if len(units) > 1:
-            text = f"{' and '.join(units)} run with one database, {directory}"
-            hint = "Stop and disable the one that the cluster does not know (curl its /gossip)"
+            text = f"{' and '.join(units)} use the same database, {directory}"
+            hint = "Stop and disable the one that is not a cluster member (curl its /gossip)"
             yield Problem("two-services", text, hint, host)
     replaced = list(change["replaces"].values()) if change else []
     for problem in facts["look"].get("problems", []):

@@ -126,7 +126,7 @@ def _check_nameservers(value: list[str], _windows: bool) -> str:
         return f"has an entry that is neither IP nor IP:PORT: {error}"
     hosts = sorted(server.host for server in servers)
     twice = next((host for host in hosts if hosts.count(host) > 1), "")
-    return f"has {twice} twice, and only one port of an address is asked" if twice else ""
+    return f"has {twice} twice, and only one port per address is queried" if twice else ""
 
 
 def _check_advertised_host(value: str, _windows: bool) -> str:
@@ -139,7 +139,7 @@ def _check_advertised_host(value: str, _windows: bool) -> str:
 def _check_schedule(value: str, _windows: bool) -> str:
     """Refuse the form of cron. Only systemd knows all forms of its own, so the machines check the rest."""
     if re.fullmatch(r"@[a-z]+|(?:[0-9*][0-9*,/-]*\s+){2}\S+\s+\S+\s+\S+", value.strip()):
-        return f"is {value!r}, a schedule for cron, not a time as in OnCalendar= of systemd, such as 'Sun 04:00 UTC'"
+        return f"is {value!r}, a cron schedule; expected a systemd OnCalendar= expression such as 'Sun 04:00 UTC'"
     return ""
 
 
@@ -151,7 +151,7 @@ def _check_hooks(value: dict[str, t.Any], _windows: bool) -> str:
         meant = "" if name in types else keys.find_nearest_key(name, types)
         if meant:
             return f"has the unknown key {name}: write {meant}"
-    return f"has {', '.join(wrong)}, but these are known: {known}" if wrong else ""
+    return f"has {', '.join(wrong)}, but the valid keys are: {known}" if wrong else ""
 
 
 # The tables below hold the rules that argument_specs.yml cannot express, by the names without the prefix eventstore_.
@@ -253,7 +253,7 @@ def read_machine(host: str, variables: t.Mapping[str, t.Any], problems: list[Pro
     own_problems = [*_check_names("", given, VARIABLES)]
     if variables.get(_NAME, "is not set") in (None, ""):
         given.pop(_NAME, None)
-        hint = f"Write the cluster's name. One that was deployed without a name is called {VARIABLES[_NAME]['default']}"
+        hint = f"Set the cluster's name. A cluster deployed without a name is called {VARIABLES[_NAME]['default']}"
         own_problems.append(Problem("wrong-value", f"{_NAME} is empty", hint))
     values: dict[str, t.Any] = {name: spec.get("default") for name, spec in VARIABLES.items()}
     values |= _ON_WINDOWS if windows else {}
@@ -308,7 +308,7 @@ def _derive(given: t.Container[str], values: dict[str, t.Any], *, windows: bool)
     values |= {name: value for name, value in derived.items() if values[name] is None}
     if values["eventstore_cluster_mode"] == "managers" and not traits.managers:
         values["eventstore_cluster_mode"] = "nodes"
-        text = f"eventstore_cluster_mode is managers, but {version} has none: they ended with 5.x"
+        text = f"eventstore_cluster_mode is managers, but {version} has none: they were removed after 5.x"
         yield Problem("wrong-value", text, "Remove eventstore_cluster_mode")
     for name, kind in (("eventstore_archive", "an archive"), ("eventstore_windows_wrapper", "a file")):
         if values[name] not in (None, PACKAGE) and f"{name}_checksum" not in given:
@@ -421,7 +421,7 @@ def _advise(spec: Spec, value: t.Any, check: Check | None = None) -> str:
             f"Write sha256:{digest[0]}" if digest else "Write sha256: and then the 64 digits that sha256sum FILE prints"
         )
     if check is _check_path and isinstance(value, str):
-        return "Write the absolute path, and on Windows without quotes or in single ones: 'd:\\es-data'"
+        return "Use an absolute path. On Windows, use single quotes or none: 'd:\\es-data'"
     if spec.get("type", "str") == "str" and isinstance(value, (int, float)):
         return "Put the value in quotes"
     return _MARKUP.sub(lambda match: match[1].replace("\\\\", "\\"), spec["description"])
@@ -434,7 +434,7 @@ def check_cluster_wide_variables(inventory: t.Sequence[HostVariables]) -> t.Iter
         if len(hosts_by_value) > 1:
             shown = "; ".join(f"{value} on {', '.join(hosts)}" for value, hosts in hosts_by_value.items())
             text = f"{name} differs between the machines: {shown}"
-            yield Problem("not-cluster-wide", text, "Set the variable once, in the variables of the group")
+            yield Problem("not-cluster-wide", text, "Set the variable once, in the group variables")
 
 
 __all__ = [

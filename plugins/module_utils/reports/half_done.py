@@ -38,12 +38,12 @@ def report_unfinished_scaling(nodes: t.Mapping[str, Facts], *, is_shrinking: boo
         return
     shown = "; ".join(f"{size} on {', '.join(names)}" for size, names in sorted(sizes.items()))
     if is_shrinking:
-        hint = "If you abandon it, take eventstore_leaving out of the inventory too"
+        hint = "If you abandon it, also remove eventstore_leaving from the inventory"
         abandon = Remedy("To abandon it", Playbook("scale", {"eventstore_leaving": "false"}))
     else:  # nothing on the machines says which of them are the new ones
         hint = ""
         abandon = Remedy("To abandon it, set eventstore_leaving for the new machines, and then", Playbook("scale"))
-    text = f"a change of the cluster's size has not finished: the ClusterSize is {shown}"
+    text = f"scaling has not finished: ClusterSize is {shown}"
     yield Problem("scale-unfinished", text, hint, remedies=[Remedy("To finish it", Playbook("scale")), abandon])
 
 

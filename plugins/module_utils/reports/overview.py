@@ -104,7 +104,7 @@ def format_node_counts(gossip: ClusterFacts) -> str:
         return "each of its two sites has a leader"
     if is_hidden(gossip):
         if any(member["answers"] and member.get("is_replica") for member in gossip.get("members", ())):
-            return "only read-only replicas are reached"
+            return "only read-only replicas are reachable"
         is_unreached = any(sweep.is_unreached(view["error"], view["text"]) for view in gossip.get("views", ()))
         is_mistrusted = any(view["error"] in tls.MISTRUSTED for view in gossip.get("views", ()))
         return "no node is reached" if is_unreached and not is_mistrusted else "no certificate of its nodes is trusted"
@@ -123,9 +123,7 @@ def describe_standby(gossip: ClusterFacts) -> Line | None:
         return Line("unknown" if standby["answering"] else "unknown, no replica answers", DOUBTFUL)
     # Rounded up, so that a loss is never shown as none.
     seconds = f"{math.ceil(loss_s * 10) / 10:.1f}" if loss_s < 10 else f"{math.ceil(loss_s):,}"
-    return Line(
-        f"at most {seconds} s of writes" if loss_s else "no write", DOUBTFUL if loss_s > ALLOWED_LOSS_S else GOOD
-    )
+    return Line(f"at most {seconds} s of writes" if loss_s else "none", DOUBTFUL if loss_s > ALLOWED_LOSS_S else GOOD)
 
 
 def _format_standby(gossip: ClusterFacts) -> list[Line]:
@@ -133,7 +131,7 @@ def _format_standby(gossip: ClusterFacts) -> list[Line]:
     if not cost or not standby:
         return []
     best = f" (best replica: {standby['best']})" if standby["best"] else ""
-    return [Line(f"a loss of the voters would now cost: {cost.text}{best}", cost.tone)]
+    return [Line(f"data loss on site failover (RPO): {cost.text}{best}", cost.tone)]
 
 
 def build_overview_rows(gossip: ClusterFacts) -> list[Row]:
@@ -253,7 +251,9 @@ def format_certificate_table(results: t.Mapping[str, t.Mapping[str, t.Any]], now
 
 def suggest_further_checks(gossip: ClusterFacts, plan: Plan, *, brief: bool = False) -> list[str]:
     """Return lines for further checks: a command that queries a server, the logs, and what was not asked."""
-    unseen = [("disks, projections", "not asked without eventstore_admin_password")] if gossip.get("needs_user") else []
+    unseen = (
+        [("disks, projections", "not checked without eventstore_admin_password")] if gossip.get("needs_user") else []
+    )
     if brief:
         return align_columns(unseen) if unseen else []
     known = gossip["managers"] if plan["mode"] == "managers" else []

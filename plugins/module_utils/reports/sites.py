@@ -140,7 +140,7 @@ def _report_old_site(nodes: t.Sequence[_Node], plan: Plan) -> Problem | None:
     apart = _find_apart(planned, others)
     if not apart or any(node.votes is False for node in nodes if node.is_planned_voter):
         return None
-    reason = "votes by this inventory (the data were not read: make sure that the inventory is the latest)"
+    reason = "has the voters in this inventory (the data was not read, so make sure that the inventory is current)"
     return _describe_old_site(plan, planned, apart, reason)
 
 
@@ -166,8 +166,8 @@ def _describe_old_site(plan: Plan, valid: t.Sequence[_Node], old: t.Sequence[_No
         f"{danger} can acknowledge writes that the valid site never gets"
     )
     hint = (
-        f"Point all clients to {_join_hosts(valid)}. Leave the fence between the sites, and change no node by hand: "
-        "if the sites join, either can delete its events"
+        f"Point all clients to {_join_hosts(valid)}. Keep the fence in place and do not change nodes manually: if the "
+        "sites reconnect, either one may truncate its log"
     )
     return Problem(OLD_SITE, text, hint, remedies=[advise_return(plan, _list_hosts(valid), _list_hosts(old))])
 
@@ -179,16 +179,16 @@ def _report_only_replicas(nodes: t.Sequence[_Node], plan: Plan, looks: Looks) ->
         return None
     present = {node.host for node in answering} | {host for host, look in looks.items() if look.get("nodes")}
     lost = [host for host in plan["hosts"] if host not in present]
-    hint, remedies = "", [Remedy("If the machines of the voters can run again, switch them on", Playbook("start"))]
+    hint, remedies = "", [Remedy("If the voting machines can be brought back, power them on", Playbook("start"))]
     if any(node.votes for node in nodes):  # a voter's machine is there, and can have more than any replica
-        remedies.append(Remedy("If too few of them can, to see which data are left", Playbook("recover")))
+        remedies.append(Remedy("If too few can be brought back, to see what data is left", Playbook("recover")))
     elif lost:
         remedies.append(advise_promotion(plan, lost))
     else:
         hint, remedies = PUT_LOST_BACK, []
     text = (
         f"only read-only replicas answer, and they have no leader: {join_names(node.name for node in answering)}. "
-        "They elect none, and can lack the last acknowledged writes"
+        "They cannot elect one, and may be missing the last acknowledged writes"
     )
     return Problem(ONLY_REPLICAS, text, hint, remedies=remedies)
 
@@ -199,12 +199,12 @@ def _report_other_roles(nodes: t.Sequence[_Node], gossip: ClusterFacts) -> Probl
     falling = join_names(node.name for node in nodes if not node.is_planned_voter and node.votes)
     if not gossip["has_quorum"] or not (rising or falling):
         return None
-    parts = [f"read-only, and to vote: {rising}"] if rising else []
-    parts += [f"voting, and to be read-only: {falling}"] if falling else []
+    parts = [f"replicas that should be voters: {rising}"] if rising else []
+    parts += [f"voters that should be replicas: {falling}"] if falling else []
     return Problem(
         ROLE_DIFFERS,
-        f"nodes have another role than in the inventory ({'; '.join(parts)})",
-        "If a colleague has moved the cluster to the other site, use the inventory of that move",
+        f"node roles differ from the inventory ({'; '.join(parts)})",
+        "If someone has failed over to the other site, use the inventory from that failover",
         remedies=[FINISH_MOVE],
     )
 

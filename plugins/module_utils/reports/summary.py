@@ -110,7 +110,7 @@ def _list_pending_restarts(results: t.Mapping[str, Facts]) -> list[str]:
 def _advise_on_unreached(looks: t.Mapping[str, Facts]) -> list[str]:
     """Name the way on for machines that the play has not reached: to run it again would change nothing."""
     unreached = [host for host, look in looks.items() if look.get("unreachable")]
-    purpose = f"To see why {', '.join(unreached)} cannot be used, and how to go on without"
+    purpose = f"To see why {', '.join(unreached)} cannot be used, and how to continue"
     return [f"{Remedy(purpose, Playbook('status'))}."] if unreached else []
 
 
@@ -165,10 +165,10 @@ def report_two_databases(nodes: t.Mapping[str, t.Mapping[str, t.Any]], plan: Pla
     remedies = [_advise_to_keep(names, nodes, described, plan) for names in kept]
     returning = _advise_on_old_site(groups, plan)
     if returning:
-        hint, remedies = "That of the promotion is the valid one", [returning]
+        hint, remedies = "The promoted site has the valid one", [returning]
     remedies[:0] = _advise_to_mark(nodes, plan)
     if any(node.get("restore") for node in nodes.values()):
-        hint = "A restore has replaced the data of some nodes only"
+        hint = "A restore replaced the data of only some nodes"
         remedies = [
             remedy for found in unfinished.find_operations(nodes, plan["cluster_name"]) for remedy in found.remedies
         ]
@@ -207,7 +207,7 @@ def _advise_to_mark(nodes: t.Mapping[str, Facts], plan: Plan) -> t.Iterator[Reme
             path = shlex.quote(f"{lost['directory']}/{MARK}")
             write = Shell(host, f"test ! -L {path} && echo {shlex.quote(line)} >{path}")
             yield Remedy(
-                f"If no one has exchanged the data of {name}, only their mark is lost", write, Playbook("start")
+                f"If the data of {name} was not replaced, only its history marker is missing", write, Playbook("start")
             )
 
 
@@ -230,7 +230,7 @@ def _advise_to_keep(
 ) -> Remedy:
     """Return the way to keep the database of some nodes. ``described``: all nodes that have one."""
     others = list(dict.fromkeys(name.partition("/")[0] for name in described if name not in names))
-    keep, cluster = f"To keep that of {', '.join(names)}", plan["cluster_name"]
+    keep, cluster = f"To keep the database on {', '.join(names)}", plan["cluster_name"]
     if _is_majority(names, plan):
         typed = {
             "start_empty": ",".join(others),
@@ -240,7 +240,7 @@ def _advise_to_keep(
         start = Playbook("start", {name: value for name, value in typed.items() if value})
         return Remedy(keep, start, discards=f"the events that only {', '.join(others)} has; its files are moved aside")
     remove = Playbook("remove", {"stop_cluster": cluster, "database_remove_data": cluster}, others)
-    return Remedy(keep, remove, Playbook("recover"), discards=f"all events on {', '.join(others)}, for good")
+    return Remedy(keep, remove, Playbook("recover"), discards=f"all events on {', '.join(others)}, permanently")
 
 
 def _is_majority(names: t.Iterable[str], plan: Plan) -> bool:

@@ -26,8 +26,8 @@ Facts = t.Mapping[str, t.Any]
 
 # These have their own way out, and the plain ones would be refused.
 _OVERRIDING = frozenset({identity.TWO, RESTORE_UNFINISHED, ONLY_REPLICAS, OLD_SITE, "no-version"})
-_MOUNT = "If its data are on a disk that is not mounted, mount it first"
-_RECOVER = Remedy("To see which data are left, and how to go on", Playbook("recover"))
+_MOUNT = "If its data is on a disk that is not mounted, mount it first"
+_RECOVER = Remedy("To see what data is left and how to recover", Playbook("recover"))
 
 
 def add_ways_back(gossip: Facts, plan: Plan, looks: Looks) -> list[ProblemFacts]:
@@ -87,7 +87,7 @@ def _report_down_nodes(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequen
         elif node.get("is_data_missing"):
             mounted = Remedy("If their disk is not mounted, mount it, and then", start)
             lost = advise_refill(host) if _has_majority_of_data(gossip, plan, looks) else _RECOVER
-            yield Problem("data-missing", "it had data, and they are not there now", "", name, [mounted, lost])
+            yield Problem("data-missing", "its data is missing", "", name, [mounted, lost])
         elif not node.get("reason") and not node.get("corruption"):  # else start_failures has said why
             yield Problem("not-running", "no process runs", "", name, [Remedy("To start the stopped nodes", start)])
 
@@ -109,7 +109,7 @@ def _advise_on_empty_machine(gossip: Facts, plan: Plan, looks: Looks, name: str)
     if _runs_with_other_size(plan, looks) or any(machine["leaving"] for machine in plan["hosts"].values()):
         return [Remedy("To add it to the cluster", Playbook("scale"))]
     host = name.rpartition("/")[0]
-    return [Remedy("If the machine is new, to copy all events to it", Playbook("replace", {LOST: host}))]
+    return [Remedy("If the machine is new, to replicate all events to it", Playbook("replace", {LOST: host}))]
 
 
 def _runs_with_other_size(plan: Plan, looks: Looks) -> bool:
@@ -121,8 +121,8 @@ def _report_silent_leavers(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
     """Report silent machines that are to leave, while the others still count them. Later they may be switched off."""
     hosts = [host for host, look in looks.items() if look.get("is_silent") and plan["hosts"][host]["leaving"]]
     if hosts and _runs_with_other_size(plan, looks):
-        never = Remedy("If they never return", Playbook("scale", {LOST: ",".join(hosts)}))
-        text = "the machines that are to leave do not answer, and the other nodes still count them"
+        never = Remedy("If they are permanently lost", Playbook("scale", {LOST: ",".join(hosts)}))
+        text = "the machines being removed do not answer, and the other nodes still count them as members"
         yield Problem("machine-unreachable", text, "Switch them on", ", ".join(hosts), [never])
 
 
@@ -142,16 +142,24 @@ def _report_silent_machines(gossip: Facts, plan: Plan, looks: Looks, silent: t.S
     if not hosts:
         return
     lost = {LOST: ",".join(hosts)}
-    remedies = [Remedy("If it never returns, install a new one with its name, and then", Playbook("replace", lost))]
+    remedies = [
+        Remedy(
+            "If it is permanently lost, install a new machine with the same name, and then", Playbook("replace", lost)
+        )
+    ]
     if len(_list_voters_left(plan, hosts)) < plan["quorum_size"]:
         is_unknown = any(problem["code"] == QUORUM_UNKNOWN for problem in gossip["problems"])
-        condition = "Only if you know that they never return" if is_unknown else "If they never return"
-        remedies = [Remedy(f"{condition}, install new ones with their names, and then", Playbook("recover"))]
+        condition = (
+            "Only if you are sure that they are permanently lost" if is_unknown else "If they are permanently lost"
+        )
+        remedies = [Remedy(f"{condition}, install new ones with the same names, and then", Playbook("recover"))]
     elif not gossip["has_quorum"]:
         without = Remedy("To start the other nodes without it", Playbook("start", lost))
         remedies = [without, *remedies] if _has_majority_of_data(gossip, plan, looks) else [_RECOVER]
     text = "neither the machine nor its node answers"
-    hint = "Switch it on, or repair its network" + (". Writes go on meanwhile" if gossip["has_quorum"] else "")
+    hint = "Switch it on, or repair its network" + (
+        ". The cluster still accepts writes" if gossip["has_quorum"] else ""
+    )
     yield Problem("machine-unreachable", text, hint, ", ".join(hosts), remedies)
 
 

@@ -248,7 +248,7 @@ def check_url(address: str) -> None:
     if not is_plain:
         raise DistributionError(
             "url is not an http or https address, or contains a user or a password",
-            hint="Write https://HOST/PATH; user and password go to the file .netrc of the user who downloads it",
+            hint="Use https://HOST/PATH, and put the credentials in the .netrc file of the user who downloads it",
         )
 
 
@@ -301,7 +301,7 @@ def _list_zip(where: str, opened: zipfile.ZipFile) -> t.Iterator[Entry]:
         if stat.S_IFMT(mode) not in (0, stat.S_IFREG, stat.S_IFDIR, stat.S_IFLNK):
             raise _make_refusal(where, info.filename, "is a device or a pipe")
         if kind == "link" and info.file_size > MAX_LINK_BYTES:
-            raise _make_refusal(where, info.filename, "is a link that leads nowhere")
+            raise _make_refusal(where, info.filename, "is a broken link")
         target = os.fsdecode(opened.read(info)) if kind == "link" else ""
         size = info.file_size if kind == "file" else 0
         yield Entry(_split_name(where, name), kind, _limit_mode(mode or 0o644), size, target, info)

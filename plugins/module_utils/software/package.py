@@ -83,7 +83,7 @@ def _open_tar(members: t.Mapping[str, t.BinaryIO], name: str) -> tarfile.TarFile
             f"{found} is packed with zstd, which Python cannot read; repack it: dpkg-deb -R, then -Zgzip -b"
         )
     if not found:
-        raise ValueError(f"it has no {name}.tar, so it is no Debian package")
+        raise ValueError(f"it has no {name}.tar, so it is not a Debian package")
     return tarfile.open(fileobj=members[found], mode="r:*")
 
 

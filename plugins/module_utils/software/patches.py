@@ -128,8 +128,8 @@ def explain_pinned_release() -> str:
     if not re.search(r'(?m)^ID="?amzn"?$', text) or program() != "dnf" or RELEASEVER.exists():
         return ""
     return (
-        "Amazon Linux stays with the release of its image, and dnf shows no updates of later releases. Write latest, "
-        f"or the release that you want, into {RELEASEVER}"
+        "Amazon Linux is pinned to the release of its image, and dnf shows no updates from later releases. Write "
+        f"latest, or the release that you want, into {RELEASEVER}"
     )
 
 

@@ -223,7 +223,7 @@ def _describe_foreign_service(pid: int, service: packaged.Service, effective: Ef
     ).last
     if not checked.answer:
         raise ServiceError(
-            f"{service.title} does not tell its version: {checked.problem}",
+            f"{service.title} does not report its version: {checked.problem}",
             hint="Wait until the node is in sync, and run it again",
         )
     is_tls = effective.options.traits.tls and not effective.value("Insecure")

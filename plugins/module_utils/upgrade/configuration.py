@@ -55,7 +55,7 @@ def _check_translation(options: OptionSet, before: OptionSet, server: ServicePla
     names = [f"{change.given} -> {change.name}" for change in changes if change.name]
     if names:
         yield f"new names, which the plan writes: {', '.join(names)}"
-    yield from (f"the plan leaves {change.given} out: {change.why}" for change in changes if not change.name)
+    yield from (f"{change.given} is omitted: {change.why}" for change in changes if not change.name)
     for name in written:
         if not options.find(name) and name not in options.sections:
             yield f"the server does not start with {name}; {renamed_options.suggest_option(options, name)}"
@@ -85,7 +85,7 @@ def _check_unknown_options(options: OptionSet, configured: Options) -> t.Iterato
         if option and not options.find(name):
             yield (
                 f"the server refuses {option.name}, which is available from {option.since} on: configure it after "
-                "this hop"
+                "this upgrade step"
             )
 
 

@@ -22,12 +22,12 @@ Looks = t.Mapping[str, t.Mapping[str, t.Any]]  # machine -> what es_preflight re
 CERTIFICATES, INSECURE = "certificates", "insecure"
 _BEFORE = {
     CERTIFICATES: "Prepare the clients: they need TLS, the CA's certificate, and a user with a password",
-    INSECURE: "Close the network: without TLS there are no users, and anyone who reaches a node can read and delete "
-    "all data",
+    INSECURE: "Restrict network access: without TLS there are no users, and anyone who reaches a node can read and "
+    "delete all data",
 }
 _NOTES = {
     CERTIFICATES: "If there are no users yet, admin and ops get the password changeit. The playbook users changes it",
-    INSECURE: "The users and their passwords stay in the database, for a return to TLS",
+    INSECURE: "Users and passwords stay in the database and apply again if TLS is re-enabled",
 }
 
 
@@ -64,9 +64,7 @@ def check_tls_change(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
             f"eventstore_tls is {_get_planned_mode(plan)}, but {', '.join(names)} run{'' if len(names) > 1 else 's'} "
             f"with{'out' if plan['tls'] else ''} TLS, and cannot form one cluster with nodes of the other kind",
             "Nothing was changed",
-            remedies=[
-                Remedy("To change all nodes together, while no client can read or write", Playbook("full_stop_upgrade"))
-            ],
+            remedies=[Remedy("To change all nodes at once, with downtime", Playbook("full_stop_upgrade"))],
         )
 
 

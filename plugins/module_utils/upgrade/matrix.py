@@ -79,9 +79,9 @@ _NO_DOCUMENT = "no document describes the upgrade to this patch release; those b
 _LATER_5_0 = (
     "the posts on 5.0.2 to 5.0.6 say that the usual rolling upgrade is enough; no document for later ones was found"
 )
-_FROM_4_1 = "the vendor names 4.1.1-hotfix1 to start from; 4.1.2 to 4.1.4 are later and contain fixes from 5.0"
+_FROM_4_1 = "the vendor documents upgrades from 4.1.1-hotfix1; 4.1.2 to 4.1.4 are later and contain fixes from 5.0"
 _NO_PATCHES = "no document mentions patch releases of this series"
-_FROM_3_X = "the vendor's post names 3.9.x to start from; it does not mention 3.0 to 3.8"
+_FROM_3_X = "the vendor's post covers upgrades from 3.9.x; it does not mention 3.0 to 3.8"
 
 _ANY = "9999.0.0"
 _NEWEST = Version.parse(SERIES[-1].newest)
@@ -164,7 +164,7 @@ EDGES: tuple[Edge, ...] = (
             "24.10": _describe_measurement("24.10.4", "26.1.0", 6460),
         },
     ),
-    Edge(series("26.0"), series("26.1"), MASTER_LAST, inferred="the guide of 26.1 names 25.1 and not 26.0"),
+    Edge(series("26.0"), series("26.1"), MASTER_LAST, inferred="the 26.1 guide lists 25.1 but not 26.0"),
     Edge(series("22.10"), series("22.10"), MASTER_LAST, (_GUIDE.format("22.10"),)),
     *(
         Edge(series(name), series(name), MASTER_LAST, inferred=_NO_PATCHES)
@@ -222,8 +222,8 @@ CROSSINGS: tuple[Crossing, ...] = (
     Crossing(
         span("5.0.0", "6.0.0"),
         "measured on 5.0.11",
-        note="When the machine of a leader loses power, writes can stop for a minute or more (3 to 67 s; 4.1.4: 4 to "
-        "5 s), because a silent leader is asked once more before another one is elected",
+        note="When the leader's machine loses power, writes can stop for a minute or more (3 to 67 s; 4.1.4: 4 "
+        "to 5 s), because an unresponsive leader is retried once before another one is elected",
     ),
     Crossing(
         span("5.0.2", _ANY),
@@ -237,8 +237,8 @@ CROSSINGS: tuple[Crossing, ...] = (
         _20_6,
         before="Create a certificate for every node, or set eventstore_tls: insecure",
         one_way="gossip, elections and replication differ, so a node of 5.x cannot join",
-        going_back="no document describes it; once each, 5.0.11 opened the data of 20.10.6 and of 22.10.5 with every "
-        "event, after all nodes were stopped",
+        going_back="undocumented; in one test each, 5.0.11 opened the data of 20.10.6 and of 22.10.5 with every event, "
+        "after all nodes were stopped",
     ),
     Crossing(
         span("20.6.0", _ANY),
@@ -263,15 +263,15 @@ CROSSINGS: tuple[Crossing, ...] = (
     Crossing(
         span("24.2.0", _ANY),
         _GUIDE.format("24.10"),
-        note="Certificates need the key usages of a server and of a client",
+        note="Certificates need both the serverAuth and clientAuth key usages",
     ),
     Crossing(
         span("24.10.0", _ANY),
         _GUIDE.format("24.10"),
         one_way="23.10.7 and older do not find the checkpoints that it writes for persistent subscriptions",
-        going_back="to 23.10.8 or later, so upgrade to that first if you may have to; on 23.10.6, a persistent "
-        "subscription began at event 0 again. A machine that fails in the upgrade after a node of 24.10 became leader "
-        "stays stopped",
+        going_back="to 23.10.8 or later, so upgrade to that first if you may need to roll back; on 23.10.6, a "
+        "persistent subscription began at event 0 again. A machine that fails in the upgrade after a node "
+        "of 24.10 became leader stays stopped",
         prepared=span("23.10.8", "24.0.0"),
         by_leader=True,
         note="A node whose index has files of 3.8 or older (PTable 1) does not start",
@@ -287,10 +287,11 @@ CROSSINGS: tuple[Crossing, ...] = (
         _GUIDE.format("25.1"),
         one_way="older versions misread events that a client appends to several streams at once (inferred from the "
         "source code)",
-        going_back="while no client has done that; 24.10.4 read all that 26.1.0 had written by other appends",
+        going_back="only if no client has done that; 24.10.4 could read all other appends written by 26.1.0",
         by_leader=True,
-        note="Secondary indexes are on by default. Nodes build them at their first start, with much IO. With them, "
-        "copied files of a running node are not a safe backup, except those of playbook backup, which leaves them out",
+        note="Secondary indexes are on by default. Nodes build them at their first start, which causes heavy "
+        "I/O. Copying a running node's files is then no longer a safe backup; the backup playbook is safe "
+        "because it excludes them",
     ),
     Crossing(span("26.0.0", _ANY), _GUIDE.format("26.0"), note="YAML files now override JSON files"),
     Crossing(
@@ -301,8 +302,8 @@ CROSSINGS: tuple[Crossing, ...] = (
     ),
     Crossing(
         _UNKNOWN,
-        "none that is known here",
-        before="Read the vendor's upgrade guide: this collection knows nothing of this version, and configures it like "
+        "none known",
+        before="Read the vendor's upgrade guide: this collection does not know this version and configures it like "
         f"{_NEWEST}",
     ),
 )

@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.versions import
 HopFacts = t.Mapping[str, t.Any]
 
 # The last line of a plan, which an upgrade leaves out.
-ONLY_PLANNED = "Nothing was changed. Take one hop at a time, and plan again after each."
+ONLY_PLANNED = "Nothing was changed. Run one hop at a time, and plan again after each."
 MODES = {
     matrix.ROLLING: "rolling",
     matrix.MASTER_LAST: "rolling, followers first, leader last",
@@ -120,7 +120,7 @@ def _find_last_version(plan: Plan, name: str, versions: t.Mapping[str, str]) -> 
 
 def _report_unknown_version(silent: t.Sequence[MemberFacts]) -> Problem:
     who = ", ".join(f"{member['name']} ({member['address']})" for member in silent) or "no database node"
-    text = f"no route was planned, because these nodes do not report their version: {who}"
+    text = f"no upgrade path was planned because these nodes do not report their version: {who}"
     hint = (
         "Start these nodes, then plan again. If none of their services runs, set the version that they last ran in "
         "the extra variable upgrade_from. It is the last part of the directory of their program"
@@ -154,7 +154,7 @@ def _describe_hop(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
         "notes": [
             *describe_known_defects(hop.end),
             *(crossing.note for crossing in passed if crossing.note),
-            *(["No upgrade guide names this hop; it is known only from what was measured"] * hop.edge.is_only_measured),
+            *(["No upgrade guide covers this hop; it is based on tests only"] * hop.edge.is_only_measured),
         ],
         "inferred": hop.edge.inferred,
         "measured": hop.edge.measured,
@@ -173,7 +173,7 @@ def _format_head(
         yield from _wrap(f"{version} runs on {', '.join(names)}")
     supported_longer = matrix.find_long_term_release(route.target)
     if supported_longer:
-        yield from _wrap(f"{route.target} is no long-term release; {supported_longer} is one")
+        yield from _wrap(f"{route.target} is not a long-term support release; {supported_longer} is")
     if plan["cluster_size"] > 1 and server_traits.has(str(route.target), "26.0.0"):
         yield from _wrap(licence.LAST_WITHOUT)
     if route.interrupted:
@@ -208,7 +208,9 @@ def _format_body(route: routes.Route, hops: t.Sequence[HopFacts], plan: Plan) ->
         steps = [str(route.alternative[0].start), *(f"{hop.end}{_format_remark(hop)}" for hop in route.alternative)]
         yield from ("", *_wrap(f"Or {_format_count(route.alternative)}: {' -> '.join(steps)}"))
     yield from ("", "Configuration:")
-    for finding in _check_configuration(route, plan) or ["each of these versions knows every planned option"]:
+    for finding in _check_configuration(route, plan) or [
+        "all options in the inventory are valid in each of these versions"
+    ]:
         yield from _wrap(f"  {finding}", 4)
     yield from ("", ONLY_PLANNED)
 

@@ -12,8 +12,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits i
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import matrix
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version, parse_release, series
 
-_ASK = "Ask the vendor, or plan another version"
-_NO_DOCUMENT = "no document describes a way back; it was measured from 23.10.6, 24.10.4 and 26.1.0"
+_ASK = "Ask the vendor, or choose another version"
+_NO_DOCUMENT = "rollback is undocumented; it was tested from 23.10.6, 24.10.4 and 26.1.0"
 ABANDON = "upgrade_abandon"
 
 
@@ -72,7 +72,7 @@ def plan_route(
     if newer:
         raise _refuse_downgrade(newer, end, advise_on_half_done_upgrade(running, target))
     if set(nodes.values()) != {end} and not matrix.is_known(end):
-        raise UpgradeError(f"no known upgrade document leads to {end}{_name_newest(end)}", hint=_ASK)
+        raise UpgradeError(f"there is no documented upgrade path to {end}{_name_newest(end)}", hint=_ASK)
     versions = sorted(set(nodes.values()))
     interrupted = _find_interrupted_hop(nodes, versions, down)
     start = versions[-1]
@@ -103,9 +103,9 @@ def plan_way_back(running: t.Mapping[str, str], target: str, abandoned: str, lea
     if not old < new or set(nodes.values()) != {old, new}:
         way_out = advise_on_half_done_upgrade(running, target, leader)
         raise UpgradeError(
-            f"{ABANDON} is {new}, but no upgrade from eventstore_version {old} to it is half done: "
+            f"{ABANDON} is {new}, but no upgrade from eventstore_version {old} to it is in progress: "
             f"{_describe_versions(nodes)}",
-            hint=way_out.hint if way_out else "No playbook takes back an upgrade that all nodes have",
+            hint=way_out.hint if way_out else "No playbook can roll back a completed upgrade",
             remedies=way_out.remedies if way_out else (),
         )
     obstacle = _explain_no_way_back(old, new)
@@ -128,7 +128,7 @@ def advise_on_half_done_upgrade(running: t.Mapping[str, str], planned: str, lead
     edge = matrix.find_edge(old, new)
     if not edge or edge.mode == matrix.STOP_ALL:
         return None
-    hint, finish = "Afterwards, eventstore_version must be the version that runs", _advise_to_finish(new, planned)
+    hint, finish = "Afterwards, set eventstore_version to the running version", _advise_to_finish(new, planned)
     obstacle = _explain_no_way_back(old, new)
     if obstacle:
         return WayOut(f"It cannot be abandoned: {obstacle}", [finish])
@@ -136,7 +136,7 @@ def advise_on_half_done_upgrade(running: t.Mapping[str, str], planned: str, lead
     risks = [] if nodes.get(leader) == old else _list_risks(old, new)
     if risks:
         typed["upgrade_accept"] = str(old)
-    cost = f"what only {new} can read, if one of its nodes was leader: {'; '.join(risk.one_way for risk in risks)}"
+    cost = f"data that only {new} can read, if one of its nodes was leader: {'; '.join(risk.one_way for risk in risks)}"
     abandon = Remedy("To abandon it", Playbook("rolling_upgrade", typed), discards=cost if risks else "")
     return WayOut(hint, [finish, abandon])
 
@@ -155,8 +155,7 @@ def _explain_no_way_back(old: Version, new: Version) -> str:
         return f"this collection does not know what {new} changes"
     changes = [crossing for crossing in matrix.find_crossings(old, new) if crossing.one_way and not crossing.by_leader]
     return ". ".join(
-        f"from {change.reached.first} on {change.one_way}; the way back by hand: {change.going_back}"
-        for change in changes
+        f"from {change.reached.first} on {change.one_way}; manual rollback: {change.going_back}" for change in changes
     )
 
 
@@ -186,7 +185,9 @@ def _find_interrupted_hop(
     start, end = versions
     allowed = matrix.find_edge(start, end)
     if allowed is None:
-        raise UpgradeError(f"two versions run at the same time: {who}. No document allows that", hint=_ASK)
+        raise UpgradeError(
+            f"two versions run at the same time: {who}. The vendor does not document this combination", hint=_ASK
+        )
     if allowed.mode == matrix.STOP_ALL and not set(_list_nodes_of(nodes, start)) <= set(down):
         machines = list(dict.fromkeys(name.partition("/")[0] for name in _list_nodes_of(nodes, start)))
         stop = Playbook("stop", {"eventstore_version": str(start)}, machines)
@@ -235,7 +236,7 @@ def _rate_age(way: t.Sequence[Hop]) -> list[tuple[int, ...]]:
 
 def _name_newest(version: Version) -> str:
     newest = max((waypoint for waypoint in matrix.WAYPOINTS if waypoint.series == version.series), default=None)
-    return f"; of {version.series} it knows {newest}" if newest else ""
+    return f"; the newest known release of {version.series} is {newest}" if newest else ""
 
 
 def _refuse_downgrade(newer: t.Mapping[str, Version], end: Version, way_out: WayOut | None) -> UpgradeError:
@@ -249,10 +250,10 @@ def _refuse_downgrade(newer: t.Mapping[str, Version], end: Version, way_out: Way
     ]
     known = f". Known rollbacks: {'. '.join(costs)}" if costs else ""
     return UpgradeError(
-        f"{end} would be a downgrade, which is never planned: {_describe_versions(newer)}{known}",
-        hint="An upgrade is half done"
+        f"{end} would be a downgrade, which is not supported: {_describe_versions(newer)}{known}",
+        hint="An upgrade is incomplete"
         if way_out
-        else "Plan a version that is not older than any running one, or ask the vendor",
+        else "Choose a version that is not older than any running one, or ask the vendor",
         remedies=way_out.remedies if way_out else (),
     )
 
@@ -260,8 +261,8 @@ def _refuse_downgrade(newer: t.Mapping[str, Version], end: Version, way_out: Way
 def _refuse_unreachable(start: Version, end: Version) -> UpgradeError:
     reachable = [waypoint for waypoint in matrix.WAYPOINTS if waypoint > start and any(_list_routes(start, waypoint))]
     later = ", ".join(map(str, reachable))
-    known = f"the documents allow the steps from it to {later}" if reachable else "no document starts from it"
-    return UpgradeError(f"no upgrade document allows the step from {start} to {end}; {known}", hint=_ASK)
+    known = f"documented upgrades from it lead to {later}" if reachable else "no upgrade from it is documented"
+    return UpgradeError(f"there is no documented upgrade from {start} to {end}; {known}", hint=_ASK)
 
 
 __all__ = [

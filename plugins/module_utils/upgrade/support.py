@@ -37,7 +37,7 @@ DEFECTS = (
     ),
     Defect("its metrics do not show faulted projections", (span("24.10.0", "24.10.5"),)),
     Defect(
-        "after appends to several streams at once, a stream can have a wrong last number or look absent",
+        "after appends to several streams at once, a stream can have a wrong last event number or appear not to exist",
         (span("25.1.0", "25.1.1"),),
     ),
     Defect(
@@ -84,7 +84,7 @@ def check_vendor_support(versions: t.Iterable[str], today: date, *, hint: str = 
         if end and today > end - SOON:
             ended = "was" if today > end else "is"
             until = f"at least until {end}" if version.series in LONG_TERM else f"until {end}"
-            text = f"{version.series} {ended} supported {until}, by the vendor's schedule of {READ}"
+            text = f"{version.series} {ended} supported {until}, according to the vendor's schedule as of {READ}"
             yield Problem("support-ends", text, hint, remedies=[] if hint else [_PLAN_IT])
         yield from find_known_defects(version)
 

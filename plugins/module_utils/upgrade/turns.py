@@ -23,7 +23,7 @@ Facts = t.Mapping[str, t.Any]
 REGISTERED = "services_results"
 HEAD = ("machine", "stop to caught up", "copied", "leader then", "what else happened")
 _NOTHING = "nothing"
-_UNMEASURED = "whether clients could write was not measured (eventstore_turn: {canary: true} does)"
+_UNMEASURED = "whether clients could write was not measured (set eventstore_turn: {canary: true} to measure it)"
 
 
 def plan_rolling_restart(plan: Plan, machines: t.Mapping[str, Facts], typed: str) -> dict[str, t.Any]:
@@ -142,7 +142,7 @@ def _format_total(restarts: t.Sequence[tuple[str, Rejoined]], after: Watched) ->
     without = max(after["no_quorum_s"], *(watched["no_quorum_s"] for _host, watched in restarts))
     measured = [watched["no_write_s"] for _host, watched in restarts if "no_write_s" in watched]
     told = [f"{len(restarts)} restart{'s' if len(restarts) > 1 else ''} in {seconds:.0f} s"]
-    told += [f"the longest time in which no write was acknowledged was {max(measured):.1f} s"] if measured else []
+    told += [f"the longest write outage was {max(measured):.1f} s"] if measured else []
     told += [f"gossip showed no quorum for {without:.1f} s"] if without else []
     told += [_UNMEASURED] if len(measured) < len(restarts) else []
     return "; ".join(told)

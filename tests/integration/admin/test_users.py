@@ -118,7 +118,7 @@ def test_a_user_without_the_right_is_told_so(cluster: Cluster) -> None:
 def test_a_node_that_never_learns_of_a_change_is_named(cluster: Cluster, monkeypatch) -> None:
     monkeypatch.setattr("ansible_collections.eventstore.cluster.plugins.module_utils.admin.users.AGREE_S", 0.5)
     cluster.nodes.lag_s = {"127.0.116.3": 60.0}
-    with pytest.raises(EventStoreError, match=r"these nodes do not know it: 127\.0\.116\.3:2113"):
+    with pytest.raises(EventStoreError, match=r"these nodes have not applied the change: 127\.0\.116\.3:2113"):
         cluster.bring()
 
 

@@ -198,8 +198,8 @@ def test_certificates_that_the_next_version_refuses_stop_an_upgrade_before_any_n
 
     site.build("24.10.4")
     give(usages=())
-    assert "The certificates were given to no machine" in (said := refused()), said
-    assert "is not for digitalSignature and keyEncipherment" in said
+    assert "No certificates were installed" in (said := refused()), said
+    assert "is not valid for digitalSignature and keyEncipherment" in said
     renewed = site.play(RENEW)
     assert renewed.returncode == 0, renewed.stdout + renewed.stderr
     give()

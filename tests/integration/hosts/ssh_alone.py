@@ -184,7 +184,7 @@ def operate(company: Company, inventory: str) -> None:
         rolled = company.play(
             inventory, "rolling_restart", "-e", "rolling_all=orders", "-e", '{"eventstore_turn": {"canary": true}}'
         )
-        assert rolled.says("the longest time in which no write was acknowledged was"), rolled.text
+        assert rolled.says("the longest write outage was"), rolled.text
     with writing(trust, ADMIN_PASSWORD):
         company.play(inventory, "backup")
     (name,) = {

@@ -59,8 +59,11 @@ def fail():
     [
         (fail, "no such file"),
         (StrictUndefined(name="nope"), "'nope' is undefined. Fix the variable"),
-        (StrictUndefined(name="ansible_default_ipv4"), "undefined. This is a fact, and the playbooks gather none"),
-        (StrictUndefined(name="default_ipv4", obj={}), "This is a fact, and the playbooks gather none"),
+        (
+            StrictUndefined(name="ansible_default_ipv4"),
+            "undefined. This is a fact, and the playbooks do not gather facts",
+        ),
+        (StrictUndefined(name="default_ipv4", obj={}), "This is a fact, and the playbooks do not gather facts"),
         ("{{ nope }}/data", "the template {{ nope }} cannot be resolved"),
         (["{% if nope %}"], "{% if nope %}"),
         ({"Db": StrictUndefined(name="nope")}, "'nope' is undefined"),

@@ -53,7 +53,7 @@ def test_the_first_words_are_the_verdict_the_counts_and_the_master():
 
 def test_the_cost_of_a_loss_of_the_voters_is_among_the_first_facts_if_there_are_replicas():
     standby = {"replicas": 3, "answering": 3, "best": "host4/database", "loss_s": 75.0}
-    cost = ("A loss of the voters would cost", "at most 75 s of writes", "doubtful")
+    cost = ("Data loss on site failover (RPO)", "at most 75 s of writes", "doubtful")
     assert cost in view({**healthy(), "standby": standby}, PLAN, asked=ASKED)["facts"]
     assert cost[0] not in PAGES["healthy"]
 

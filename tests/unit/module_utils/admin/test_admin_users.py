@@ -91,9 +91,9 @@ def entry(**given: t.Any) -> dict[str, t.Any]:
         ([entry(name="")], "a name without a colon"),
         ([entry(password="")], "the password is empty"),
         ([entry(), entry()], "listed twice"),
-        ([entry(name="admin", state="absent")], "no one could change it back"),
-        ([entry(name="admin", state="disabled")], "no one could change it back"),
-        ([entry(name="admin", groups=["$ops"])], "no one could change it back"),
+        ([entry(name="admin", state="absent")], "it would be locked out"),
+        ([entry(name="admin", state="disabled")], "it would be locked out"),
+        ([entry(name="admin", groups=["$ops"])], "it would be locked out"),
     ],
 )
 def test_what_would_lock_someone_out_is_refused(entries: list[dict[str, t.Any]], problem: str) -> None:

@@ -33,7 +33,7 @@ def test_a_real_node_differs_only_in_what_it_was_given(version: str) -> None:
         given |= {"Insecure", "CertificateFile", "CertificatePrivateKeyFile", "TrustedRootCertificatesPath"}
     found = told(version, {"Insecure": True}, REAL[version])
     assert set(found) == given
-    assert found["Db"] == "runs with Db /var/lib/eventstore-m, planned is /var/lib/eventstore"
+    assert found["Db"] == "runs with Db /var/lib/eventstore-m, but the inventory has /var/lib/eventstore"
     as_planned = {name: REAL[version][name] for name in given} | {"Insecure": REAL[version]["Insecure"] == "true"}
     assert told(version, as_planned, REAL[version]) == {}
 
@@ -59,7 +59,7 @@ def test_the_remedy_is_that_of_the_option_s_class_of_change() -> None:
     node: t.Any = {"options": {"ClusterSize": 3}, "config": "/etc/eventstore/node.yaml", "environment": {}}
     answer = [{"name": "ClusterSize", "value": "5"}, {"name": "StatsPeriodSec", "value": "5"}]
     size, stats = find_drift(compute_effective_options("3.4.0", node), answer, "n1")
-    assert "a stop and a start of the whole cluster" in size.hint
+    assert "a full cluster restart" in size.hint
     assert "rolling_restart" in stats.hint
     assert (size.code, size.where) == ("drift", "n1")
 
@@ -72,10 +72,10 @@ def test_other_seeds_need_no_restart(seeds: str) -> None:
         "environment": {},
     }
     (problem,) = find_drift(compute_effective_options("3.4.0", node), [{"name": "GossipSeed", "value": seeds}], "n1")
-    assert "needs no restart" in problem.hint
+    assert "no restart" in problem.hint
 
 
 def test_the_plan_has_to_follow_the_data_and_not_the_node() -> None:
     node: t.Any = {"options": {"Db": "/var/lib/eventstore"}, "config": "/etc/eventstore/node.yaml", "environment": {}}
     (problem,) = find_drift(compute_effective_options("3.4.0", node), [{"name": "Db", "value": "/data/es"}], "n1")
-    assert problem.hint.startswith("Write into the plan what runs:")
+    assert problem.hint.startswith("Update the inventory to match the node:")

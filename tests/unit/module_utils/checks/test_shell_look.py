@@ -22,7 +22,7 @@ def ask(home: Path, free: int, *programs: str) -> str:
 def test_a_full_disk_and_a_missing_python_are_named(tmp_path: Path) -> None:
     problem = explain_failed_look(REASON, ask(tmp_path, 0))
     assert f"{tmp_path}, /tmp, /etc is full; it has no python3 (Failed to create temporary directory)" in problem.text
-    assert problem.hint.startswith("Make room on it. Install Python and PyYAML. Then, if its node is down: `")
+    assert problem.hint.startswith("Free some disk space. Install Python and PyYAML. Then, if its node is down: `")
 
 
 def test_no_cause_is_named_that_was_not_seen(tmp_path: Path) -> None:

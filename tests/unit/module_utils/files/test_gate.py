@@ -71,7 +71,7 @@ def test_software_or_logs_with_a_database_in_them_stay(tmp_path: Path) -> None:
 def test_nothing_unknown_is_removed_and_nothing_replaced(tmp_path: Path) -> None:
     for name in ("disk.chk", "writer.chk"):
         (tmp_path / name).write_text(name)
-    with pytest.raises(DistributionError, match="is not a file of a database"):
+    with pytest.raises(DistributionError, match="is not a database file"):
         gate.remove_file(tmp_path / "disk.chk")
     with pytest.raises(FileExistsError):
         gate.move(tmp_path / "writer.chk", tmp_path / "disk.chk")

@@ -118,8 +118,8 @@ def test_a_machine_is_one_member_whatever_seeds_are_listed(moment: tuple[str, in
 def test_a_surplus_node_is_said_to_be_told_to_end() -> None:
     facts = judge(*views("24.10.4-grow-3-to-5", 3, 60, internal=False))
     (problem,) = (each for each in facts["problems"] if each["code"] == "surplus-node")
-    assert problem["text"].startswith("10.81.0.14:2113 is a member (Clone, dead), but the leader has the 3 nodes")
-    assert "exit with code 0" in problem["text"]
+    assert problem["text"].startswith("10.81.0.14:2113 is a member (Clone, dead), but the leader already has 3 nodes")
+    assert "exits with code 0" in problem["text"]
 
 
 def test_a_node_that_truncates_is_said_to_come_back() -> None:

@@ -274,8 +274,8 @@ def test_doubts_that_change_all_the_time_do_not_keep_a_task_for_ever(sweeps, mon
     ("given", "expected"),
     [
         ({"user": "ops", "password": "s3cret"}, "user: a password is sent over TLS only"),
-        ({"tls": {"ca": "/x"}, "user": "ops"}, "password: expected both or none"),
-        ({"tls": {"ca": "/x"}, "password": "s3cret"}, "user: expected both or none"),
+        ({"tls": {"ca": "/x"}, "user": "ops"}, "password: expected user and password together"),
+        ({"tls": {"ca": "/x"}, "password": "s3cret"}, "user: expected user and password together"),
         ({"tls": {"ca": "/x"}, "user": "a:b", "password": "s3cret"}, "user: expected a user without a colon"),
         ({"tls": {"ca": "/nowhere"}}, "tls, ca, /nowhere: expected a certificate of a CA"),
     ],

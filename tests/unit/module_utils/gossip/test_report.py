@@ -326,8 +326,8 @@ def test_cluster_gossip_port_left_at_the_managers():
     assert codes(facts) == {"no-quorum", "never-formed", "gossip-port"}
     found = problem(facts, "gossip-port")
     assert found["text"] == (
-        "n1, n2, n3 did not reach 10.0.0.1:30777, 10.0.0.2:30777, 10.0.0.3:30777 yet, given as seeds; these machines "
-        "have 10.0.0.1:2112, 10.0.0.2:2112, 10.0.0.3:2112"
+        "n1, n2, n3 could not reach the gossip seeds 10.0.0.1:30777, 10.0.0.2:30777, 10.0.0.3:30777 yet; "
+        "these machines have 10.0.0.1:2112, 10.0.0.2:2112, 10.0.0.3:2112"
     )
     # Nobody can tell from here whether there ever were managers.
     assert found["hint"].startswith("If a manager or a node should be there, start it, and check the network")
@@ -351,7 +351,9 @@ def test_a_dead_manager_is_a_problem_also_for_those_that_ask_the_nodes_only():
     assert (facts["has_quorum"], facts["healthy"], codes(facts)) == (True, False, {"dead-manager"})
     found = problem(facts, "dead-manager")
     assert found["text"] == "the manager 10.0.0.1:30777 is dead in the gossip of n1, n2, n3, and n1 runs without it"
-    assert found["hint"].startswith("Start the manager on host1, unless it is starting now: without it, a crashed node")
+    assert found["hint"].startswith(
+        "Start the manager on host1, unless it is already starting: without it, a crashed node"
+    )
     assert "30 minutes" in found["hint"]
     # While others see it alive, it is: nodes lose sight of a manager for a moment on a machine with much to do.
     assert judge(node(1, words), node(2, MANAGED), node(3, MANAGED))["healthy"]
@@ -386,11 +388,13 @@ def test_a_seed_that_is_nobody():
     seed = {"10.0.0.9": "Manager seed dead port=2112"}
     facts = judge(node(1, {**HEALTHY, **seed}), node(2, HEALTHY), node(3, HEALTHY))
     assert facts["healthy"]
-    assert problem(facts, "unreached-seed")["text"].startswith("n1 did not reach 10.0.0.9:2112, given as seeds, and no")
+    assert problem(facts, "unreached-seed")["text"].startswith(
+        "n1 could not reach the gossip seeds 10.0.0.9:2112, and no"
+    )
     two = cluster_of("Master", "Slave")
     found = problem(judge(node(1, {**two, **seed}), node(2, two)), "unresolved-seed")
     assert found["text"] == (
-        "n1 did not reach 10.0.0.9:2112 yet, given as seeds; no given endpoint has these addresses"
+        "n1 could not reach the gossip seeds 10.0.0.9:2112 yet; no given endpoint has these addresses"
     )
     assert "correct GossipSeed" in found["hint"]
 

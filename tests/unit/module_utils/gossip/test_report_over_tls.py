@@ -45,7 +45,7 @@ def failed(kind: str, text: str = "why", certificate: bytes = GOOD.der) -> Resul
         (tls.WRONG_NAME, "certificate-name", "or set server_name to one"),
         (tls.EXPIRED, "certificate-expired", "install a new one on host3 and reload"),
         (tls.NOT_YET_VALID, "certificate-not-yet-valid", "Check the clocks of host3"),
-        (tls.HANDSHAKE, "tls-handshake", "A key of 1024 bits or a SHA-1 signature"),
+        (tls.HANDSHAKE, "tls-handshake", "A 1024-bit key or a SHA-1 signature"),
         (tls.PLAIN_HTTP, "plain-http", "Remove tls for a cluster without TLS"),
         (sweep.IS_TLS, "tls-expected", "Set tls.ca to the CA"),
         (sweep.UNRESOLVED, "name-unresolved", "Correct the name"),
@@ -78,7 +78,7 @@ def test_nodes_with_expired_certificates_can_have_a_quorum():
     expired = [node(number, failed(tls.EXPIRED), failed(tls.EXPIRED)) for number in (1, 2, 3)]
     facts = judge(*expired)
     assert (facts["has_quorum"], codes(facts)) == (False, {"quorum-unknown", "certificate-expired"})
-    assert "Restart no node" in problem(facts, "quorum-unknown")["hint"]
+    assert "Do not restart or disconnect any node" in problem(facts, "quorum-unknown")["hint"]
     silent = [node(number, failed(sweep.REFUSED), failed(sweep.REFUSED)) for number in (2, 3)]
     assert "no-quorum" in codes(judge(expired[0], *silent))
 
@@ -109,7 +109,7 @@ def test_who_follows_in_its_own_word_and_is_dead_to_all_others_is_named():
         "n3 on host3 (10.0.0.3:2113) says that it is Follower, but is dead in the gossip of n1, n2: they cannot reach "
         "it at 10.0.0.3:2113; it shows the certificate CN=eventstoredb-node, for 10.0.0.3,"
     )
-    assert "Check that its certificate carries 10.0.0.3" in found["hint"]
+    assert "Check that its certificate covers 10.0.0.3" in found["hint"]
     assert (facts["has_quorum"], facts["healthy"], facts["can_lose"]) == (True, False, 0)
     assert "cut-off" not in codes(facts)
 

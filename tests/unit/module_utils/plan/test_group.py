@@ -78,7 +78,7 @@ def test_clusters_of_two_names_are_refused_with_the_group_of_each():
 
 def test_clusters_without_groups_of_their_own_are_refused_with_advice():
     (problem,) = several(*SIX, groups={"eventstore": SIX}, **{name: NAMED[name] for name in SIX})
-    assert "put the machines of each into a group" in problem["hint"]
+    assert "give each cluster its own group" in problem["hint"]
 
 
 def test_three_clusters_of_the_default_name_are_not_planned_as_one_of_nine():

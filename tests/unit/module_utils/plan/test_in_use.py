@@ -12,7 +12,7 @@ def test_it_is_a_problem_only_where_servers_run():
     (problem,) = in_use.check_cluster_wide_changes(
         {"cluster_name": "c"}, {"a": {"stop_all_needed": ["IntHttpPort"]}, "b": {}}
     )
-    assert "IntHttpPort must change on all nodes together, but servers run on a" in problem.text
+    assert "IntHttpPort must change on all nodes together, but servers are running on a" in problem.text
     assert "-e stop_cluster=c" in problem.hint
     assert [*in_use.check_cluster_wide_changes({"cluster_name": "c"}, {"a": {"stop_all_needed": []}, "b": {}})] == []
 

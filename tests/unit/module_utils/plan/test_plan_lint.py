@@ -477,8 +477,8 @@ WRONG = [
         id="option twice",
     ),
     # the size of the cluster
-    pytest.param(machines(count=2), ["even-cluster"], ["2 voting nodes"], "Plan 3 nodes", id="two"),
-    pytest.param(machines(count=4), ["even-cluster"], ["4 voting nodes"], "Plan 5 nodes", id="four"),
+    pytest.param(machines(count=2), ["even-cluster"], ["2 voting nodes"], "Use 3 nodes", id="two"),
+    pytest.param(machines(count=4), ["even-cluster"], ["4 voting nodes"], "Use 5 nodes", id="four"),
     pytest.param(machines(count=1), ["cluster-of-one"], ["never answers GET /gossip"], "three", id="one"),
     pytest.param(
         machines(node2=database(ClusterSize=5)),
@@ -522,7 +522,7 @@ WRONG = [
     pytest.param(
         machines(NODES, node2=database(IntIp="0.0.0.0", ExtIp="0.0.0.0", **ANY_PREFIX)),
         ["wildcard-address"],
-        ["node2/database", "at which address the others reach the server"],
+        ["node2/database", "an address that other servers can connect to"],
         "IntIpAdvertiseAs",
         id="advertises the wildcard",
     ),
@@ -1020,7 +1020,7 @@ WRONG = [
     pytest.param(
         machines({**TODAY, "eventstore_cluster_mode": "managers"}),
         ["wrong-value"] * 3,
-        ["24.10.4 has none: they ended with 5.x"],
+        ["24.10.4 has none: they were removed after 5.x"],
         "Remove eventstore_cluster_mode",
         id="managers of today",
     ),
@@ -1051,7 +1051,7 @@ WRONG = [
     pytest.param(
         machines({**TODAY, "eventstore_role": "read_only"}),
         ["no-voting-node"],
-        ["no node of the cluster votes"],
+        ["the cluster has no voting node"],
         "eventstore_role",
         id="replicas alone",
     ),
@@ -1098,14 +1098,14 @@ WRONG = [
     pytest.param(
         machines({**TODAY, **database(Dev=True)}),
         ["dev-mode"] * 3,
-        ["finds no other node"],
+        ["disables discovery"],
         "Remove Dev from eventstore_database_options",
         id="a mode for one node",
     ),
     pytest.param(
         machines({**TODAY, "eventstore_environment": {"EVENTSTORE_DEV": True}}),
         ["dev-mode"] * 3,
-        ["finds no other node"],
+        ["disables discovery"],
         "Remove Dev from eventstore_environment",
         id="a mode for one node, by the environment",
     ),

@@ -125,7 +125,7 @@ def test_a_later_series_is_planned_and_deployed_only_by_name(version, accepted, 
     [
         (None, "24.10.14", [], "is not set, and the nodes run 24.10.14"),
         (None, "23.10.8.0", ["no-answer"], "is not set, and the nodes run 23.10.8"),
-        (None, "", ["tls-expected"], "is not set, and the nodes speak TLS"),
+        (None, "", ["tls-expected"], "is not set, and the nodes use TLS"),
         (None, "", ["no-answer"], ""),
         (None, "3.4.0.0", [], ""),
         ("24.10.14", "24.10.14", [], ""),

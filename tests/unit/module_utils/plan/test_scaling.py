@@ -121,4 +121,4 @@ def test_status_names_a_change_that_has_not_finished():
     nodes = {"n1": {"running": True, "cluster_size": 3}, "n2": {"running": False, "cluster_size": 5}}
     assert not list(report_unfinished_scaling(nodes))
     (problem,) = report_unfinished_scaling({**nodes, "n3": {"running": True, "cluster_size": 5}})
-    assert problem.text.endswith("the ClusterSize is 3 on n1; 5 on n3")
+    assert problem.text.endswith("ClusterSize is 3 on n1; 5 on n3")

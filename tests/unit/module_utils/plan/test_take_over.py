@@ -211,11 +211,11 @@ def test_a_node_that_a_killed_run_left_stopped_comes_first_next_to_others_too() 
     [
         (
             {"data": "/mnt/db"},
-            "it has its data in /mnt/db, and the plan in /var/lib/eventstore. Set",
+            "its data is in /mnt/db, but the inventory has /var/lib/eventstore. Set",
         ),
         ({"user": "es"}, "it runs as es, and eventstore_user is eventstore. Set eventstore_user: es"),
-        ({"options": {"ClusterSize": 5}}, "ClusterSize 5, and the plan has 3. Put all machines"),
-        ({"options": {"NodePort": 3113}}, "NodePort 3113, and the plan has 2113. Set eventstore_node_port: 3113"),
+        ({"options": {"ClusterSize": 5}}, "ClusterSize 5, but the inventory has 3. List exactly the machines"),
+        ({"options": {"NodePort": 3113}}, "NodePort 3113, but the inventory has 2113. Set eventstore_node_port: 3113"),
         ({"options": {"ChunkSize": 1024}}, "Set eventstore_database_options: {ChunkSize: 1024}. Or accept all such"),
     ],
 )
@@ -238,7 +238,7 @@ def test_another_version_is_one_reason_and_not_one_a_node(cluster: Cluster) -> N
 
 def test_two_running_services_with_one_database_are_named(cluster: Cluster) -> None:
     cluster.machines["n2"]["servers"].append(node("n2", unit="es2.service"))
-    text = "n2: eventstore.service and es2.service run with one database, /var/lib/eventstore. Stop"
+    text = "n2: eventstore.service and es2.service use the same database, /var/lib/eventstore. Stop"
     assert text in cluster.said()
 
 
@@ -385,13 +385,13 @@ def test_variables_of_the_unit_come_along_or_are_asked_for(cluster: Cluster) -> 
     assert "n1: es-orders-database.service" not in "".join(unknown)
     assert "n1: eventstore.service sets AWS_PROFILE. Write their values into eventstore_environment" in "".join(unknown)
     assert "n1: eventstore.service has Nice=1" in "".join(unknown)
-    assert cluster.said().count("it runs with AWS_PROFILE in its environment, and the plan does not") == 3
+    assert cluster.said().count("it runs with AWS_PROFILE in its environment, which the inventory does not set") == 3
     assert cluster.said(changes="orders") == ""
     for variables in cluster.variables.values():
         variables["eventstore_environment"] = {"AWS_PROFILE": "archive", "DOTNET_gcServer": "0", "TZ": "UTC"}
     assert cluster.said() == ""
     cluster.variables["n2"]["eventstore_environment"] = {"AWS_PROFILE": "archive"}
-    assert cluster.said().startswith("n2/database: it runs with DOTNET_gcServer 0, and the plan has none")
+    assert cluster.said().startswith("n2/database: it runs with DOTNET_gcServer 0, but the inventory has none")
 
 
 @pytest.mark.parametrize("planned", ["/var/lib/eventstore", "/var/lib/eventstore/", "/data/store"])
@@ -403,7 +403,7 @@ def test_data_behind_a_link_are_the_same_under_both_names(cluster: Cluster, plan
 
 def test_a_link_that_leads_elsewhere_since_the_start_is_not_the_data(cluster: Cluster) -> None:
     readopt(cluster, data="/data/store", real={"Db": "/data/empty"})
-    assert "it has its data in /data/store, and the plan in /var/lib/eventstore" in cluster.said()
+    assert "its data is in /data/store, but the inventory has /var/lib/eventstore" in cluster.said()
 
 
 @pytest.mark.parametrize("version", ["20.10.5", "21.10.11", "22.10.5", "23.6.0"])
@@ -461,4 +461,4 @@ def test_a_node_in_a_container_is_named(cluster: Cluster) -> None:
 def test_an_unknown_quorum_is_not_called_a_lost_one(cluster: Cluster) -> None:
     members = [{**member, "in_sync": False} for member in cluster.gossip["members"]]
     cluster.gossip |= {"has_quorum": False, "members": members, "problems": [{"code": "quorum-unknown"}]}
-    assert cluster.said().startswith("orders: no node could be asked, so whether it has quorum is not known")
+    assert cluster.said().startswith("orders: no node could be queried, so whether it has quorum is not known")

@@ -15,7 +15,7 @@ from tests.unit.module_utils.plan.test_licence import planned
     [
         ({"eventstore_turn": {"canery": True}}, "has the unknown key canery: write canary"),
         ({"eventstore_nodes": [{"name": "database", "data_dr": "/srv"}]}, "Write data_dir"),
-        ({"eventstore_nameservers": ["127.0.0.10", "127.0.0.10:54"]}, "only one port of an address is asked"),
+        ({"eventstore_nameservers": ["127.0.0.10", "127.0.0.10:54"]}, "only one port per address is queried"),
     ],
 )
 def test_a_slip_is_refused(variables, said):
@@ -37,14 +37,16 @@ def test_the_same_name_server_twice_is_planned(second):
 def test_one_address_of_all_nodes_for_clients_is_advised_against(version, options):
     made = planned(version, eventstore_database_options=options)
     (line,) = es_notes(list(made["hosts"]), {host: {"preflight_plan": made} for host in made["hosts"]})
-    assert line.startswith("- node1, node2, node3: database: 3 nodes tell clients the same address, lb.example.test:")
+    assert line.startswith(
+        "- node1, node2, node3: database: 3 nodes advertise the same address to clients, lb.example.test:"
+    )
     assert planned(version)["hosts"]["node1"]["notes"] == []
 
 
 @pytest.mark.parametrize("cron", ["30 2 * * *", "*/5 * * * mon-fri", "@daily"])
 def test_a_schedule_for_cron_is_refused_on_the_controller(cron):
     problem = planned("24.10.4", eventstore_scavenge_schedule=cron)["problems"][0]
-    assert f"eventstore_scavenge_schedule is {cron!r}, a schedule for cron" in problem["text"]
+    assert f"eventstore_scavenge_schedule is {cron!r}, a cron schedule; expected" in problem["text"]
 
 
 @pytest.mark.parametrize("time", ["", "02:30", "Sun *-*-1..7 04:00 Europe/Berlin", "*-*-* *:0/5:00 UTC", "@1790000000"])

@@ -92,7 +92,7 @@ def test_beside_a_fenced_site_it_names_the_valid_one_and_no_repair_of_the_networ
     assert "es1/database is its leader, and it can acknowledge writes" in found["text"]
     assert list_commands(found) == [RETURN]
     assert ("inventory is from before the promotion" in found["hint"]) == (voting == FIRST)
-    assert ("make sure that the inventory is the latest" in found["text"]) == (not looks)
+    assert ("make sure that the inventory is current" in found["text"]) == (not looks)
     assert (gossip["healthy"], overview.format_quorum_verdict(gossip)) == (False, "SPLIT BRAIN")
 
 
@@ -125,7 +125,8 @@ def test_in_the_middle_of_a_planned_move_it_names_promote_and_stays_healthy(look
     gossip = review_sites(judge(*sweep(halfway).views), make_plan(SECOND), looks)
     (found,) = gossip["problems"]
     assert (
-        "to vote: es4/database, es6/database; voting, and to be read-only: es1/database, es2/database" in found["text"]
+        "replicas that should be voters: es4/database, es6/database; "
+        "voters that should be replicas: es1/database, es2/database" in found["text"]
     )
     assert list_commands(found) == [{"playbook": "promote", "variables": {}, "limit": []}]
     assert gossip["healthy"]
@@ -146,7 +147,7 @@ def test_a_lag_that_is_older_than_the_sweeps_comes_from_the_log_of_a_voter_in_sy
 
 @pytest.mark.parametrize(
     ("answering", "loss_s", "text"),
-    [(3, 0, "no write"), (3, 0.004, "at most 0.1 s of writes"), (0, None, "unknown, no replica answers")],
+    [(3, 0, "none"), (3, 0.004, "at most 0.1 s of writes"), (0, None, "unknown, no replica answers")],
 )
 def test_the_words_for_a_loss(answering, loss_s, text):
     gossip = {"has_quorum": True, "standby": {"answering": answering, "loss_s": loss_s}}
@@ -155,5 +156,5 @@ def test_the_words_for_a_loss(answering, loss_s, text):
 
 def test_between_two_swaps_no_node_is_called_down() -> None:
     found = problem(judge(*ask((*FIRST, *SECOND), {**two_sites.HEALTHY, 3: "ReadOnlyReplica"})), "node-forgotten")
-    assert "a move of the votes is half done" in found["text"]
+    assert "a site failover is incomplete" in found["text"]
     assert found["remedies"][0]["commands"][0]["playbook"] == "promote"

@@ -185,7 +185,7 @@ def test_refuses_more_than_it_may_unpack(tmp_path: Path, suffix: str, monkeypatc
 
 def test_a_link_that_would_fill_the_memory_is_not_read(tmp_path: Path) -> None:
     path = write_zip(tmp_path / "a", [Item("link", "x" * 4097, stat.S_IFLNK | 0o777)])
-    with pytest.raises(DistributionError, match="'link' is a link that leads nowhere"), open_archive(str(path)):
+    with pytest.raises(DistributionError, match="'link' is a broken link"), open_archive(str(path)):
         pass
 
 

@@ -22,15 +22,23 @@ def told(version: str, today: date) -> list[tuple[str, str]]:
         (
             "24.10.14",
             date(2026, 8, 16),
-            ["24.10 is supported at least until 2026-11-13, by the vendor's schedule of 2026-10-27"],
+            ["24.10 is supported at least until 2026-11-13, according to the vendor's schedule as of 2026-10-27"],
         ),
         (
             "24.10.14",
             date(2026, 11, 14),
-            ["24.10 was supported at least until 2026-11-13, by the vendor's schedule of 2026-10-27"],
+            ["24.10 was supported at least until 2026-11-13, according to the vendor's schedule as of 2026-10-27"],
         ),
-        ("25.1.4", date(2026, 1, 17), ["25.1 was supported until 2026-01-16, by the vendor's schedule of 2026-10-27"]),
-        ("26.1.2", date(2026, 10, 1), ["26.1 was supported until 2026-09-30, by the vendor's schedule of 2026-10-27"]),
+        (
+            "25.1.4",
+            date(2026, 1, 17),
+            ["25.1 was supported until 2026-01-16, according to the vendor's schedule as of 2026-10-27"],
+        ),
+        (
+            "26.1.2",
+            date(2026, 10, 1),
+            ["26.1 was supported until 2026-09-30, according to the vendor's schedule as of 2026-10-27"],
+        ),
         ("26.2.2", date(2030, 1, 1), []),  # no later release was known
         ("29.0.0", date(2030, 1, 1), []),
     ],

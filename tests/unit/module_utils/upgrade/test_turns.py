@@ -88,7 +88,7 @@ def test_what_a_writer_has_felt_is_told_before_what_gossip_has_shown():
     )
     *_table, row, _last, whole = format_restart_table(machines(node1=[felt, {**CALM, "no_write_s": 0.1}]), CALM)
     assert "no write was acknowledged for 0.1 s" in row
-    assert whole == "2 restarts in 12 s; the longest time in which no write was acknowledged was 9.3 s"
+    assert whole == "2 restarts in 12 s; the longest write outage was 9.3 s"
     assert "not measured" in format_restart_table(machines(node1=[felt, CALM]), CALM)[-1]
 
 

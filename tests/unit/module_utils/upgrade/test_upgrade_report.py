@@ -82,7 +82,7 @@ def test_every_hop_is_told_with_what_cannot_be_undone_before_it_is_done():
             "3.4.0 runs on node1/database (Master), node2/database (Slave)",
             "Hop 1 of 5: 3.4.0 -> 3.9.4, rolling before Back up the index of every node node1: /var/lib/eventstore/in",
             "ONE WAY from 3.9.4 on: older versions cannot read the index",
-            "inferred the vendor's post names 3.9.x",
+            "inferred the vendor's post covers upgrades from 3.9.x",
             "source release notes of 3.9.4 (2017-05-03)",
             "Hop 2 of 5: 3.9.4 -> 4.0.3, rolling ONE WAY from 4.0.0 on",
             "Hop 3 of 5: 4.0.3 -> 4.1.4, rolling, followers first, leader last before Back up the index",
@@ -236,15 +236,17 @@ def test_refused_as_a_problem_with_a_hint(target, said):
 
 def test_every_option_known_on_the_way():
     made = planned(eventstore_database_options={"RunProjections": "All"})
-    assert "each of these versions knows every planned option" in text(gossip(*["3.4.0"] * 3), "5.0.11", made)
+    assert "all options in the inventory are valid in each of these versions" in text(
+        gossip(*["3.4.0"] * 3), "5.0.11", made
+    )
 
 
 def test_options_of_the_target_that_a_version_on_the_way_refuses():
     made = planned(eventstore_version="5.0.11", eventstore_database_options={"StructuredLog": False})
     said = text(gossip(*["4.0.3"] * 3), "5.0.11", made)
     assert (
-        "4.1.4: the server refuses StructuredLog, which is available from 5.0.0 on: configure it after this hop "
-        "(node1/database, node2/database, node3/database)" in said
+        "4.1.4: the server refuses StructuredLog, which is available from 5.0.0 on: configure it after this upgrade "
+        "step (node1/database, node2/database, node3/database)" in said
     )
     assert "5.0.11: the server refuses" not in said
 
@@ -279,12 +281,12 @@ def of_22_10(**options):
 def test_each_version_of_today_is_told_the_new_names_once():
     said = text(gossip(*["22.10.5.0"] * 3), "26.1.0", of_22_10())
     assert "new names, which the plan writes: IntIp -> ReplicationIp, HttpPort -> NodePort, IntTcp" in said
-    assert "the plan leaves PrepareCount out: a majority of ClusterSize acknowledges" in said
-    assert "26.1.0 is no long-term release; 26.0.4 is one" in said
+    assert "PrepareCount is omitted: a majority of ClusterSize acknowledges" in said
+    assert "26.1.0 is not a long-term support release; 26.0.4 is" in said
     assert "on 23.10.6, a persistent subscription began at event 0 again" in said
     assert "measured 22.10.5 -> 26.1.0 on three real nodes" in said
     again = text(gossip(*["23.10.6.0"] * 3), "24.10.4", of_22_10())
-    assert "each of these versions knows every planned option" in again
+    assert "all options in the inventory are valid in each of these versions" in again
 
 
 def test_what_no_longer_can_be_said_is_named_before_the_hop():
@@ -311,7 +313,7 @@ def test_a_hop_that_no_guide_has_is_marked_as_such():
     shown = es_upgrade_plan(gossip(*["20.10.6.0"] * 3), of_22_10(), "23.10.6")["lines"]
     assert "Or in 1 hop, never all nodes down: 20.10.6 -> 23.10.6 (in no guide)" in " ".join(shown)
     made = es_upgrade_plan(gossip(*["20.10.6.0"] * 3), of_22_10(), "23.10.6", shortest=True)
-    assert "note No upgrade guide names this hop" in " ".join(" ".join(made["lines"]).split())
+    assert "note No upgrade guide covers this hop" in " ".join(" ".join(made["lines"]).split())
     assert made["hops"][0]["measured"].startswith("20.10.6 -> 23.10.6")
 
 

@@ -219,7 +219,7 @@ def test_a_series_that_is_not_known_yet_rolls_to_its_own_patch_releases_only():
     (hop,) = plan_route({"node1": f"{NEXT}.0.0"}, f"{NEXT}.0.1").hops
     assert (hop.edge.mode, hop.crossings) == (MASTER_LAST, ())
     assert plan_route({"node1": f"{NEXT}.0.0", "node2": f"{NEXT}.0.1"}, f"{NEXT}.0.1").interrupted
-    with pytest.raises(UpgradeError, match="no upgrade document allows"):
+    with pytest.raises(UpgradeError, match="there is no documented upgrade"):
         plan_route({"node1": f"{NEXT}.0.0"}, f"{NEXT}.1.0")
 
 
@@ -247,18 +247,18 @@ REFUSED = [
     ("3.4.0", "3.3.0", r"3\.3\.0 would be a downgrade.*node1 3\.4\.0"),
     ("5.0.11", "4.0.3", r"downgrade.*4\.1\.0.*restore the backup of its index.*5\.0\.0.*full rebuild of the index"),
     ("4.1.1-hotfix1", "4.1.1", "downgrade"),
-    ("3.4.0", "3.9.3", r"leads to 3\.9\.3; of 3\.9 it knows 3\.9\.4"),
-    ("3.4.0", "5.0.12", r"leads to 5\.0\.12; of 5\.0 it knows 5\.0\.11"),
-    ("3.4.0", "6.0.0", r"leads to 6\.0\.0"),
-    ("2.0.1", "5.0.11", r"from 2\.0\.1 to 5\.0\.11; no document starts from it"),
-    ("4.1.4", "5.0.1", r"from 4\.1\.4 to 5\.0\.1; the documents allow the steps from it to 5\.0\.11"),
-    ("20.6.1", "20.10.6", r"from 20\.6\.1 to 20\.10\.6; no document starts from it"),
+    ("3.4.0", "3.9.3", r"path to 3\.9\.3; the newest known release of 3\.9 is 3\.9\.4"),
+    ("3.4.0", "5.0.12", r"path to 5\.0\.12; the newest known release of 5\.0 is 5\.0\.11"),
+    ("3.4.0", "6.0.0", r"path to 6\.0\.0"),
+    ("2.0.1", "5.0.11", r"from 2\.0\.1 to 5\.0\.11; no upgrade from it is documented"),
+    ("4.1.4", "5.0.1", r"from 4\.1\.4 to 5\.0\.1; documented upgrades from it lead to 5\.0\.11"),
+    ("20.6.1", "20.10.6", r"from 20\.6\.1 to 20\.10\.6; no upgrade from it is documented"),
     (
         {"node1": "3.4.0", "node2": "4.0.3"},
         "5.0.11",
         "cannot form one cluster.*stop -e eventstore_version=3.4.0 --limit node1",
     ),
-    ({"node1": "3.4.0", "node2": "3.5.0"}, "5.0.11", "No document allows that"),
+    ({"node1": "3.4.0", "node2": "3.5.0"}, "5.0.11", "The vendor does not document this combination"),
     ({"node1": "3.4.0", "node2": "3.9.4", "node3": "4.0.3"}, "5.0.11", "3 versions run at the same time"),
     ({"node1": "3.4.0", "node2": "3.9.4"}, "3.4.0", r"downgrade.*node2 3\.9\.4"),
     ({}, "5.0.11", "no node"),
@@ -347,7 +347,7 @@ def test_a_downgrade_over_one_door_tells_that_one():
     with pytest.raises(UpgradeError) as refused:
         plan_route({"node1": "5.0.11", "node2": "4.1.4"}, "4.1.4")
     assert refused.value.problem == (
-        "4.1.4 would be a downgrade, which is never planned: node1 5.0.11. Known rollbacks: from 5.0.0 on it writes "
+        "4.1.4 would be a downgrade, which is not supported: node1 5.0.11. Known rollbacks: from 5.0.0 on it writes "
         "version 2 of the file indexmap, which 4.x cannot read; rollback: a full rebuild of the index; the notes "
         "mention a workaround without describing it"
     )

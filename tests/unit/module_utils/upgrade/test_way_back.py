@@ -52,7 +52,7 @@ def test_no_way_back_where_a_follower_changes_its_files(old: str, new: str, why:
 
 
 def test_an_upgrade_that_all_nodes_have_is_not_taken_back() -> None:
-    with pytest.raises(UpgradeError, match="No playbook takes back"):
+    with pytest.raises(UpgradeError, match="No playbook can roll back"):
         routes.plan_way_back(run("24.10.14", "24.10.14"), "24.10.4", "24.10.14", "es1")
 
 
@@ -70,7 +70,7 @@ def test_abandoning_with_the_new_inventory_does_not_go_on() -> None:
 
 
 def test_the_old_inventory_alone_takes_no_node_back() -> None:
-    with pytest.raises(UpgradeError, match="half done") as refusal:
+    with pytest.raises(UpgradeError, match="An upgrade is incomplete") as refusal:
         routes.plan_route(run("24.10.4", "24.10.14"), "24.10.4")
     assert list_arguments(refusal.value) == ["-e eventstore_version=24.10.14 -e upgrade_accept=24.10.14", BACK]
 
