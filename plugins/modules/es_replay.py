@@ -12,7 +12,8 @@ version_added: 2.4.0
 description:
   - Private to this collection. Use the playbook C(eventstore.cluster.replay_parked).
   - Replays 50 messages at a time and waits for their acknowledgements. After an election, it parks the current batch
-    again and fails. It never reads event data.
+    again and fails. From 26.1.1 on, the server cannot do that, so it replays one message at a time.
+  - Never reads event data.
 options:
   stream:
     description: The stream of the subscription.

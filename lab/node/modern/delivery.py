@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.http.server import Response
+from lab.node.version import VERSION
 
 STORED: dict[str, t.Any] = {
     "connected": False,
@@ -65,7 +67,8 @@ class Delivery:
         if not self._is_stuck:
             end = min(int(stop_at), stored["end_parked"])
             self._replayed += range(stored["first_parked"], end)
-            stored["first_parked"] = end  # also if that is lower than before
+            if end > stored["first_parked"] or server_traits.traits(VERSION).parks_again:
+                stored["first_parked"] = end
         return Response.of_json({"result": "Success"})
 
 

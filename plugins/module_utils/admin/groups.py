@@ -34,6 +34,11 @@ class Name(t.NamedTuple):
     def path(self) -> str:
         return "/".join(quote(part, safe="$", errors="replace") for part in self)
 
+    @property
+    def is_plain(self) -> bool:
+        """Tell whether the name can go into a suggested command. Ansible evaluates templates in extra variables."""
+        return all(part.isprintable() and "{" not in part for part in self)
+
     def __str__(self) -> str:
         return make_printable(f"{self.stream}::{self.group}", 300)
 
@@ -52,6 +57,7 @@ class Group(t.NamedTuple):
     checkpoint: tuple[int, ...]
     last_known: tuple[int, ...]
     min_checkpoint_count: int
+    max_retries: int
     acknowledge_s: float  # by then an acknowledgement shows in the checkpoint, or the message is sent again
 
     @property
@@ -94,6 +100,7 @@ def parse_group(body: bytes) -> Group | None:
         checkpoint=_read_position(info.get("lastCheckpointedEventPosition")),
         last_known=_read_position(info.get("lastKnownEventPosition")),
         min_checkpoint_count=_read_count(config, "minCheckPointCount"),
+        max_retries=_read_count(config, "maxRetryCount"),
         acknowledge_s=delay_ms / 1000 + 3,
     )
 

@@ -4,15 +4,18 @@
 
 Measured on 24.10.14 and 26.1.0: ``replayParked?stopAt=N`` always answers 200. It moves the messages below event number
 N of the parked stream into the leader's memory, where an election loses them, and makes the stream begin at N. A lower
-N therefore parks messages again. N = 0 blocks all later replays, so message 0 cannot be parked again.
+N therefore parks messages again. N = 0 blocks all later replays, so message 0 cannot be parked again. From
+26.1.1 on, no message can. Such messages are replayed one at a time, so that an error can name the one in doubt.
 """
 
 from __future__ import annotations
 
+import contextlib
 import re
 import time
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.group_health import CLEAR_REPLAY
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.groups import POLL_S, Group, Groups, Name
@@ -36,6 +39,14 @@ ELECTION_S = 90.0
 _FEED = {"Accept": "application/vnd.eventstore.competingatom+json"}
 
 
+class _Interrupted(Exception):
+    """A batch has failed. ``resume``: the number to continue at; ``is_parked``: whether that is still parked."""
+
+    def __init__(self, text: str, hint: str, resume: int | None, *, is_parked: bool = True) -> None:
+        super().__init__(text)
+        self.hint, self.resume, self.is_parked = hint, resume, is_parked
+
+
 class Replay:
     """The replay of one group. ``look`` returns the current view of the cluster; ``show`` prints progress."""
 
@@ -44,6 +55,7 @@ class Replay:
     ) -> None:
         self._look, self._admin, self._name, self._show = look, admin, name, show
         self._leader, self._epoch = self._find_leader()
+        self._parks_again = server_traits.traits(admin.version).parks_again
         self.warnings: set[str] = set()
 
     def run(self, *, limit: int | None = None, start: int | None = None, check: bool = False) -> tuple[range, int]:
@@ -55,20 +67,46 @@ class Replay:
         parked = self._find_parked()
         if start is not None and start > parked.start:
             text = f"cannot start at number {start}: only messages below {parked.start} were replayed before"
-            raise self._refuse(text, "Leave out the start to replay from the first parked message")
+            raise self._refuse(text, "Leave out replay_from to replay from the first parked message")
         wanted = range(parked.start if start is None else start, parked.stop)
+        if wanted.start < parked.start and not self._parks_again:
+            text = f"cannot start at number {start}: version {self._admin.version} cannot park a replayed message again"
+            raise self._refuse(text, "Leave out replay_from to replay from the first parked message")
         chosen = wanted[:limit]
         if chosen:
             self._require_consumer()
         if chosen and not check:
             if chosen.start < parked.start and not self._park_again(chosen.start):
                 raise self._refuse(f"number {start} could not be parked again", "A scavenge may have removed it")
-            first = chosen.start
-            while first < chosen.stop:
-                stop = min(first + BATCH, chosen.stop) if first else 1  # message 0 goes alone
-                self._replay(range(first, stop), done=first - chosen.start)
-                first = stop
+            self._replay_all(chosen, has_limit=limit is not None, has_start=start is not None)
+            self._warn_of_new_failures(parked.stop)
         return chosen, len(wanted) - len(chosen)
+
+    def _replay_all(self, chosen: range, *, has_limit: bool, has_start: bool) -> None:
+        first = chosen.start
+        try:
+            while first < chosen.stop:
+                stop = min(first + (BATCH if self._can_park(first) else 1), chosen.stop)
+                self._replay(range(first, stop))
+                first = stop
+        except _Interrupted as error:
+            remedies = []
+            if error.resume is not None and error.resume < chosen.stop:
+                # The original options would repeat messages, or exceed the limit.
+                variables = {"replay_limit": str(chosen.stop - error.resume)} if has_limit else {}
+                if has_start or not error.is_parked:
+                    variables["replay_from"] = str(error.resume)
+                remedies = [Remedy("To continue", Again(variables))]
+            text = f"the replay stopped after {first - chosen.start} messages: {error}"
+            raise GossipError.of(Problem("replay-interrupted", text, error.hint, str(self._name), remedies)) from None
+
+    def _can_park(self, number: int) -> bool:
+        return self._parks_again and number > 0
+
+    def _warn_of_new_failures(self, end: int) -> None:
+        with contextlib.suppress(EventStoreError):  # the replay itself is complete
+            if (count := self._find_end() - end) > 0:
+                self.warnings.add(f"{self._name} parked {count} more during the replay: its consumer is still failing")
 
     def _refuse(self, text: str, hint: str) -> GossipError:
         return GossipError.of(Problem("replay-refused", text, hint, str(self._name)))
@@ -120,13 +158,17 @@ class Replay:
         entries = self._read_feed(f"{number}/forward").get("entries")
         return make_printable(str(entries[0].get("title") or "unknown"), 300) if entries else ""
 
-    def _find_parked(self) -> range:
-        """Find the event numbers of the parked messages by bisection: the group's count can be 0 after an election."""
+    def _find_end(self) -> int:
+        """Return the event number that the next parked message will get."""
         head = self._read_feed("head/backward")
         last = re.match(r"(\d{1,18});", str(head.get("eTag")))
         if not last and head.get("entries"):
             raise self._refuse("the leader did not report the number of the last parked message", "")
-        end = int(last[1]) + 1 if last else 0
+        return int(last[1]) + 1 if last else 0
+
+    def _find_parked(self) -> range:
+        """Find the event numbers of the parked messages by bisection: the group's count can be 0 after an election."""
+        end = self._find_end()
         low, high = 0, end
         while low < high:
             middle = (low + high) // 2
@@ -139,15 +181,15 @@ class Replay:
         if answer.status != 200:
             raise GossipError(f"POST {path}: HTTP status {answer.status}", where=self._leader.label)
 
-    def _replay(self, batch: range, done: int) -> None:
-        stopped = f"the replay stopped after {done} messages"
+    def _replay(self, batch: range) -> None:
         try:
             before, source = self._require_consumer(), self._find_source(batch.start)
         except EventStoreError as error:
-            raise self._interrupt(f"{stopped}: {error.problem}", "The others are still parked") from None
+            raise _Interrupted(error.problem, "The others are still parked", batch.start) from None
         if not source:  # a stopAt below that of the other replay would park its messages again
-            raise self._interrupt(f"{stopped}: someone else has replayed number {batch.start}", "")
-        self._show(f"{self._name}: replaying numbers {batch.start} to {batch[-1]}, beginning with event {source}")
+            raise _Interrupted(f"someone else has replayed number {batch.start}", "Let that replay finish", None)
+        which = f"numbers {batch.start} to {batch[-1]}, beginning with" if batch[1:] else f"number {batch.start},"
+        self._show(f"{self._name}: replaying {which} event {source}")
         try:
             self._send(batch.stop)
             self._await_batch(batch, before)
@@ -155,21 +197,17 @@ class Replay:
             is_parked = self._park_again(batch.start)
             if is_parked and isinstance(error, Unauthorized):
                 raise
-            text, numbers = f"{stopped}: {error.problem}", f"Numbers {batch.start} to {batch[-1]}"
+            numbers = f"Numbers {batch.start} to {batch[-1]}"
             if is_parked:
                 hint = f"{numbers} are parked again, so none is lost, but the consumer may get them twice"
-                raise self._interrupt(text, hint) from None
-            if batch.start == 0:
-                hint = f"The server cannot park number 0 again. Check that the application processed event {source}"
-                raise self._interrupt(text, hint) from None
-            hint = (
-                f"{numbers} may not have been processed, and could not be parked again. Do not scavenge until they are"
-            )
-            raise self._interrupt(text, hint, replay_from=str(batch.start)) from None
-
-    def _interrupt(self, text: str, hint: str, **variables: str) -> GossipError:
-        remedies = [Remedy("To continue", Again(variables))]
-        return GossipError.of(Problem("replay-interrupted", text, hint, str(self._name), remedies))
+            elif self._can_park(batch.start):
+                hint = f"{numbers} may be unprocessed, and could not be parked again. Do not scavenge until they are"
+            else:
+                hint = (
+                    f"Number {batch.start} cannot be parked again. Check that the application processed event {source}"
+                )
+                raise _Interrupted(error.problem, hint, batch.stop) from None
+            raise _Interrupted(error.problem, hint, batch.start, is_parked=is_parked) from None
 
     def _await_batch(self, batch: range, before: Group) -> None:
         """Wait until the batch has left the parked stream and is acknowledged. Raise GossipError if it is not."""
@@ -197,7 +235,10 @@ class Replay:
                         "acknowledgements could not be told from those of new events"
                     )
                     return True
-            if quiet_s > timeout_s + PATIENCE_S:
+            # If the consumer acknowledged a part, wait until the server parks the rest. Parking the whole batch again
+            # would make every later run repeat it, and fail at the same message.
+            attempts = before.max_retries + 1 if sum(fewest) < len(batch) else 1
+            if quiet_s > min(attempts * timeout_s, LONGEST_TIMEOUT_S) + PATIENCE_S:
                 raise GossipError(f"the consumer did not acknowledge the batch within {quiet_s:.0f} s")
             return False
 
@@ -212,7 +253,7 @@ class Replay:
                 if self._sample().is_replaying:  # it is about to truncate the stream
                     return None
                 is_parked = bool(self._find_source(first))
-                if is_parked or first == 0:
+                if is_parked or not self._can_park(first):
                     return is_parked
                 self._send(first)
                 return wait_until(lambda: self._find_source(first), bool, timeout_s=5.0).ok or None
