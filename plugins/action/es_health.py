@@ -10,6 +10,7 @@ from datetime import datetime, timezone
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.health import Watch, check_health
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes import Look
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.projections import SHORTEST_WATCH_S, WATCH_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query, rules_quorum
@@ -21,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import support
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import USER, ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.switchover import WAIT_S, Operator
 
 LONGEST_WATCH_S = 3600
 
@@ -46,7 +48,8 @@ class ActionModule(ControllerAction):
         context = self.load_trust(plan["tls"])
         # The password is sent over TLS only. Later nodes without TLS have no users, and earlier ones no known faults.
         admin = Admin(context, params["user"], (params["password"] or "") if context else "")
-        enable = [] if self._task.check_mode else params["enable"]
+        # Without quorum every busy projection looks stalled, and one that is aborted could not be enabled again.
+        enable = params["enable"] if gossip["has_quorum"] and not self._task.check_mode else []
         watch = Watch(self._read_watch_time(), params["support"], self._list_earlier_consumers())
         health = check_health(nodes, leader, admin, plan, enable, versions, watch=watch)
         health.needs_user &= context is not None
@@ -70,7 +73,19 @@ class ActionModule(ControllerAction):
             "enabled": health.enabled,
             "problems": [problem.facts() for problem in health.problems if problem.facts() in gossip["problems"]],
             "ansible_facts": {"es_gossip": gossip},
+            **self._check_upgrade(),
         }
+
+    def _check_upgrade(self) -> Result:
+        """Check the backlogs once in the dry run of an upgrade, which skips the stops that would check them."""
+        known = self.variables
+        if not (self._task.check_mode and known.get("upgrade_hop")) or "quorum_health" in known:
+            return {}
+        plan = self.resolve(known.get("upgrade_previous")) or self.plan
+        trust = self.load_trust(plan["tls"])
+        cluster = Look(plan["endpoints"], plan["cluster_size"], trust)()
+        wait_s = float(self.resolve(known.get("stop_wait", WAIT_S)))
+        return {"warnings": Operator(known, self._templar).protect_subscriptions(cluster, trust, wait_s)}
 
     def _list_earlier_consumers(self) -> list[str]:
         return list((self.variables.get("quorum_health") or {}).get("consuming") or ())

@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.restart_progress import show_progress
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.stop_lock import lock_stops
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.switchover import (
+    Batch,
     HandedOver,
     Operator,
     hand_over,
@@ -118,7 +119,10 @@ class ActionModule(HostAction):
     def _hand_over(self, cluster: t.Mapping[str, t.Any], operator: Operator, restarts: bool) -> HandedOver:
         leaving = self._list_leaving(restarts) if cluster.get("override") else ()
         removes = self._task.args.get("state") == "absent"
-        return hand_over(cluster, self.host, operator, leaving, check=bool(self._task.check_mode), removes=removes)
+        hosts, play = self.variables.get("ansible_play_batch", ()), self.variables.get("ansible_play_name", "")
+        batch = Batch(hosts, str(self._task.args.get("name")), play)
+        check = bool(self._task.check_mode)
+        return hand_over(cluster, self.host, operator, leaving, batch, check=check, removes=removes)
 
     def _add_check_warnings(self, result: Result, cluster: t.Mapping[str, t.Any], restarts: bool) -> Result:
         """Add to a result in check mode what the real run would warn of too late."""

@@ -15,11 +15,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.admin import ba
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.canary import Pulse
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.groups import Groups
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    EventStoreError,
+    ServiceError,
+    read_problem,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView, ServerView
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
 
@@ -67,10 +72,45 @@ class HandedOver(t.NamedTuple):
         return [*self.warnings, *([self.cost] if was_stopped else [])]
 
 
+class Batch(t.NamedTuple):
+    """The hosts that a play stops at the same time, and the service that this task stops."""
+
+    hosts: t.Sequence[str] = ()
+    service: str = ""
+    play: str = ""
+
+
+def _decide_once(subject: str, host: str, batch: Batch, protect: t.Callable[[], list[str] | None]) -> list[str]:
+    """Give all hosts of a batch the same verdict, so that a borderline backlog stops either all of them or none.
+
+    ``protect`` returns None if there was nothing to decide. A service that asks a second time gets a new verdict.
+    """
+    asker = [host, batch.service]
+    with notes.lock_note(subject):
+        note = notes.read(subject)
+        if not note or host not in note["hosts"] or asker in note["askers"]:
+            note = {"hosts": list(batch.hosts), "askers": [], "warnings": [], "refusal": None}
+            try:
+                note["warnings"] = protect()
+            except ServiceError as error:
+                note["refusal"] = error.as_problem(error.codes[0]).facts()
+        note["askers"].append(asker)
+        notes.write(subject, None if note["warnings"] is None else note)
+    if note["refusal"]:
+        raise ServiceError.of(read_problem(note["refusal"]))
+    return list(note["warnings"] or ())
+
+
 def _ends_leadership(cluster: ClusterView, hosts: t.Container[str], *, is_forced: bool) -> bool:
     """Tell whether stopping these machines stops the leader or, in a forced stop, takes its quorum away."""
     staying = [node for node in cluster.in_sync if not (node.target and node.target.host in hosts)]
-    return cluster.master not in staying or (is_forced and len(staying) < cluster.quorum_size)
+    loses_quorum = is_forced and len(staying) < min(cluster.quorum_size, len(cluster.in_sync))
+    return cluster.master is not None and (cluster.master not in staying or loses_quorum)
+
+
+def _is_exempt(cluster: t.Mapping[str, t.Any], turn: handover.Switchover, *, removes: bool) -> bool:
+    """Tell whether this is the full stop of a removal or a recovery. A switchover is never exempt."""
+    return not turn.successors and (removes or cluster.get("hold") in _RECOVERIES)
 
 
 def hand_over(
@@ -78,6 +118,7 @@ def hand_over(
     host: str,
     operator: Operator,
     leaving: t.Collection[str],
+    batch: Batch,
     *,
     check: bool = False,
     removes: bool = False,
@@ -99,10 +140,18 @@ def hand_over(
     whole = boolean(cluster.get("whole") or False, strict=False)
     is_forced = bool(cluster.get("override"))
     turn = handover.await_switchover(look, host, leaving, wait_s=0.0 if is_forced or check else wait_s, whole=whole)
-    is_exempt = is_forced and (removes or cluster.get("hold") in _RECOVERIES)
-    warnings = []
-    if not is_exempt and _ends_leadership(turn.cluster, {host, *leaving}, is_forced=is_forced):
-        warnings = operator.protect_subscriptions(turn.cluster, trust, wait_s)
+
+    def protect() -> list[str] | None:
+        if not _ends_leadership(turn.cluster, {host, *batch.hosts} if is_forced else {host}, is_forced=is_forced):
+            return None
+        return operator.protect_subscriptions(turn.cluster, trust, wait_s)
+
+    if not is_forced:
+        warnings = protect() or []
+    elif _is_exempt(cluster, turn, removes=removes):
+        warnings = []
+    else:
+        warnings = _decide_once(f"backlogs {batch.play} {cluster.get('name')} {check}", host, batch, protect)
     if check or not (turn.successors or turn.refusal):
         return HandedOver(warnings)
     leader = t.cast(ServerView, turn.cluster.master)
@@ -139,4 +188,4 @@ def make_pulse(cluster: t.Mapping[str, t.Any], operator: Operator) -> Pulse:
     return Pulse(nodes.list_database_nodes(cluster["endpoints"]), admin)
 
 
-__all__ = ["HandedOver", "Operator", "hand_over", "make_pulse", "warn_of_missing_password"]
+__all__ = ["Batch", "HandedOver", "Operator", "hand_over", "make_pulse", "warn_of_missing_password"]

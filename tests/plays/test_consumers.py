@@ -13,11 +13,11 @@ from tests.integration.lab.modern_nodes import ask
 from tests.lab_site import Site
 
 pytestmark = pytest.mark.slow  # without playbooks: integration/admin/test_subscriptions_in_elections.py
-NET = "127.0.162"
+NET, OTHER = "127.0.162", "127.0.165"
 
 
-def group(path: str, **state: object) -> t.Any:
-    return ask(f"{NET}.11", f"/lab/subscriptions/{path}", "PUT", body=json.dumps(state).encode()).json()
+def group(path: str, net: str = NET, **state: object) -> t.Any:
+    return ask(f"{net}.11", f"/lab/subscriptions/{path}", "PUT", body=json.dumps(state).encode()).json()
 
 
 def test_status_replay_and_refused_elections(tmp_path: Path) -> None:
@@ -51,5 +51,33 @@ def test_status_replay_and_refused_elections(tmp_path: Path) -> None:
         said = run("rolling_restart", "rolling_all=cluster1 allow_skipped_events=billing")
         assert "will skip events" in said
         assert "$ce-order::mail had a consumer earlier in this run" in said
+    finally:
+        site.remove()
+
+
+def test_dry_runs_and_upgrades_are_refused(tmp_path: Path) -> None:
+    site = Site(tmp_path, OTHER, eventstore_version="26.1.0", eventstore_discovery="seeds", eventstore_tls="insecure")
+
+    def refuse(playbook: str, variables: str, *more: str) -> None:
+        done = site.play(f"playbooks/{playbook}.yml", "-e", f"stop_wait=2 {variables}", *more)
+        print(done.stdout, done.stderr)
+        assert (done.returncode, "subscription-would-skip" in done.stdout + done.stderr) == (2, True)
+
+    try:
+        site.deploy()
+        group("$all/billing", OTHER, filtered=True, waiting=50)
+        pids = site.pids()
+        refuse("stop", "stop_cluster=cluster1", "--forks=1")
+        refuse("rolling_restart", "rolling_all=cluster1", "--check")
+        site.change(eventstore_version="26.1.2")
+        site.build("26.1.2")
+        refuse("rolling_upgrade", "upgrade_accept=26.1.2", "--check")
+        refuse("full_stop_upgrade", "upgrade_accept=26.1.2 stop_cluster=cluster1", "--check")
+        refuse("full_stop_upgrade", "upgrade_accept=26.1.2 stop_cluster=cluster1")
+        assert site.pids() == pids
+        refuse("rolling_upgrade", "upgrade_accept=26.1.2")
+        assert group("$all/billing", OTHER, connected=True)["skipped"] == 0
+        site.done("playbooks/rolling_upgrade.yml", "-e", "upgrade_accept=26.1.2")
+        assert group("$all/billing", OTHER)["skipped"] == 0
     finally:
         site.remove()

@@ -117,9 +117,9 @@ def await_backlogs(groups: Groups, allowed: t.Collection[str], wait_s: float) ->
         elif backlog.risk is Risk.SKIPS and (name.group in allowed or str(name) in allowed):
             warnings.append(f"Subscription {text} will skip events, as {OVERRIDE} permits. {REDELIVER}")
         elif backlog.risk is Risk.SKIPS:
-            refused[name.group] = text
+            refused[name] = text
     if refused:
-        again = Again({OVERRIDE: ",".join([*allowed, *refused])})
+        again = Again({OVERRIDE: ",".join([*allowed, *(name.group if name.is_plain else "GROUP" for name in refused)])})
         problem = Problem(
             "subscription-would-skip",
             f"The leader was left in place, because an election would make {', '.join(refused.values())} skip events: "

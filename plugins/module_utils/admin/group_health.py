@@ -97,13 +97,11 @@ def report_group(group: Group, stall: str) -> t.Iterator[Problem]:
         yield replace(problem, text=f"{group.name} {problem.text} ({group.counts})", hint=hint)
     if group.parked:
         replay = Playbook("replay_parked", {"replay_stream": group.name.stream, "replay_group": group.name.group})
-        # Ansible would evaluate a template in a name that the operator pastes as an extra variable.
-        is_plain = all(part.isprintable() and "{" not in part for part in group.name)
         yield Problem(
             "subscription-parked",
             f"{group.name} has parked messages ({group.counts})",
             "Fix what made the consumer fail",
-            remedies=[Remedy("To replay them", replay)] if is_plain else [],
+            remedies=[Remedy("To replay them", replay)] if group.name.is_plain else [],
         )
 
 

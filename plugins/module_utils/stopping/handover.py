@@ -16,8 +16,10 @@ from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     SEE_STATUS,
+    Again,
     EventStoreError,
     Problem,
+    Remedy,
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import election
@@ -131,6 +133,7 @@ def hand_over(look: t.Callable[[], ClusterView], post: Post, to: t.Collection[En
                     f"{result.after} is leader after {ATTEMPTS} elections",
                     "On an overloaded machine the same node can win each time: run it again later, or restart the "
                     "service of that node",
+                    remedies=[Remedy("To try again", Again())],
                 )
                 raise ServiceError.of(problem)
             post(_get_leader(cluster), RESIGN)

@@ -42,17 +42,20 @@ def group(nodes: ModernNodes, path: str, **state: object) -> t.Any:
     return nodes.ask(nodes.leader(), f"/lab/subscriptions/{path}", "PUT", **sent).json()
 
 
-def prepare_stop(number: int, cluster: t.Any = (), **variables: str) -> str:
+def prepare_stop(number: int, cluster: t.Any = (), play: str = "", **variables: str) -> str:
     """Do what es_service does before it stops this node, and return the warnings."""
     operator = switchover.Operator({"eventstore_admin_password": ADMIN[1], **variables}, SimpleNamespace(template=str))
     trust = {"ca": authority().certificate_pem.decode()}
     given = {"endpoints": ENDPOINTS, "cluster_size": 3, "tls": trust, "wait": 2, **dict(cluster)}
     leaving = ["n1", "n2", "n3"] if "override" in given else []
-    return " ".join(switchover.hand_over(given, f"n{number}", operator, leaving).warnings)
+    batch = switchover.Batch(leaving, "db", play)
+    return " ".join(switchover.hand_over(given, f"n{number}", operator, leaving, batch).warnings)
 
 
 def replay(nodes: ModernNodes, name: str, **how: t.Any) -> tuple[range, int]:
-    return Replay(Look(ENDPOINTS, 3, nodes.tls), Admin(nodes.tls, *ADMIN), Name("orders", name), print).run(**how)
+    admin = Admin(nodes.tls, *ADMIN)
+    admin.version = "26.1.0"
+    return Replay(Look(ENDPOINTS, 3, nodes.tls), admin, Name("orders", name), print).run(**how)
 
 
 def test_the_leader_stays_while_a_group_would_skip_events(nodes: ModernNodes) -> None:
@@ -74,6 +77,17 @@ def test_the_leader_stays_while_a_group_would_skip_events(nodes: ModernNodes) ->
 
     assert "will skip events" in prepare_stop(nodes.leader(), allow_skipped_events="other, billing")
     assert group(nodes, "$all/billing")["skipped"] == 50
+
+
+def test_a_full_stop_has_one_verdict_for_all_hosts(nodes: ModernNodes) -> None:
+    full = {"override": "cluster1", "wait": 0}
+    for number in (1, 2, 3):
+        group(nodes, "$all/border", filtered=True, waiting=50 if number == 1 else 0)
+        with pytest.raises(EventStoreError, match="allow_skipped_events=border"):
+            prepare_stop(number, full, "stop")
+    for number in (1, 2, 3):  # the play tries again
+        assert prepare_stop(number, full, "stop") == ""
+        group(nodes, "$all/border", waiting=50 if number < 3 else 0)
 
 
 def test_each_parked_message_is_replayed_once(nodes: ModernNodes) -> None:
