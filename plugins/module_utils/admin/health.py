@@ -151,7 +151,9 @@ def _check_projections(health: Health, asked: projections.Projections, enable: t
     health.needs_user |= asked.needs_user
     stalled = asked.find_stalled(found, watch_s)
     faulted = [projection for projection in found or () if projection.is_faulted]
-    names = [name for name in (*_list_names(faulted), *_list_names(stalled)) if EVERY in enable or name in enable]
+    # One that retries recovers by itself. An abort while writes fail could leave it disabled, so that needs a request.
+    hung = [projection for projection in stalled or () if EVERY in enable or not projection.is_retrying]
+    names = [name for name in _list_names([*faulted, *hung]) if EVERY in enable or name in enable]
     if names:
         try:
             found = asked.enable(names, _list_names(stalled))
@@ -159,6 +161,7 @@ def _check_projections(health: Health, asked: projections.Projections, enable: t
         except GossipError as error:
             health.problems.append(error.as_problem("projections-faulted"))
     health.add_projections(found, stalled, names, watch_s)
+    health.problems += projections.report_stopped(found, enable)
 
 
 def _list_names(found: projections.Found) -> list[str]:

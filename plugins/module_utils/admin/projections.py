@@ -9,11 +9,12 @@ asks the leader, any user may ask, and there is no answer at all in the first se
 
 from __future__ import annotations
 
+import operator
 import re
 import typing as t
 from urllib.parse import quote
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import AGAIN, Admin, Change
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin, Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     FormatError,
     GossipError,
@@ -87,6 +88,11 @@ class Projection(t.NamedTuple):
         now = self.progress
         work = (now.checkpoint_status, now.buffered, now.writing, now.pending_before, now.pending_after)
         return self.is_running and any(work)
+
+    @property
+    def is_retrying(self) -> bool:
+        """Tell whether a checkpoint write has failed, and the server is repeating it."""
+        return bool(re.match(r"Writing \((?![01]\))", self.progress.checkpoint_status))
 
     def is_stalled_since(self, earlier: Projection) -> bool:
         """Tell whether the projection had work in both samples and did none. An idle one also keeps its position."""
@@ -176,18 +182,24 @@ class Projections:
 
             return wait_until(self.read, has_state, timeout_s=CONFIRM_S, longest_pause_s=LONGEST_PAUSE_S).ok
 
-        hint = f"{name} may be left aborted: enable it in the web UI"
-        try:
-            self._command(name, "abort", hint)
-            reaches("Aborted", "Stopped", "Faulted")
-        finally:  # an abort without a response may still have taken effect
-            self._command(name, "enable", hint)
-        if not reaches("Running", "Faulted"):
-            raise GossipError(f"{name} is not running {CONFIRM_S:g} s after it was restarted", hint=hint)
+        def send(command: str) -> str:
+            try:
+                self._command(name, command)
+            except GossipError as error:
+                return error.problem
+            return ""
 
-    def _command(self, name: str, command: str, hint: str = AGAIN) -> None:
-        change = Change("POST", f"/projection/{quote(name)}/command/{command}", {}, command)
-        self._admin.change(self._leader, change, hint)
+        # An abort without a response may still have taken effect. It also disables the projection for later leaders.
+        refusal = send("abort")
+        reaches("Aborted", "Stopped", "Faulted")
+        failure = wait_until(lambda: send("enable"), operator.not_, timeout_s=CONFIRM_S, longest_pause_s=1.0).last
+        if refusal or failure or not reaches("Running", "Faulted"):
+            reason = failure or refusal or f"it is not running after {CONFIRM_S:g} s"
+            hint = "If it is left aborted or stopped, enable it in the web UI"
+            raise GossipError(f"the restart of {name} failed: {reason}", hint=hint)
+
+    def _command(self, name: str, command: str) -> None:
+        self._admin.change(self._leader, Change("POST", f"/projection/{quote(name)}/command/{command}", {}, command))
 
     def _get(self, path: str) -> t.Any:
         return self._admin.get([self._leader], path, as_user=False, timeout_s=ANSWER_S)[0]
@@ -228,7 +240,7 @@ def report_stall(projection: Projection, watch_s: float) -> Problem:
     text = f"{projection.name} is {projection.status}, but made no progress in {watch_s:.0f} s"
     text += f" (buffered events {now.buffered or 0}, checkpoint {now.checkpoint_status or 'idle'})"
     hint = ""
-    if re.match(r"Writing \((?![01]\))", now.checkpoint_status):
+    if projection.is_retrying:
         hint = "It is retrying a checkpoint write, with pauses of up to 256 s. Check whether the cluster accepts writes"
     remedy = Remedy("To restart it from its last checkpoint", *ENABLE.commands)
     return Problem("projections-stalled", make_printable(text, 600), hint, remedies=[remedy])
@@ -309,6 +321,15 @@ def find_projection_problems(found: Found, enabled: t.Collection[str] = ()) -> t
         )
 
 
+def report_stopped(found: Found, ran_before: t.Container[str]) -> t.Iterator[Problem]:
+    """Warn about projections that an interrupted restart may have left aborted, or that stopped during this run."""
+    hint = "Unless that is intended, enable it in the web UI"
+    for each in found or ():
+        if each.status.startswith("Aborted") or (each.is_disabled and each.name in ran_before):
+            earlier = ", but was running earlier in this run" if each.name in ran_before else ""
+            yield Problem("projections-stopped", f"{each.name} is {each.status}{earlier}", hint)
+
+
 def _report_not_started(projection: Projection) -> Problem:
     text = f"{projection.name} is {projection.status} after {CONFIRM_S:g} s, neither running nor stopped"
     if not projection.is_stuck:
@@ -360,5 +381,6 @@ __all__ = [
     "parse",
     "read",
     "report_stall",
+    "report_stopped",
     "watch_for_stalls",
 ]

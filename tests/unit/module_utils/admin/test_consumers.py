@@ -6,13 +6,19 @@ from __future__ import annotations
 import json
 import typing as t
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin import backlogs, group_health, projections
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin import (
+    backlogs,
+    group_health,
+    health,
+    projections,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.backlogs import Backlog, Risk
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.groups import Group, Name, parse_group
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import GossipError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
 
 CAPTURES = Path(__file__).parents[2] / "fixtures/consumers"
@@ -163,3 +169,38 @@ def test_a_compilation_timeout_names_its_own_option() -> None:
 def test_a_node_without_projections_is_recognized() -> None:
     assert projections.are_off(b'{"esVersion": "3.4.0.0", "projectionsMode": "None"}')
     assert not any(map(projections.are_off, (b'{"projectionsMode": "All"}', b"{}", b"")))
+
+
+def heal(enable: str, failures: int = 0, **state: str) -> tuple[list[str], list[str]]:
+    """Return the commands that a stalled projection gets, and the problem codes. The first enables can fail."""
+    entry, sent = {**load("projection-stalled.26")["first"], "name": "p", **state}, []
+
+    def get(*_asked: object, **_how: object) -> list[object]:
+        body = json.dumps({"state": "leader", "projections": [entry]}).encode()
+        return [SimpleNamespace(status=200, error="", body=body)]
+
+    def change(_target: object, request: t.Any, *_hint: str) -> None:
+        sent.append(request.text)
+        if 0 < sent.count("enable") <= failures:
+            raise GossipError("HTTP status 503")
+        entry.clear()
+        entry.update(name="p", status="Running" if request.text == "enable" else "Aborted/Stopped")
+
+    leader: t.Any = SimpleNamespace(get=get, change=change)
+    found = health.Health()
+    health._check_projections(found, projections.Projections(leader, leader), [enable], 0)
+    return sent, [each.code for each in found.problems]
+
+
+def test_an_aborted_projection_is_enabled_although_the_first_request_fails() -> None:
+    assert heal("p", failures=1) == (["abort", "enable", "enable"], ["projections-enabled"])
+
+
+def test_a_projection_that_retries_its_checkpoint_is_aborted_only_on_request() -> None:
+    assert heal("p", checkpointStatus="Writing (3)") == ([], ["projections-stalled"])
+    assert heal("*", checkpointStatus="Writing (3)")[0] == ["abort", "enable"]
+
+
+def test_a_projection_that_was_left_stopped_is_reported() -> None:
+    assert heal("*", status="Aborted/Stopped") == heal("p", status="Stopped") == ([], ["projections-stopped"])
+    assert heal("*", status="Stopped") == ([], [])
