@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definit
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 
+LOOPBACK = {"0.0.0.0": "127.0.0.1"}
 SERVER = """
 import select, signal, socket, sys
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
@@ -48,7 +49,7 @@ def serve(folder: Path, ip: str, *, reset: bool) -> t.Iterator[tuple[socket.sock
     running = ServiceProcesses(
         definition, ProcessProvider(definition), options=options, config=str(config), effective=effective
     )
-    with server, socket.create_connection((ip, port), 30) as client:
+    with server, socket.create_connection((LOOPBACK.get(ip, ip), port), 30) as client:
         try:
             client.recv(1)
             yield client, lambda: Control(running).stop(Outcome())

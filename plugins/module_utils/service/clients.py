@@ -39,12 +39,14 @@ class Clients:
         self._listeners -= closed
         for pid, address in closed:
             if pid in running:
-                programs.said("ss", "--kill", "--tcp", "--numeric", "state", "established", _build_filter(address))
+                programs.said("ss", "--kill", "--tcp", "--numeric", *_build_filter(address))
 
 
-def _build_filter(address: Endpoint) -> str:
+def _build_filter(address: Endpoint) -> list[str]:
+    family = ["--ipv4"] if address.host == "0.0.0.0" else []
     local = f"sport = :{address.port}" if address.host in procfs.ANY_IP else f"src {address}"
-    return f"( {local} and dport > :1023 )"  # connections from lower ports are the claims of stopping/claim.py
+    # Connections from lower ports are the claims of stopping/claim.py.
+    return [*family, "state", "established", f"( {local} and dport > :1023 )"]
 
 
 __all__ = ["Clients"]

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.doubles.lingering import serve
+from tests.doubles.lingering import LOOPBACK, serve
 
 IP, NEIGHBOUR = "127.0.163.1", "127.0.163.2"
 
@@ -24,14 +24,14 @@ def can_reset() -> bool:
         return bool(client.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR))
 
 
-@pytest.mark.parametrize("ip", [IP, "::1"])
-def test_only_the_clients_of_the_stopped_node_are_reset(tmp_path: Path, ip: str) -> None:
-    if not can_reset() or (":" in ip and not Path("/proc/net/if_inet6").exists()):
+@pytest.mark.parametrize(("ip", "neighbour"), [(IP, NEIGHBOUR), ("::1", NEIGHBOUR), (*LOOPBACK, "::1")])
+def test_only_the_clients_of_the_stopped_node_are_reset(tmp_path: Path, ip: str, neighbour: str) -> None:
+    if not can_reset() or (":" in ip + neighbour and not Path("/proc/net/if_inet6").exists()):
         pytest.skip("needs ss, CAP_NET_ADMIN, CONFIG_INET_DIAG_DESTROY and this address family")
     with serve(tmp_path, ip, reset=True) as (client, stop):
-        same_port = (NEIGHBOUR, client.getpeername()[1])
+        same_port = (neighbour, client.getpeername()[1])
         with (
-            socket.create_server(same_port) as listener,
+            socket.create_server(same_port, family=socket.AF_INET6 if ":" in neighbour else socket.AF_INET) as listener,
             socket.create_connection(same_port) as other,
             listener.accept()[0] as accepted,
         ):
