@@ -18,6 +18,8 @@ if t.TYPE_CHECKING:
 
     from ansible_collections.eventstore.cluster.plugins.module_utils.files.wanted import Desired
 
+_ROOT = ("root", "0")
+
 
 def write_text(module: AnsibleModule, path: str, text: str, *, backup: bool) -> str | None:
     """Replace ``path`` by ``text`` in one step, keeping owner and mode; return the path of the backup, if any.
@@ -118,7 +120,7 @@ def _replace(module: AnsibleModule, file: Desired) -> dict[str, t.Any]:
         wanted["mode"] = "0644"
     if file.has_secret and wanted["group"] is None:
         wanted["group"] = _choose_reader_group(file.path)
-    if wanted["mode"] == "o-rwx" and not any(map(module.params.get, ("mode", "owner", "group"))):
+    if wanted["mode"] == "o-rwx" and not module.params.get("mode"):
         wanted["mode"] = _choose_secret_mode(module, file, wanted["group"])
     attributes: dict[str, t.Any] = {}
     result["changed"] = module.set_fs_attributes_if_different(wanted, result["changed"], diff=attributes)
@@ -133,11 +135,12 @@ def _replace(module: AnsibleModule, file: Desired) -> dict[str, t.Any]:
 def _choose_secret_mode(module: AnsibleModule, file: Desired, new_group: str | None) -> str:
     """Return the mode of an existing file with a secret. The server may be one of the "other" users who read it."""
     status = os.stat(file.path)
-    if not status.st_mode & stat.S_IROTH:
+    owner = module.params.get("owner")
+    if not status.st_mode & stat.S_IROTH or (owner and owner not in _ROOT):
         return "o-rwx"
-    group = status.st_gid if new_group is None else int(new_group)
-    # A group that was chosen for the file is taken to be the server's.
-    if group and not status.st_uid and status.st_mode & stat.S_IRGRP:
+    # An owner or a group that was chosen for the file is taken to be the server's, unless it is root.
+    is_chosen = module.params.get("group") or owner or not status.st_uid
+    if is_chosen and str(new_group or status.st_gid) not in _ROOT and status.st_mode & stat.S_IRGRP:
         return "o-rwx"
     advice = "Set group to the group of the server's account, and mode to 0640"
     if file.had_secret:

@@ -500,7 +500,7 @@ def test_a_file_with_a_secret_is_not_for_others(es_config, path):
     es_config(options={"CertificatePassword": SECRET})
     assert mode(path) == 0o640
     path.chmod(0o604)
-    assert es_config(options={"CertificatePassword": SECRET}, owner=str(os.getuid()))["changed"]
+    assert es_config(options={"CertificatePassword": SECRET}, owner=str(os.getuid() or 1))["changed"]
     assert mode(path) == 0o600
     assert es_config(options={"CertificatePassword": SECRET}, mode="0644")["changed"]
     assert mode(path) == 0o644
@@ -708,3 +708,11 @@ def test_an_old_name_that_wins_is_reported(es_config, path):
 def test_dev_exists_in_20_6_0(es_config):
     assert es_config(version="20.6.0", options={"Dev": True})["effective"]["Dev"]["value"] is True
     assert es_config(version="20.6.1", options={"Dev": True})["failed"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="changes the owner of a file")
+@pytest.mark.parametrize(("group", "expected"), [("root", 0o644), ("1", 0o640)])
+def test_root_is_not_taken_for_the_account_of_the_server(es_config, path, group, expected):
+    path.write_text(f"CertificatePassword: {SECRET}\n")
+    es_config(exclusive=False, options={"WorkerThreads": 7}, owner="root", group=group)
+    assert mode(path) == expected
