@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.change
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import Looks, index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import index_seen_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.record import has_corrupt_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 
 ROLE_CHANGES = "role-changes"
@@ -64,12 +65,15 @@ def _is_safely_stopped(plan: Plan, looks: Looks) -> bool:
     logs = {name: seen.get(name, {}) for name in (*former, *planned)}
     if not _is_stopped(looks) or len(former) != len(planned) or not all(log.get("log_end") for log in logs.values()):
         return False
-    if len({(log["database"], log.get("history")) for log in logs.values()}) > 1:
+    if len({(log["database"], log.get("history")) for log in logs.values()}) > 1 or any(
+        map(has_corrupt_log, logs.values())
+    ):
         return False
     ranks = {name: (log["epoch"], log["log_end"]) for name, log in logs.items()}
     # The best log of any majority of the former voters is complete, even that of the majority that is furthest behind.
     complete = sorted(ranks[name] for name in former)[plan["quorum_size"] - 1]
-    return sum(ranks[name] < complete for name in planned) < plan["quorum_size"]
+    # An epoch at a later position can be that of a deposed leader, so it proves nothing.
+    return sum(ranks[name] < complete or ranks[name][0] != complete[0] for name in planned) < plan["quorum_size"]
 
 
 def _list_possible_voters(plan: Plan, looks: Looks, gossip: Gossip) -> list[str]:

@@ -370,6 +370,7 @@ def test_no_role_changes_without_exactly_one_leader(leaders):
         pytest.param({"es4": {"log_end": 800}}, True, id="every majority has a complete log"),
         pytest.param({"es3": {"log_end": 800}, "es4": {"log_end": 800}}, False, id="a majority lacks events"),
         pytest.param({"es3": {"log_end": 990, "epoch": 0}, "es4": {"log_end": 800}}, False, id="a longer, stale log"),
+        pytest.param({"es3": {"log_end": 700, "epoch": 600}, "es4": {"log_end": 800}}, False, id="a deposed leader"),
         pytest.param({"es2": {"log_end": 0}}, False, id="a voter has lost its data"),
         pytest.param({"es4": {"history": "promotion-5@1"}}, False, id="another history"),
     ],
