@@ -7,8 +7,10 @@ bugfixes:
   - Playbooks no longer wait 10 seconds and report ``projections-unknown`` on 3.4.0 without projections.
   - The advice for a projection that compiles too slowly names ``ProjectionCompilationTimeout``.
 minor_changes:
-  - "``status`` warns about stalled persistent subscriptions and parked messages. Rolling restarts warn about consumers that did not reconnect."
-  - The new playbook ``replay_parked`` replays parked messages in batches, and parks a batch again after an election.
+  - "``status`` warns about stalled persistent subscriptions, parked messages and aborted projections. Rolling restarts warn about consumers that
+    did not reconnect."
+  - The new playbook ``replay_parked`` replays parked messages in batches, and parks a batch again after an election. From 26.1.1 on, it replays one
+    message at a time.
   - New alerts and dashboard panels cover stalled consumers, subscription lag, memory and garbage collection pauses. The dashboard also shows standby lag.
   - "``status`` reports out-of-memory kills, the memory leak of 26.2.0 and 26.2.1, and versions in which persistent subscriptions are known to stall."
   - "A planned stop resets the node's client connections, so clients reconnect at once. ``eventstore_reset_connections: false`` turns this off."

@@ -79,7 +79,8 @@ options:
     default: {}
   exclusive:
     description: Whether the file contains only O(options). With V(false), other options, comments and the order of the
-      file stay.
+      file stay. If the file has an option under its other name, such as C(HttpPort) for C(NodePort), both get the
+      value.
     type: bool
     default: true
   unknown_options:

@@ -19,8 +19,8 @@ description:
     machine, the ports are free, and no other process runs with the same file or has the database open. It reports all
     problems at once. The server itself does not refuse a second process on its database. Before a restart, the module
     makes these checks before the stop.
-  - On Linux, the module fails if files of a running node's log were deleted, and stops no such node, also not with
-    O(cluster.override). Its events would end with its process. The message has a command that saves them.
+  - On Linux, the module fails if files of a running node's log were deleted, and never stops that node, even with
+    O(cluster.override), because its events would be lost. The error shows a command that saves them.
   - The module never restarts a running service because of RV(restart_needed); the play decides this.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -49,7 +49,7 @@ options:
       - V(reloaded) lets a running node from 20.6.1 on read its certificates and its log level again, without a restart.
         It fails unless the log of the node confirms it, and the node serves the certificate that is in its file.
         On Windows only the served certificate is checked, and the node needs TLS with PEM files.
-      - V(installed) creates the unit of systemd without a start or a stop. With O(provider=process) it creates only
+      - V(installed) creates the systemd unit without starting or stopping it. With O(provider=process) it creates only
         O(run_dir).
       - V(absent) stops the service, then removes its unit or its pid file.
     type: str
@@ -128,7 +128,7 @@ options:
     default: []
   timeout:
     description: Seconds until a started service must answer, and until a stopping service is killed. A node opens its
-      database before it answers; on Linux the wait goes on for as long as the node reads or writes much.
+      database before it answers; on Linux the wait continues while the node is busy reading or writing.
     type: int
     default: 60
   cluster:
@@ -152,6 +152,8 @@ options:
       - From 20.6 on, another node is made the leader before the service of the leader is stopped (switchover), if
         C(host) of its endpoint is the host of the task. With certificates this needs the variable
         C(eventstore_admin_password).
+      - The task fails before an election that would make a persistent subscription on C($all) skip events, unless the
+        variable C(allow_skipped_events) names the group.
       - Before a stopped node is started, or restarted with another C(ClusterSize), the module refuses it if it would
         make a split brain (two leaders) possible together with the other running voting nodes.
       - A voting node without data is started only if the other nodes have quorum, or if O(cluster.data) says that none
@@ -198,7 +200,7 @@ options:
         type: float
         default: 1.0
       wait:
-        description: Seconds to wait for the lease, and for the cluster to be ready for the stop.
+        description: Seconds to wait for the lease, for the cluster to be ready, and for subscriptions to catch up.
         type: float
         default: 15.0
       stall:
@@ -307,7 +309,7 @@ options:
         starts it there again, and starts the node here. With O(state=stopped), the node goes back. If it runs where it
         belongs, nothing is stopped.
       - All checks of a start and the check of the quorum (see O(cluster)) come before the stop. The module refuses a
-        node whose version or directory of data would change. If the node does not start or does not join the cluster,
+        node whose version or data directory would change. If the node does not start or does not join the cluster,
         it goes back to where it ran, and the task fails with the reason.
     type: str
     version_added: 2.1.0
@@ -324,7 +326,7 @@ options:
         empty, all data would be lost.
       - With V(true), the module removes this file, and the node starts empty and replicates from scratch. First, the
         module queries the endpoints of O(cluster), and refuses the start unless the other nodes have quorum. If the
-        node does not start, the file is there again.
+        node does not start, the file is restored.
       - If the node still has data, the module verifies them first, which on Linux reads the whole log. If they are
         corrupt, or if the node exits after its start, the module moves them to the directory C(before-restore-TIME),
         under the same condition, and starts the node again.
