@@ -30,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.services i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.software.archive import compute_checksum
 from ansible_collections.eventstore.cluster.plugins.modules.es_machine import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import first_passwords
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.fence import require_fence
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.runs import find_hold_owner
@@ -284,6 +285,8 @@ class ActionModule(Action):
 
     def _start_services(self, cluster: Result | None, *, start_empty: bool) -> Result:
         """Start the services, reload what needs no restart, and set up the exporter and the timers."""
+        if not self._task.check_mode and (step := first_passwords.plan_marker(self)):
+            self._call(*step)
         common = self._build_common_arguments(cluster)
         results = []
         for service in build_service_entries(self._machine):
@@ -316,6 +319,7 @@ class ActionModule(Action):
             "group": self._machine["group"] or None,
             "run_dir": self._machine["run_dir"] or None,
             "timeout": self._machine["timeout"],
+            "reset_connections": self.resolve(self.variables.get("eventstore_reset_connections")),
             "cluster": cluster,
         }
 

@@ -132,7 +132,7 @@ class ActionModule(ControllerAction):
             "copying": True,  # a new or emptied node can take hours
             "fail": False,  # the table comes first, then an error of one sentence
         }
-        answer, users = self._await_cluster(asked, wait)
+        answer, users = self._await_cluster(asked)
         known = self.variables
         known["ansible_facts"] = {**known["ansible_facts"], **answer["ansible_facts"]}
         looked = {name: wait[name] for name in ("user", "password", "enable") if wait[name]}
@@ -175,24 +175,25 @@ class ActionModule(ControllerAction):
             params["failure"] = f"{verdict}. Not healthy: {codes}. The remedies are listed above."
         return result
 
-    def _await_cluster(self, asked: Result, wait: Result) -> tuple[Result, list[str]]:
+    def _await_cluster(self, asked: Result) -> tuple[Result, list[str]]:
         """Return the result of es_gossip_facts, and a line about the passwords that a new cluster has been given."""
-        request = first_passwords.read_request(self, wait["user"], wait["password"])
+        request = first_passwords.read_request(self)
         answer = self.run_step("es_gossip_facts", asked)
         if answer.get("failed"):
             raise TaskFailure(answer["msg"])
-        if request and self._task.check_mode:
+        if request and request.is_new and self._task.check_mode:
             return answer, ["The passwords of the inventory would be set"]
         gossip = answer["ansible_facts"]["es_gossip"]
-        if not request or not gossip["has_quorum"]:
+        done = first_passwords.set_passwords(self, request) if request and gossip["has_quorum"] else None
+        if not done:
             return answer, []
-        done = first_passwords.set_passwords(self, request)
         gossip["problems"] = [
             *(problem for problem in gossip["problems"] if problem["code"] != default_password.CODE),
             *(problem.facts() for problem in default_password.report_default_password(done["default_passwords"])),
         ]
-        names = ", ".join(dict.fromkeys(change.partition(": ")[0] for change in done["changes"]))
-        return answer, [f"Users and passwords set: {names}"] if names else []
+        names = ", ".join(sorted({change.partition(": ")[0] for change in done["changes"]}))
+        verb = "would be set" if self._task.check_mode else "set"
+        return answer, [f"Users and passwords {verb}: {names}"] if names else []
 
     def _note_undeployed(self) -> list[str]:
         """Tell an operator who restarts after editing the inventory that a restart writes no files."""

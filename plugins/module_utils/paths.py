@@ -9,6 +9,7 @@ import re
 WINDOWS_ABSOLUTE = re.compile(r"[A-Za-z]:[\\/]")
 WINDOWS_DEVICE = re.compile(r"(con|prn|aux|nul|com[0-9]|lpt[0-9])(\.|$)", re.IGNORECASE)
 WINDOWS_LONGEST_PATH = 259
+FIRST_PASSWORDS_SUFFIX = ".first-passwords"  # after the path of a node's configuration; see first_passwords.py
 
 
 def join(directory: str, name: str) -> str:
@@ -66,4 +67,4 @@ def is_within(path: str, directory: str) -> bool:
     return f"{path}/".startswith(f"{directory}/")
 
 
-__all__ = ["explain_bad_path", "is_within", "join", "normalize_path"]
+__all__ = ["FIRST_PASSWORDS_SUFFIX", "explain_bad_path", "is_within", "join", "normalize_path"]

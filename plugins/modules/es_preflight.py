@@ -229,6 +229,11 @@ last_versions:
   returned: always
   type: dict
   sample: {es-cluster1: 3.4.0}
+first_passwords_marker:
+  description: The file that says that playbook C(site) created the cluster with passwords; empty if there is none.
+  returned: on Linux
+  type: str
+  version_added: 2.4.0
 full_stop_mark:
   description: The marker file of a full stop upgrade to the planned version.
   returned: always

@@ -3,6 +3,9 @@
 """Gives a cluster that playbook site has just created the passwords of the inventory.
 
 They are set through the API, which all versions have. DefaultAdminPassword would have to be written to each host.
+
+A marker on each Linux host lets a later run finish an interrupted one. The password of admin is set last, so the work
+is unfinished for exactly as long as admin accepts the default password.
 """
 
 from __future__ import annotations
@@ -10,20 +13,37 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity, server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import TIMEOUT_S
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import TIMEOUT_S, Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.nodes import find_living_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.admin.users import Wanted
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.default_password import (
+    CURRENT,
     PASSWORD,
     USERS,
     accepts_default_password,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import FIRST_PASSWORDS_SUFFIX
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
 
 CREATION_S = 20.0  # the first leader creates admin and ops shortly after its election
+ADMIN = USERS[0]
+MARKER = "This cluster was created with passwords in its inventory. Playbook site sets them if that has not happened.\n"
+_USERS = "eventstore_users"
+_FOUND = "first_passwords_marker"
+
+
+class Request(t.NamedTuple):
+    """The passwords to set. ``users`` are entries for es_user; ``is_new``: this run creates the cluster."""
+
+    password: str
+    users: list[t.Any]
+    is_new: bool
 
 
 def is_new_cluster(plan: Plan, looks: t.Mapping[str, t.Any]) -> bool:
@@ -42,28 +62,89 @@ def has_own_users(plan: Plan) -> bool:
     return is_internal and bool(plan["tls"] or server_traits.traits(plan["version"]).managers)
 
 
-def read_request(action: ControllerAction, user: str | None, password: str | None) -> Result | None:
-    """Return the arguments of es_user; None unless this run creates a cluster, and the inventory has passwords."""
-    known, plan = action.variables, action.plan
-    if known.get("preflight_playbook") != "site" or user not in (None, USERS[0]) or not has_own_users(plan):
-        return None
-    had_quorum = known["ansible_facts"].get("es_gossip", {}).get("has_quorum")
-    looks = collect_preflight_results(known["ansible_play_hosts_all"], known["hostvars"])
-    if had_quorum or not is_new_cluster(plan, looks):
-        return None
-    users, password = action.resolve(known.get("eventstore_users")) or [], password or PASSWORD
-    return {"cluster": plan["cluster"], "password": password, "users": users} if users or password != PASSWORD else None
+def _is_marked(plan: Plan, looks: t.Mapping[str, t.Any]) -> bool:
+    """Tell whether site created a majority of the voters with passwords, and no data were restored or copied in."""
+    marked = identity.index_seen_nodes({host: look for host, look in looks.items() if look.get(_FOUND)})
+    return len(marked.keys() & set(list_voting_nodes(plan))) >= plan["quorum_size"] and all(
+        node.get("history") in (None, identity.ORIGINAL, identity.ANY_HISTORY) and not node.get("is_exchanged")
+        for node in identity.index_seen_nodes(looks).values()
+    )
 
 
-def set_passwords(action: ControllerAction, request: Result) -> Result:
-    """Wait until the default users exist, and return the result of es_user."""
+def _read_looks(action: Action) -> dict[str, t.Any]:
+    known = action.variables
+    is_site = known.get("preflight_playbook") == "site"
+    return collect_preflight_results(known["ansible_play_hosts_all"], known["hostvars"]) if is_site else {}
+
+
+def _had_quorum(action: Action) -> bool:
+    return bool(action.variables["ansible_facts"].get("es_gossip", {}).get("has_quorum"))
+
+
+def _read_variable(action: Action, name: str) -> t.Any:
+    return (
+        decrypt(internals.resolve_or_none(action._templar, action.variables, name))
+        if name in action.variables
+        else None
+    )
+
+
+def read_request(action: Action) -> Request | None:
+    """Return None unless the inventory has passwords, and site creates the cluster or may have been interrupted."""
+    plan, looks = action.plan, _read_looks(action)
+    if not looks or not has_own_users(plan) or _read_variable(action, "eventstore_admin_user") not in (None, "", ADMIN):
+        return None
+    is_new = not _had_quorum(action) and is_new_cluster(plan, looks)
+    password = str(_read_variable(action, "eventstore_admin_password") or PASSWORD)
+    if not is_new and (password == PASSWORD or not _is_marked(plan, looks)):
+        return None
+    # An undefined variable stops the first deployment, but not the later runs, which do not need it.
+    users = action.resolve(action.variables.get(_USERS)) if is_new else _read_variable(action, _USERS)
+    return Request(password, users or [], is_new) if users or password != PASSWORD else None
+
+
+def plan_marker(action: Action) -> tuple[str, Result] | None:
+    """Return the module and arguments that update the marker of a host, before the first start of a cluster."""
+    machine, looks = action.plan["hosts"][action.host], _read_looks(action)
+    if machine["platform"] != "linux" or not machine["nodes"] or not is_new_cluster(action.plan, looks):
+        return None
+    request, found = read_request(action), looks[action.host].get(_FOUND)
+    if request and request.password != PASSWORD:
+        path = found or machine["nodes"][0]["config"] + FIRST_PASSWORDS_SUFFIX
+        return "ansible.builtin.copy", {"content": MARKER, "dest": path, "mode": "0644"}
+    return ("ansible.builtin.file", {"path": found, "state": "absent"}) if found else None
+
+
+def set_passwords(action: Action, request: Request) -> Result | None:
+    """Wait until the default users exist, and return the result of es_user; None if an earlier run has finished."""
     trust = action.load_trust(action.plan["tls"])
     leader = find_living_nodes(action.plan["endpoints"], trust)[0]
-    wait_until(
-        lambda: [accepts_default_password(leader, trust, user, TIMEOUT_S) for user in USERS], all, timeout_s=CREATION_S
-    )
+
+    def has_default(user: str) -> bool:
+        return accepts_default_password(leader, trust, user, TIMEOUT_S)
+
+    def do_users_exist() -> bool:
+        is_set = (
+            request.password != PASSWORD
+            and Admin(trust, ADMIN, request.password).get([leader], CURRENT)[0].status == 200
+        )
+        return is_set or all(map(has_default, USERS))
+
+    def keep_password(entry: Result) -> Result:
+        name = str(entry["name"])
+        is_set = Admin(trust, ADMIN, PASSWORD).ask(leader, Wanted(name).path) and not has_default(name)
+        return {**entry, "password": None} if is_set else entry
+
+    if not _had_quorum(action):
+        wait_until(do_users_exist, bool, timeout_s=CREATION_S)
+    if not (request.is_new or has_default(ADMIN)):
+        return None
+    users = request.users
     try:
-        return action.run_step("es_user", request)
+        if isinstance(users, list) and all(isinstance(entry, dict) and entry.get("name") for entry in users):
+            users = _put_admin_last(users if request.is_new else list(map(keep_password, users)), request.password)
+        arguments = {"cluster": action.plan["cluster"], "password": request.password, "users": users}
+        return action.run_step("es_user", arguments)
     except TaskFailure as error:
         remedy = Remedy("When that is fixed", Playbook("users"))
         raise TaskFailure(
@@ -71,4 +152,10 @@ def set_passwords(action: ControllerAction, request: Result) -> Result:
         ) from None
 
 
-__all__ = ["has_own_users", "is_new_cluster", "read_request", "set_passwords"]
+def _put_admin_last(users: list[Result], password: str) -> list[Result]:
+    admins = [entry for entry in users if entry["name"] == ADMIN] or [{"name": ADMIN}]
+    others = [entry for entry in users if entry["name"] != ADMIN]
+    return [*others, *({**entry, "password": entry.get("password") or password} for entry in admins)]
+
+
+__all__ = ["has_own_users", "is_new_cluster", "plan_marker", "read_request", "set_passwords"]

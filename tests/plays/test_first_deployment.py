@@ -5,6 +5,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from tests.lab_site import Site, changed, curl
 
 NET = "127.0.243"
@@ -23,5 +25,26 @@ def test_only_the_first_site_sets_the_passwords(tmp_path: Path) -> None:
         logins = ("admin:changeit", "ops:changeit", "admin:of-admin", "ops:of-ops")
         url = f"http://{NET}.11:2113/users/$current"
         assert [curl(url, "--user", login)[0] for login in logins] == [401, 401, 200, 200]
+    finally:
+        site.remove()
+
+
+@pytest.mark.slow  # without playbooks: unit/plugin_utils/test_first_passwords.py
+def test_a_site_that_ended_after_the_election_is_finished_by_the_next(tmp_path: Path) -> None:
+    site = Site(tmp_path, "127.0.166", eventstore_cluster_mode="nodes", eventstore_discovery="seeds")
+    given = {"eventstore_admin_password": "of-admin", "eventstore_users": [{"name": "has no password"}]}
+    site.change(**given)
+    try:
+        assert site.play("site.yml").returncode == 2
+        url = f"http://{site.master()}/users/"
+        by_hand = '{"loginName": "app", "fullName": "app", "groups": [], "password": "by-hand"}'
+        assert curl(url, "--user", "admin:changeit", "-H", "Content-Type: application/json", "-d", by_hand)[0] == 201
+        site.change(eventstore_users=[{"name": name, "password": f"of-{name}"} for name in ("ops", "app")])
+        assert "passwords would be set: admin, ops" in site.done("playbooks/site.yml", "--check")
+        assert "passwords set: admin, ops" in site.done("playbooks/site.yml")
+        logins = ("admin:changeit", "admin:of-admin", "ops:of-ops", "app:by-hand")
+        assert [curl(f"{url}$current", "--user", login)[0] for login in logins] == [401, 200, 200, 200]
+        site.done("playbooks/remove.yml", "-e", "stop_cluster=cluster1")
+        assert not list(site.lab.rglob("*.first-passwords"))
     finally:
         site.remove()

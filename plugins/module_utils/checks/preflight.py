@@ -38,6 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.index_directory import check_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record as verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.paths import FIRST_PASSWORDS_SUFFIX
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use, index
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import (
     InspectedMachine,
@@ -140,7 +141,13 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         "last_versions": last_versions,
         "full_stop_mark": str(last_version.locate_full_stop_mark(machine)),
         "full_stop_begun": last_version.locate_full_stop_mark(machine).is_file(),
+        "first_passwords_marker": _find_first_passwords_marker(machine),
     }
+
+
+def _find_first_passwords_marker(machine: InspectedMachine) -> str:
+    paths = (node["config"] + FIRST_PASSWORDS_SUFFIX for node in machine["nodes"])
+    return next(filter(os.path.isfile, paths), "")
 
 
 def _locate_executable(machine: InspectedMachine) -> str:

@@ -14,7 +14,7 @@
 - name: Remove the timers and the exporter
   ansible.builtin.import_tasks: remove_jobs.yml
 
-- name: Remove the reservations of URLs, on Windows
+- name: Remove the URL reservations on Windows
   eventstore.cluster.es_urlacl:
     urls: "{{ __services_host.urlacls }}"
     state: absent
@@ -31,7 +31,8 @@
   eventstore.cluster.es_config:
     path: "{{ item }}"
     state: absent
-  loop: "{{ __services_configs | difference(services_kept) + preflight_look.staged_files | default([]) }}"
+  loop: "{{ __services_configs | difference(services_kept) + preflight_look.staged_files | default([])
+    + [preflight_look.first_passwords_marker | default('')] | select | list }}"
 
 - name: Remove the record of a fence
   eventstore.cluster.es_fence:

@@ -295,3 +295,8 @@ def test_the_files_of_a_held_node_are_written_together_with_the_check_of_the_hol
     steps = json.loads(es_machine.ActionModule.run_module.call_args.args[0]["steps"])
     assert steps["holds"] == {"/etc/eventstore/database.yaml": "ann@desk:7:node1"}
     assert (result["changed"], calls, list(steps)) == (True, [], ["holds", "es_config"])
+
+
+def test_the_connection_reset_can_be_turned_off_for_updates(run):
+    _result, calls = run(["updates"], {"es_patch": [{}, {"reboot": False}]}, reset_connections=False)
+    assert [given.get("reset_connections") for name, given in calls if name == "es_service"] == [False]

@@ -11,19 +11,45 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import first_passwords
 from tests.doubles.sites import FIRST, plan_sites
 
+EMPTY, FULL = (False, False, False), (True, True, True)
 
-def ask(data: t.Any = (False, False, False), playbook: str = "site", password: str = "new", **given: t.Any) -> t.Any:  # noqa: S107
-    hosts = {
-        host: {"preflight_look": {"problems": [], "nodes": [{"name": "database", "has_data": has_data}]}}
+
+def make_action(
+    data: t.Any = EMPTY, playbook: str = "site", marked: int = 0, node: t.Any = (), **given: t.Any
+) -> t.Any:
+    hosts: dict[str, t.Any] = {
+        host: {"preflight_look": {"nodes": [{"name": "database", "has_data": has_data, **dict(node)}]}}
         for host, has_data in zip(FIRST, data)
     }
+    for host in list(hosts)[:marked]:
+        hosts[host]["preflight_look"]["first_passwords_marker"] = "/marker"
     known = {"preflight_playbook": playbook, "ansible_facts": {}, "ansible_play_hosts_all": hosts, "hostvars": hosts}
-    action: t.Any = SimpleNamespace(variables=known, plan=plan_sites(FIRST, **given), resolve=lambda value: value)
-    return first_passwords.read_request(action, None, password)
+    return SimpleNamespace(
+        variables={**known, "eventstore_admin_password": given.pop("password", "new")},
+        plan=plan_sites(FIRST, **given),
+        host=next(iter(hosts)),
+        resolve=lambda value: value,
+        _templar=SimpleNamespace(template=lambda value: value),
+    )
+
+
+def ask(**given: t.Any) -> t.Any:
+    return first_passwords.read_request(make_action(**given))
 
 
 def test_a_new_cluster_gets_the_password() -> None:
-    assert {ask()["password"], ask((False, False))["password"]} == {"new"}
+    assert ask() == ask(data=(False, False)) == ("new", [], True)
+
+
+def test_an_interrupted_deployment_is_resumed() -> None:
+    assert ask(data=(True, True, False), marked=2) == ("new", [], False)
+
+
+def test_only_a_new_cluster_with_passwords_is_marked() -> None:
+    assert "database.yaml.first-passwords" in str(first_passwords.plan_marker(make_action()))
+    assert first_passwords.plan_marker(make_action((False, True, True))) is None
+    outdated = first_passwords.plan_marker(make_action(marked=3, password=""))
+    assert outdated == ("ansible.builtin.file", {"path": "/marker", "state": "absent"})
 
 
 @pytest.mark.parametrize(
@@ -32,6 +58,9 @@ def test_a_new_cluster_gets_the_password() -> None:
         {"data": (False, False, True)},
         {"data": (False, False, None)},
         {"data": (False,)},
+        {"data": FULL, "marked": 1},
+        {"data": FULL, "marked": 3, "node": {"history": "restore-1"}},
+        {"data": FULL, "marked": 3, "node": {"is_exchanged": True}},
         {"playbook": "scale"},
         {"password": ""},
         {"tls": "insecure"},

@@ -14,6 +14,7 @@ import pytest
 import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, exchange, listing, mounts, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.checks import preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
@@ -144,6 +145,11 @@ def open_full_stop_mark(path: Path) -> None:
     machine: t.Any = {**made["hosts"]["node1"], "provider": "process"}
     assert locate_full_stop_mark(machine) == path
     assert read_last_versions(machine) == {"es-cluster1-database": "3.4.0"}
+
+
+def open_first_passwords_marker(path: Path) -> None:
+    machine: t.Any = {"nodes": [{"config": str(path.with_name(name))} for name in ("other.yaml", "database.yaml")]}
+    assert preflight._find_first_passwords_marker(machine) == str(path)
 
 
 def open_data_note(path: Path) -> None:
@@ -291,6 +297,7 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
     ".yaml.history": open_history_note,
     ".yaml.hold": open_hold,
     ".yaml.restore": open_unfinished_restore,
+    ".first-passwords": open_first_passwords_marker,
     ".full-stop": open_full_stop_mark,
     "truncate.chk": open_interrupted_removal,
     ".yaml.staged": open_staged_file,
