@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.secret i
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import DeployedServer
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.paths import join
-from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server import find_role, locate_endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.plan.membership import find_role, locate_endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import ServicePlan
 
 

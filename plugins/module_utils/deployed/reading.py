@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types impo
     list_machine_servers,
     read_service_name,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon, packaged, process_tree, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import packaged, process_tree, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import read_if_exists
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.last_version import (
     NODE_EXECUTABLE,
@@ -102,6 +102,8 @@ def _list_installed(machine: InspectedMachine) -> t.Iterator[_Start]:
     units = {name: systemd.read_installed_command(name) for name in systemd.list_installed_services()}
     commands = dict(units)
     for path in sorted(Path(machine["run_dir"]).glob("*.pid")):
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon  # rarely used
+
         if pid_file := daemon.Record.read(path):
             commands.setdefault(path.stem, list(pid_file.argv))
     prefix = read_service_name(machine)

@@ -23,10 +23,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Problem,
     Remedy,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import ownership
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import EMPTY_HINT
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.starting.conditions import EMPTY_HINT
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import (
     DIRECTORY_SUFFIX as NOTE_SUFFIX,
 )
@@ -137,6 +136,8 @@ def require_own(config: str, db: str, index: str, *, refused: str) -> None:
     ``refused``: what the hint begins with, such as "Nothing was removed".
     """
     in_use = read_place(["--config", config], {}) if os.path.exists(config) else None
+    from ansible_collections.eventstore.cluster.plugins.module_utils.files import ownership  # rarely used
+
     used = ownership.Directories(in_use.db, in_use.index) if in_use else None
     ownership.require_own(ownership.Directories(db, index), used, noted(config), ownership.LocalPaths(), refused)
 

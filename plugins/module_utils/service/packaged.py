@@ -165,12 +165,15 @@ def describe_service(unit: str, pid: int | None = None) -> Service | None:
     is_masked = state["LoadState"] == "masked"
     hidden = (f"{folder}/{unit}" for folder in _HIDDEN if os.path.isfile(f"{folder}/{unit}"))
     fragment = next(hidden, "") if is_masked else state["FragmentPath"]
+    left = process_tree.DEFAULT_FILES.get(_EXECUTABLES.get(unit, ""), [""])[0]
+    if not fragment and not os.path.isfile(left):
+        return None
     lines = foreign_unit.read_lines([Path(fragment or os.devnull), *foreign_unit.list_drop_ins(unit)])
     words = procfs.command_line(pid) if pid else _find_command(lines) or [_EXECUTABLES.get(unit, "")]
     program = next((at for at, word in enumerate(words[:2]) if os.path.basename(word) in process_tree.DEFAULT_FILES), 0)
     environment = procfs.environment(pid) if pid else _read_environment(lines)
     directory = (procfs.directory(pid) if pid else _find_working_directory(lines)) or "/"
-    service = Service(
+    return Service(
         unit=unit,
         state=state["UnitFileState"] or state["LoadState"],
         fragment=fragment,
@@ -182,8 +185,6 @@ def describe_service(unit: str, pid: int | None = None) -> Service | None:
         environment=environment,
         working_directory=directory,
     )
-    left = process_tree.DEFAULT_FILES.get(_EXECUTABLES.get(unit, ""), [""])[0]
-    return service if fragment or os.path.isfile(left) else None
 
 
 def _find_command(lines: t.Mapping[str, t.Sequence[str]]) -> list[str]:

@@ -15,7 +15,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import InspectedMachine, ServicePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 
 
@@ -39,9 +38,13 @@ def explain_stopped_nodes(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[
 
 
 def _read_output(machine: InspectedMachine, service: ServicePlan, kind: str) -> str:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon  # rarely used
+
     definition = Definition(service["service"], kind, run_dir=Path(machine["run_dir"]))
     try:
-        return (systemd.SystemdProvider if systemd.runs(machine["provider"]) else ProcessProvider)(definition).output()
+        return (systemd.SystemdProvider if systemd.runs(machine["provider"]) else daemon.ProcessProvider)(
+            definition
+        ).output()
     except EventStoreError:  # without permission to read it, nothing is known
         return ""
 

@@ -23,14 +23,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import acc
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
 from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import DEPLOY
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import replacement, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition, Provider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import PRESENT, STOPS, Outcome
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import StagedFiles, Upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping.peers import Peers
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Upgrade
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
@@ -150,7 +151,9 @@ def _choose_provider(params: t.Mapping[str, t.Any], definition: Definition) -> P
             where="enabled",
             hint="Remove the option, or use provider: systemd on a machine that runs systemd",
         )
-    return ProcessProvider(definition)
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon  # rarely used
+
+    return daemon.ProcessProvider(definition)
 
 
 def _read_effective(
@@ -222,15 +225,17 @@ def make_peers(params: t.Mapping[str, t.Any], *more: t.Any) -> Peers | None:
 
 
 def _make_upgrade(module: DiscreetModule, given: t.Mapping[str, t.Any], **control: t.Any) -> Upgrade:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import upgrade  # rarely used
+
     params = module.params
     if params["state"] != "restarted":
         raise ServiceError("an upgrade is a restart", where="upgrade", hint="Use state: restarted")
-    files = StagedFiles(given["from"], params["version"], tuple(map(Path, given["files"])))
+    files = upgrade.StagedFiles(given["from"], params["version"], tuple(map(Path, given["files"])))
     executable = given["executable"] or params["executable"]
     old = {**params, "version": given["from"], "executable": executable, "arguments": given["arguments"]}
     previous = _make_running(module, old)
     running = _make_running(module, params, previous=previous, current=files.current)
-    return Upgrade(running, Control(previous), files, revive=given["revive"], **control)
+    return upgrade.Upgrade(running, Control(previous), files, revive=given["revive"], **control)
 
 
 def run(module: DiscreetModule) -> dict[str, t.Any]:
@@ -261,6 +266,8 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
                 hint="Use it with kind: database, state: started or stopped, executable and config, on a machine that "
                 "runs systemd",
             )
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service import replacement  # rarely used
+
         running, result = replacement.replace_service(_make_running(module, params), params["replaces"], state, **given)
     else:
         upgrade = params["upgrade"]
