@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import P
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip import default_password
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.record import CORRUPT
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.half_done import add_half_done_changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports.summary import (
@@ -144,7 +145,7 @@ class ActionModule(ControllerAction):
             params["backups"] = jobs.get("backups", [])
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
             gossip["problems"] = add_ways_back(gossip, plan, self.read_looks())
-            gossip["healthy"] &= all(problem["code"] != DAMAGED for problem in gossip["problems"])
+            gossip["healthy"] &= all(problem["code"] not in (DAMAGED, CORRUPT) for problem in gossip["problems"])
             gossip["problems"] = add_half_done_changes(gossip, plan, self.read_looks())
             # The causes come first, then their symptoms, and last what can wait.
             gossip["problems"].sort(key=lambda each: (each["code"] in SUPPORT_CODES, each["code"] == "no-answer"))

@@ -7,7 +7,6 @@ import contextlib
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.record import has_corrupt_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import STOPS
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.unfinished import HOLD_LOST
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns import (
@@ -16,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.turns i
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.corrupt_leader import list_corrupt
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.restart_progress import show_progress
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.stop_lock import lock_stops
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.switchover import (
@@ -82,7 +82,7 @@ class ActionModule(HostAction):
         given = self._inline_authorities()
         seen = _find_seen_nodes(given, self.variables)
         known = {name: identity.describe(node) for name, node in seen.items()}
-        if corrupt := [name for name, node in seen.items() if has_corrupt_log(node)]:
+        if corrupt := list_corrupt(self, self._task.args, seen):
             given = {"corrupt": corrupt, **given}
         if known:
             is_start = self._task.args.get("state", "started") == "started"

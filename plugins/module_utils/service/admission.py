@@ -254,7 +254,8 @@ class Admission:
             if not self._case.is_check:
                 result.warnings.append(
                     f"{place.name} gets all data from the other nodes. What was left of its own is in "
-                    f"{self._files.put_aside(place)}; remove that directory when the node is in sync"
+                    f"{self._files.put_aside(place)}; remove that directory when the node is in sync, or now if the "
+                    "disk has no room for a second copy"
                 )
                 self._given_up.add(place.config)
 
