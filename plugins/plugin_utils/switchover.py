@@ -93,7 +93,7 @@ def _decide_once(subject: str, host: str, batch: Batch, protect: t.Callable[[], 
             try:
                 note["warnings"] = protect()
             except ServiceError as error:
-                note["refusal"] = error.as_problem(error.codes[0]).facts()
+                note["refusal"] = error.as_problem("subscription-would-skip").facts()
         note["askers"].append(asker)
         notes.write(subject, None if note["warnings"] is None else note)
     if note["refusal"]:
