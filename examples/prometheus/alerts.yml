@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: >-
             No machine sees a quorum: the cluster acknowledges no writes
-          description: Run the playbook eventstore.cluster.status, then follow the guide to recovery.
+          description: Run the playbook eventstore.cluster.status, then follow the troubleshooting guide.
       - alert: EventStoreTwoMasters
         expr: max without (instance) (eventstore_cluster_masters) > 1
         for: 1m
