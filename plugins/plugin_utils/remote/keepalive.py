@@ -12,9 +12,9 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 
-# 40 s. sshd answers these itself, so a long, silent task is not affected. For ssh the first value of an option wins,
-# and these come after the user's ssh_args.
-_OPTIONS = "-o ServerAliveInterval=10 -o ServerAliveCountMax=3"
+# 40 s with the default ServerAliveCountMax, which users can raise in ~/.ssh/config. sshd answers keepalives itself, so
+# a long, silent task is not affected. The first value of an option wins, and this comes after the user's ssh_args.
+_OPTIONS = "-o ServerAliveInterval=10"
 ANSWER_S = 20.0
 
 
@@ -36,15 +36,19 @@ def retire_dead_connection(connection: t.Any, host: str) -> None:
         return
     with contextlib.suppress(OSError):  # no ssh, which the task reports
         is_shared = _run(internals.build_ssh(connection, "-O", "check")) == 0
-        if is_shared and _run([*internals.build_ssh(connection, "-T", "-o", "BatchMode=yes"), b"exit"]) is None:
+        patience_s = max(ANSWER_S, connection.get_option("timeout") or 0)
+        if (
+            is_shared
+            and _run([*internals.build_ssh(connection, "-T", "-o", "BatchMode=yes"), b"exit"], patience_s) is None
+        ):
             _run(internals.build_ssh(connection, "-O", "stop"))
     notes.write(note, time.time() + ANSWER_S)
 
 
-def _run(argv: t.Sequence[bytes]) -> int | None:
+def _run(argv: t.Sequence[bytes], seconds: float = ANSWER_S) -> int | None:
     null = subprocess.DEVNULL
     try:
-        return subprocess.run(argv, stdin=null, stdout=null, stderr=null, timeout=ANSWER_S, check=False).returncode
+        return subprocess.run(argv, stdin=null, stdout=null, stderr=null, timeout=seconds, check=False).returncode
     except subprocess.TimeoutExpired:
         return None
 
