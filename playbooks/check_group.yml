@@ -38,7 +38,7 @@
         # The plan has no node of a machine that leaves. It counts as having one, as that directory stays.
         check_config: "{{ check_machine.nodes | map(attribute='config') | first | default(check_machine.config_dir) }}"
       block:
-        - name: Ask whether each machine answers, and has a node
+        - name: Check that each machine is reachable and has a node
           eventstore.cluster.es_probe:
             config: "{{ check_config }}"
             directory: "{{ check_machine.config_dir }}"
@@ -54,7 +54,7 @@
             - check_lost | length == 0
             - ansible_play_hosts | map('extract', hostvars, 'check_probe') | map(attribute='silent', default='') | select | list | length == 0
 
-        - name: Ask whether the nodes of lost machines run
+        - name: Check for running nodes on lost machines
           eventstore.cluster.es_gossip_facts:
             cluster: "{{ preflight_plan.cluster }}"
           register: check_gossip

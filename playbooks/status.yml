@@ -16,9 +16,11 @@
     status_group: "{{ ansible_play_name.split() | last }}"
     status_missing: "{{ groups | eventstore.cluster.es_group_problems(status_group, ansible_play_hosts_all)
       or lookup('eventstore.cluster.es_command', 'status').problems }}"
-    # Most mistakes in a plan leave the addresses, and who has just taken a dead machine out wants to see the cluster.
-    status_can_ask: "{{ status_plan.endpoints | length > 0 }}"
+    status_planning: "{{ {'problems': status_missing, 'endpoints': []} if status_missing else groups[status_group] | eventstore.cluster.es_plan(hostvars) }}"
+    status_plan: "{{ lookup('eventstore.cluster.es_once', 'status_planning') }}"
     preflight_plan: "{{ status_plan }}" # not a fact, so that no later play takes a plan with problems
+    # Most inventory errors leave the addresses usable, and an operator who has just removed a dead host still needs to see the cluster.
+    status_can_ask: "{{ status_plan.endpoints | length > 0 }}"
     status_asked:
       until: none
       user: "{{ eventstore_admin_user | default(omit) }}"
@@ -28,14 +30,7 @@
       problems: "{{ ansible_play_hosts | map('extract', hostvars, ['status_services', 'problems']) | select('defined') | flatten }}"
       healthy: "{{ lookup('eventstore.cluster.es_option', 'status_fail') }}"
   tasks:
-    - name: Plan the cluster
-      ansible.builtin.set_fact:
-        status_plan: "{{ {'problems': status_missing, 'endpoints': []} if status_missing else groups[status_group] | eventstore.cluster.es_plan(hostvars) }}"
-      run_once: true
-      no_log: true # the plan holds every option, secret ones too
-      tags: always
-
-    - name: Look at the nodes and services of each machine
+    - name: Inspect the nodes and services of each machine
       eventstore.cluster.es_servers:
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
       when: status_can_ask and inventory_hostname in groups[status_group]

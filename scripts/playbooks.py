@@ -64,10 +64,19 @@ Validation
 Before it connects to a host, a playbook rejects invalid values, and values that were cut at a space. It also looks
 for misspellings and synonyms of its options, such as ``scavange_stop`` or ``restore_target_time``:
 
-* On the command line of one of these playbooks, such a name is an error.
+* On the command line of one of these playbooks, such a name is an error. It is only a warning if the value does not
+  suit the option, as in ``report=weekly``.
 * In ``-e @FILE``, in AWX, or when your playbook imports one of these, it may be your own variable. It is an error
   only where ignoring it would do harm, as for ``restore_until`` and ``scavenge_stop``.
-* Inventory variables, facts and registered results are never taken for misspellings.
+* Inventory variables, facts and registered results are never taken for misspellings. Neither is a variable from which
+  your inventory sets the option.
+
+Errors
+------
+
+These playbooks print an error once, as plain text, also when your playbook imports them. Ansible's ``fatal:`` line then
+has only the first sentence. It keeps the whole message in your own plays and hooks, with another stdout callback such
+as AWX's or ``json``, and with a callback that records failures, such as ``junit``.
 
 Commands in messages
 --------------------

@@ -17,9 +17,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups, internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import backups
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import ControllerAction, Result
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import CommandLine
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import CommandLine, read_command_line
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import check_options, read_given
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
@@ -39,7 +39,7 @@ class ActionModule(ControllerAction):
 
     def work(self, params: Result) -> Result:
         # Copies of the playbook restore from 2.3.0 rely on this check.
-        given = replace(read_given(self.variables, self._templar), passed=internals.list_extra_vars())
+        given = replace(read_given(self.variables, self._templar), passed=read_command_line().names)
         for misnamed in check_options("restore", given, CommandLine()):
             if isinstance(misnamed, Problem) and misnamed.code == "point-misnamed":
                 raise ServiceError.of(misnamed)

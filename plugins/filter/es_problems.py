@@ -6,6 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ProblemFacts, format_problem_lines
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.refusals import read_full_message
 
 DOCUMENTATION = r"""
 name: es_problems
@@ -40,7 +41,8 @@ _value:
 def es_problems(problems: t.Sequence[ProblemFacts] | t.Mapping[str, t.Any]) -> str:
     """Format problems as text, each once; or the messages of a failed task."""
     if isinstance(problems, t.Mapping):
-        return "; ".join(str(result["msg"]) for result in problems.get("results", [problems]) if result.get("failed"))
+        failed = (result for result in problems.get("results", [problems]) if result.get("failed"))
+        return "; ".join(read_full_message(str(result["msg"])) for result in failed)
     return "\n".join(format_problem_lines(problems))
 
 

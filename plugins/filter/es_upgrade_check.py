@@ -4,11 +4,15 @@
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_machines import collect_preflight_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.options import NAMES
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import refusals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import read_command_line
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import Given, list_typed
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -75,7 +79,17 @@ def es_upgrade_check(
     gossip: ClusterFacts, plan: Plan, hosts: Hosts, hostvars: HostVars, **asked: t.Any
 ) -> dict[str, t.Any]:
     """Tell whether the next hop may begin."""
-    return refusals.check(gossip, plan, collect_preflight_results(hosts, hostvars), refusals.Asked(**asked))
+    request = refusals.Asked(**asked)
+    given = {
+        name: hostvars[host].get(name) for host in hosts[:1] for name in read_command_line().names if name in NAMES
+    }
+    # A wrapper playbook or a role passes these without -e.
+    given |= {f"upgrade_{name}": value for name, value in asked.items()}
+    given |= {"upgrade_from": request.start, "stop_cluster": request.stop_cluster}
+    typed = list_typed(request.playbook, Given(given.get, passed=()))
+    if request.abandon:
+        typed = {"eventstore_version": plan["version"], **typed}
+    return refusals.check(gossip, plan, collect_preflight_results(hosts, hostvars), replace(request, typed=typed))
 
 
 class FilterModule:

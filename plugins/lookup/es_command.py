@@ -3,15 +3,16 @@
 
 from __future__ import annotations
 
-import typing as t
-
-from ansible.plugins.lookup import LookupBase
 from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.table import get_rules
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import read_command_line
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import check_options, read_given
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import (
+    Given,
+    OptionLookup,
+    check_options,
+)
 
 DOCUMENTATION = r"""
 name: es_command
@@ -23,8 +24,7 @@ description:
 options:
   _terms:
     description: The name of the playbook.
-    type: list
-    elements: str
+    type: str
     required: true
 """
 
@@ -35,26 +35,24 @@ value: "{{ lookup('eventstore.cluster.es_command', 'restore') }}"
 RETURN = r"""
 _raw:
   description: A dictionary with C(problems), the C(lost) hosts, and whether the playbook C(needs_all) hosts.
-  type: list
-  elements: raw
+  type: dict
 """
 
 
-class LookupModule(LookupBase):
+class LookupModule(OptionLookup):
     """The collection's lookup es_command."""
 
-    def run(self, terms: list[t.Any], variables: t.Any = None, **_options: t.Any) -> list[t.Any]:
-        given = read_given(variables, self._templar)
-        playbook, command, problems = str(terms[0]), read_command_line(), []
-        for found in check_options(playbook, given, command):
+    def look_up(self, name: str, given: Given) -> object:
+        problems = []
+        for found in check_options(name, given, read_command_line()):
             if isinstance(found, str):
                 Display().warning(found)
             else:
                 problems.append(found.facts())
-        rules = get_rules(playbook)
+        rules = get_rules(name)
         if "lost" in rules.options:
             lost = [] if problems else given.read("lost")
         else:  # es_lost refuses these: the playbook would work on hosts that the operator wants left out
             named = parse_hosts(given.resolve("lost")) if "lost" in given.passed else []
             lost = [host for host in named if host in given.hosts]
-        return [{"problems": problems, "lost": lost, "needs_all": rules.needs_all}]
+        return {"problems": problems, "lost": lost, "needs_all": rules.needs_all}

@@ -3,13 +3,7 @@
 
 from __future__ import annotations
 
-import typing as t
-
-from ansible.errors import AnsibleLookupError
-from ansible.plugins.lookup import LookupBase
-
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import read_given
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import Given, OptionLookup
 
 DOCUMENTATION = r"""
 name: es_option
@@ -38,12 +32,9 @@ _raw:
 """
 
 
-class LookupModule(LookupBase):
+class LookupModule(OptionLookup):
     """The collection's lookup es_option."""
 
-    def run(self, terms: list[t.Any], variables: t.Any = None, **_options: t.Any) -> list[t.Any]:
-        given = read_given(variables, self._templar)
-        try:
-            return ["" if value is None else value for value in map(given.read, terms)]
-        except ConfigError as error:
-            raise AnsibleLookupError(str(error)) from None
+    def look_up(self, name: str, given: Given) -> object:
+        value = given.read(name)
+        return "" if value is None else value

@@ -97,9 +97,15 @@ class Action(internals.Base):
             raise refusals.PrintedFailure(refusals.print_once(result, self.target)) from None
         finally:
             _is_step.reset(token)
-        if result.get("failed") and result.get("codes") and refusals.is_for_operator_only(self._task):
+        if (
+            result.get("failed")
+            and (result.get("codes") or result.get("remedies"))
+            and refusals.is_for_operator_only(self._task)
+        ):
             result = refusals.print_once(result, self.target)
-            if not (result.get("changed") or result.get("warnings")):  # an exception would lose these
+            values = {key for key, value in result.items() if value and not key.startswith("_")}
+            lost = values - {"failed", "msg", "codes", "invocation"}  # by an exception
+            if not (lost if refusals.is_read_later(self._task) else lost & {"changed", "warnings"}):
                 raise refusals.PrintedFailure(result)
         return result
 

@@ -5,15 +5,19 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import functools
+import json
+import os
 import re
 import shlex
 import sys
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import yaml
+from ansible.errors import AnsibleError
 from ansible.parsing.splitter import parse_kv
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import list_arguments
@@ -38,6 +42,11 @@ _ACCESS = (
     "--connection-password-file --conn-pass-file",
 )
 _ACCESS_FLAGS = ("-b --become", "-k --ask-pass", "-K --ask-become-pass", "-J --ask-vault-password --ask-vault-pass")
+# The remaining arguments that take a value, which must not be mistaken for a playbook.
+_OTHERS = (
+    "-t --tags --skip-tags --start-at-task -M --module-path --ssh-common-args --ssh-extra-args --sftp-extra-args "
+    "--scp-extra-args"
+)
 _FOR_ANY_PLAYBOOK = ("ansible_", "eventstore_cluster_name", "eventstore_query_from", "eventstore_backup_")
 _SECRET_NAME = re.compile(r"pass|secret|token|key|licen[cs]e")
 _PLAIN_VALUE = re.compile(r"[\w./,+-]*")  # no URL, command or structure, which can contain credentials
@@ -114,10 +123,9 @@ def _parse_variables(argument: str) -> dict[str, t.Any]:
         return {}
     if not argument.startswith("{"):
         return dict(parse_kv(argument))
-    try:
+    with contextlib.suppress(yaml.YAMLError):
         return dict(yaml.load(str(argument), yaml.BaseLoader))  # noqa: S506 (it makes only strings)
-    except yaml.YAMLError:  # JSON with tabs
-        return {"": argument}
+    return dict(json.loads(argument))  # Ansible has accepted it, so it is JSON that is not YAML
 
 
 def _identify(playbook: str) -> str:
@@ -134,19 +142,18 @@ class _Parser(argparse.ArgumentParser):
         raise ValueError(message)
 
 
-def parse_command_line(
-    arguments: t.Sequence[str], playbooks: t.Sequence[str], names: t.Collection[str] = ()
-) -> CommandLine:
+def parse_command_line(arguments: t.Sequence[str]) -> CommandLine:
     """Read the arguments as they were typed. Ansible's own result mixes them with defaults from its configuration."""
     parser = _Parser(add_help=False)
-    for spellings in (*_ACCESS, "-e --extra-vars", "-l --limit", "-f --forks"):
+    for spellings in (*_ACCESS, "-e --extra-vars", "-l --limit", "-f --forks", _OTHERS):
         parser.add_argument(*spellings.split(), dest=spellings.split()[0], action="append", default=[])
     for spellings in (*_ACCESS_FLAGS, "--check -C", "--diff -D", "-v --verbose"):
         parser.add_argument(*spellings.split(), dest=spellings.split()[0], action="store_true")
     try:
         known, others = parser.parse_known_args(arguments)
-    except ValueError:  # combined short flags, one of which is not listed here
+    except ValueError:  # a flag of a later ansible-core, combined with a known one
         return CommandLine()
+    playbooks = [word for word in others if not word.startswith("-")]
     given, access = vars(known), []
     for flag in (spellings.split()[0] for spellings in _ACCESS):
         access += [word for value in given[flag] for word in (flag, value)]
@@ -157,16 +164,34 @@ def parse_command_line(
         access=access,
         limit="".join(given["-l"][-1:]),
         flags=list(filter(given.get, ("--check", "--diff"))),
-        has_more=others != list(playbooks),
-        names=names,
+        has_more=others != playbooks or bool(given["-t"]),
     )
 
 
-@functools.cache
+def _read_names(argument: str, loader: t.Any) -> list[str]:
+    """Return the names of the variables in one -e argument. Ansible's loader can open a vault."""
+    if not argument.startswith("@"):
+        return list(_parse_variables(argument))
+    path = os.path.abspath(os.path.expanduser(os.path.expandvars(argument[1:])))
+    with contextlib.suppress(AnsibleError):  # the file has changed since Ansible read it
+        if loader and os.path.isfile(path):  # a pipe cannot be read twice
+            return list(map(str, loader.load_from_file(path) or ()))
+    return []
+
+
 def read_command_line() -> CommandLine:
     """Return the command line of this run; an empty one outside of ansible-playbook."""
-    playbooks = internals.list_playbooks()
-    return parse_command_line(sys.argv[1:], playbooks, internals.list_extra_vars()) if playbooks else CommandLine()
+    task = internals.find_task()
+    return _read_arguments(tuple(sys.argv), task.get_loader() if task else None)
+
+
+@functools.cache
+def _read_arguments(argv: tuple[str, ...], loader: t.Any) -> CommandLine:
+    at = 1 if argv[1:2] == ("playbook",) else 0  # python -m ansible playbook
+    if "playbook" not in os.path.basename(argv[at]):
+        return CommandLine()
+    command = parse_command_line(argv[at + 1 :])
+    return replace(command, names={name for each in command.extra_vars for name in _read_names(each, loader)})
 
 
 __all__ = ["STRAY", "CommandLine", "parse_command_line", "read_command_line"]

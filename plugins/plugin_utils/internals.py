@@ -15,16 +15,13 @@ import os
 import typing as t
 
 from ansible import constants, errors
-from ansible import context as cli
 from ansible.executor import module_common
 from ansible.executor.process.worker import WorkerProcess
-from ansible.parsing.dataloader import DataLoader
 from ansible.playbook.play_context import PlayContext
 from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import connection_loader
 from ansible.release import __version__
 from ansible.template import Templar
-from ansible.utils.vars import load_extra_vars
 from ansible.vars.hostvars import HostVars, HostVarsVars
 from jinja2 import Undefined
 
@@ -226,30 +223,38 @@ def resolve_or_none(templar: t.Any, variables: t.Mapping[str, t.Any], name: str)
         if isinstance(error, errors.AnsibleUndefinedVariable) or error.__class__ is _OMITTED:
             return None
         raise
-    is_omitted = type(value).__name__ == "_OmitType" if HAS_TAGS else value == variables.get("omit")
+    is_omitted = _is_omit(templar, value) if HAS_TAGS else value == variables.get("omit")
     return None if isinstance(value, Undefined) or is_omitted else value
 
 
-def is_rescued(task: t.Any) -> bool:
-    """Tell whether a task is in a block with ``rescue`` or ``always``, whose tasks can read its failure."""
-    while (parent := task._parent) is not None:
-        rescue = [each._uuid for each in getattr(parent, "rescue", None) or ()]
-        if getattr(parent, "always", None) or (rescue and task._uuid not in rescue):
-            return True
-        task = parent
+def _is_omit(templar: t.Any, value: object) -> bool:
+    """Within a lookup, a template returns ``omit`` as an object. Elsewhere it raises an error."""
+    with contextlib.suppress(errors.AnsibleError):
+        return not isinstance(value, (str, int, list)) and value is templar.evaluate_expression("omit")
     return False
 
 
-def list_playbooks() -> list[str]:
-    """Return the playbooks on the command line; none for another program than ansible-playbook."""
-    return list(cli.CLIARGS["args"]) if "start_at_task" in cli.CLIARGS else []
+def list_rescuers(task: t.Any) -> list[t.Any]:
+    """Return the tasks in ``rescue`` and ``always`` sections that can read a failure of this task."""
+    found: list[t.Any] = []
+    while (parent := task._parent) is not None:
+        rescue = getattr(parent, "rescue", None) or []
+        found += [] if any(each._uuid == task._uuid for each in rescue) else rescue
+        found += getattr(parent, "always", None) or []
+        task = parent
+    return found
 
 
-def list_extra_vars() -> list[str]:
-    """Return the names of the extra vars. Ansible has cached them, unless there are none."""
-    with contextlib.suppress(errors.AnsibleError):  # an empty vault file, which this loader cannot open
-        return list(load_extra_vars(DataLoader()))
-    return []
+def find_task() -> t.Any:
+    """Return the running task; None outside of a task."""
+    worker: t.Any = multiprocessing.current_process()
+    return worker._task if isinstance(worker, WorkerProcess) else None
+
+
+def identify_play() -> str:
+    """Return what tells the running play from the others of this run; empty outside of a task."""
+    task = find_task()
+    return str(task.get_play()._uuid) if task else ""
 
 
 def list_plugin_variables(kind: str, plugin: t.Any) -> list[str]:
@@ -292,13 +297,13 @@ __all__ = [
     "Scope",
     "build_ssh",
     "find_shell",
+    "find_task",
+    "identify_play",
     "is_openssh",
-    "is_rescued",
     "is_unsafe",
     "is_vaulted",
-    "list_extra_vars",
-    "list_playbooks",
     "list_plugin_variables",
+    "list_rescuers",
     "resolve_or_none",
     "resolve_with_hostvars",
 ]

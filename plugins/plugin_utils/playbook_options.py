@@ -17,7 +17,10 @@ import shlex
 import typing as t
 from dataclasses import dataclass
 
+from ansible.errors import AnsibleLookupError
 from ansible.module_utils.common.validation import check_type_bool, check_type_float
+from ansible.parsing.splitter import split_args
+from ansible.plugins.lookup import LookupBase
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import parse_point, parse_time
@@ -25,11 +28,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks impor
 from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.options import NAMES, OPTIONS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import STRAY, CommandLine
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import (
+    STRAY,
+    CommandLine,
+    read_command_line,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.vaulted import decrypt
 
 _UNCHANGED = "Nothing was changed"
 _ALIKE = 0.85  # two wrong letters in a long name, but not backup_node for backup_name
+_LIKE_A_POINT = re.compile(r"\b\d|day|noon|night|morning|evening|ago|last", re.IGNORECASE)
 _DRY_RUN = re.compile(r"check(_mode)?|dry[_-]?run", re.IGNORECASE)
 
 
@@ -89,7 +97,7 @@ class Given:
         names = [name for name in (option, *spec.aliases) if self.is_set(name) and not self._is_unrelated(name)]
         if not names:
             return [] if spec.type == options.HOSTS else spec.default
-        name = min(names, key=lambda name: name not in self.passed)
+        name = min(names, key=lambda name: (name not in self.passed, name != "until"))  # "before" may be the user's own
         return parse_value(name, self.resolve(name))
 
     def _is_unrelated(self, name: str) -> bool:
@@ -115,14 +123,30 @@ def read_given(variables: t.Mapping[str, t.Any], templar: t.Any) -> Given:
 
     hostvars, host = variables.get("hostvars", {}), variables.get("inventory_hostname")
     of_host = hostvars[host] if host and host in hostvars else ()
-    passed = {*internals.list_extra_vars(), *set(variables).difference(of_host)}
+    passed = {*read_command_line().names, *set(variables).difference(of_host)}
     return Given(resolve, {str(name) for name in passed}, hostvars)
+
+
+class OptionLookup(LookupBase):
+    """The base class of the lookups that read options."""
+
+    def run(self, terms: list[t.Any], variables: t.Any = None, **_options: t.Any) -> list[t.Any]:
+        given = read_given(variables, self._templar)
+        try:
+            return [self.look_up(str(term), given) for term in terms]
+        except ConfigError as error:
+            raise AnsibleLookupError(str(error)) from None
+
+    def look_up(self, name: str, given: Given) -> object:
+        raise NotImplementedError
 
 
 def check_options(playbook: str, given: Given, command: CommandLine) -> t.Iterator[Problem | str]:
     """Yield the problems that stop a playbook before it connects to a host, and warnings as strings."""
     taken = table.get_rules(playbook).options
-    stray = [_explain_stray(typed, taken) for typed in command.typed if STRAY in typed]
+    stray = [
+        _explain_stray(text, typed, taken) for text, typed in zip(command.extra_vars, command.typed) if STRAY in typed
+    ]
     yield from stray
     if any(isinstance(found, Problem) for found in stray):  # the truncated value would only add a misleading error
         return
@@ -144,13 +168,11 @@ def _check_name(name: str, playbook: str, given: Given, command: CommandLine) ->
     meant = _guess_option(name, table.get_rules(playbook).options)
     if meant and _may_stand_for(name, meant, given):
         text, hint = f"playbook {playbook} has no option {name}", f"Did you mean {meant}?"
-        is_point = OPTIONS[meant].type == options.EXACT_POINT
-        advice = f"{hint} {_UNCHANGED}. If the variable is your own, set it in the inventory instead"
-        if is_point:
-            yield Problem("point-misnamed", text, advice)
-        elif is_typed or (OPTIONS[meant].is_critical and "_" in name):
-            yield Problem("option-unknown", text, advice)
-        elif OPTIONS[meant].is_critical or ("_" in name and name not in NAMES):
+        is_point, is_critical = OPTIONS[meant].type == options.EXACT_POINT, OPTIONS[meant].is_critical
+        if (is_point or is_typed or (is_critical and "_" in name)) and _is_likely(name, meant, given):
+            advice = f"{hint} {_UNCHANGED}. If the variable is your own, set it in the inventory instead"
+            yield Problem("point-misnamed" if is_point else "option-unknown", text, advice)
+        elif is_typed or is_critical or ("_" in name and name not in NAMES):
             yield f"{text}. {hint}"
     elif is_typed:
         yield from _check_ignored(name, playbook, given, command)
@@ -161,7 +183,8 @@ def _check_ignored(name: str, playbook: str, given: Given, command: CommandLine)
     if _DRY_RUN.fullmatch(name):
         if "--check" not in command.flags and str(given.resolve(name)).lower() not in ("", "false", "no", "0"):
             text = f"playbook {playbook} has no option {name}"
-            yield Problem("option-unknown", text, f"Did you mean --check? {_UNCHANGED}")
+            refusal = Problem("option-unknown", text, f"Did you mean --check? {_UNCHANGED}")
+            yield text if table.get_rules(playbook).is_read_only else refusal
     elif (
         name in NAMES
         and command.playbook == playbook
@@ -172,10 +195,32 @@ def _check_ignored(name: str, playbook: str, given: Given, command: CommandLine)
 
 def _may_stand_for(name: str, option: str, given: Given) -> bool:
     """Tell whether the option is missing, and the variable has a value that could have been meant for it."""
-    if not given.is_set(name) or any(NAMES.get(each) == option and given.is_set(each) for each in given.passed):
+    if not given.is_set(name):
         return False
     value = given.resolve(name)
+    within = re.compile(rf"(?<!\d){re.escape(str(value))}(?!\d)")  # the inventory makes the option from this variable
+    for each in filter(given.is_set, (option, *OPTIONS[option].aliases)):
+        if each in given.passed or within.search(str(given.resolve(each))):
+            return False
     return not isinstance(value, t.Mapping) and (OPTIONS[option].type == options.PATH or not str(value).startswith("/"))
+
+
+def _is_likely(name: str, option: str, given: Given) -> bool:
+    """Tell whether a guess is good enough to stop a run. A synonym also needs a value that suits the option."""
+    spec, value, word = OPTIONS[option], given.resolve(name), name.lower().replace("-", "_")
+    if not re.fullmatch(spec.guesses, word):
+        # A typo rarely changes the beginning and more: es_cluster and upstream are names in their own right.
+        is_one_letter = difflib.get_close_matches(word, [option], cutoff=0.9)
+        return bool(spec.is_critical or is_one_letter) or word[0] == option[0] or sorted(word) == sorted(option)
+    if spec.type in (options.TIME, options.POINT, options.EXACT_POINT):
+        return bool(_LIKE_A_POINT.search(str(value)))
+    if option == table.REPORT:
+        return ".htm" in str(value)
+    try:
+        parse_value(option, value)
+    except ConfigError:
+        return spec.is_critical
+    return True
 
 
 def _guess_option(name: str, taken: t.Sequence[str]) -> str:
@@ -192,14 +237,17 @@ def _guess_option(name: str, taken: t.Sequence[str]) -> str:
     return next((NAMES[each] for each in (*close, *swapped) if each in spellings), "")
 
 
-def _explain_stray(typed: t.Mapping[str, object], taken: t.Sequence[str]) -> Problem | str:
+def _explain_stray(argument: str, typed: t.Mapping[str, object], taken: t.Sequence[str]) -> Problem | str:
     """Explain the words of one -e argument that belong to no variable. They may be a part of a password."""
     words, names = str(typed[STRAY]), [name for name in typed if name != STRAY]
     first = re.split(r"[\s:]", words)[0]
-    if meant := first and _guess_option(first, taken):
+    parts = split_args(argument)
+    cut = [part.partition("=")[0] for part, after in zip(parts, parts[1:]) if "=" in part and "=" not in after]
+    ours = [name for name in cut if NAMES.get(name) in taken or name.startswith("eventstore_")]
+    is_prose = cut and not ours and "_" not in first  # -e "reason=emergency stop"
+    if meant := first and not is_prose and _guess_option(first, taken):
         example = "true" if OPTIONS[meant].type == options.BOOLEAN else "VALUE"
         return Problem("option-invalid", f"{meant} has no value", f"{_UNCHANGED}. Write `-e {meant}={example}`")
-    ours = [name for name in names if NAMES.get(name) in taken or name.startswith("eventstore_")]
     if not ours:
         return "Ansible ignores a part of the extra vars, because it does not have the form NAME=VALUE or @FILE"
     name = ours[-1]
@@ -222,4 +270,4 @@ def list_typed(playbook: str, given: Given) -> dict[str, str]:
     return typed
 
 
-__all__ = ["Given", "check_options", "list_typed", "parse_value", "read_given"]
+__all__ = ["Given", "OptionLookup", "check_options", "list_typed", "parse_value", "read_given"]

@@ -14,6 +14,7 @@ import typing as t
 
 import pytest
 import yaml
+from ansible.parsing.vault import VaultLib, VaultSecret
 
 from tests.lab_site import BIN, PLUGINS, ROOT
 
@@ -76,6 +77,28 @@ def test_a_misspelt_option_is_refused_once_before_any_login(play: Play) -> None:
     done = play("scavenge", {"eventstore": A}, "-e", "scavange_stop=true", "-e", "awx_job_id=7")
     assert done.returncode == 2, done.stdout
     assert text(done).count("Did you mean scavenge_stop?") == done.stdout.count("PLAY [") == 1
+
+
+@pytest.mark.slow
+def test_a_wrapper_with_a_vault_gets_the_refusal_once(play: Play, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "key").write_text("a passphrase")
+    (tmp_path / "v.yml").write_bytes(VaultLib().encrypt("scavange_stop: true", VaultSecret(b"a passphrase")))
+    (tmp_path / "own.yml").write_text("- import_playbook: eventstore.cluster.scavenge")
+    inventory = {"eventstore": cluster("64", "a1", scavenge_every="{{ omit }}")}
+    done = play("own.yml", inventory, "-e", "@v.yml", "--vault-password-file=key")
+    assert done.returncode == 2, done.stdout
+    assert text(done).count("Did you mean scavenge_stop?") == 1
+    assert "option-invalid" not in text(done)
+
+
+@pytest.mark.slow
+def test_status_plans_once_in_each_play(play: Play, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "own.yml").write_text("- import_playbook: eventstore.cluster.status\n" * 2)
+    group = cluster("64", "a1", "a2", "a3", ansible_ssh_executable="false", status_fail=False)
+    group["hosts"]["a1"]["eventstore_int_ip"] = f"{{{{ lookup('pipe', 'echo 127.0.64.11 | tee -a {tmp_path}/read') }}}}"
+    done = play("own.yml", {"eventstore": group})
+    assert done.returncode == 0, done.stdout
+    assert len((tmp_path / "read").read_text().split()) == 2
 
 
 def test_status_shows_the_cluster_also_with_a_mistake_in_the_plan(play: Play) -> None:

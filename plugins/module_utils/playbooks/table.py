@@ -38,6 +38,7 @@ class Rules(t.NamedTuple):
     refuses: frozenset[str]  # pending changes; it applies the others, or works from what is deployed
     options: tuple[str, ...] = ()
     requires: str = ""  # for the reference page; the tasks check it against the state of the cluster
+    is_read_only: bool = False  # by default it changes no host, so it needs no dry run
     needs_all: bool = False  # every host must answer, or be declared lost
     lost_by_address: bool = False  # lost may be the address of a node that is no longer in the inventory
     # What must agree with the fence after a failover. "deployed" is for playbooks that write no configuration, and
@@ -55,7 +56,7 @@ PLAYBOOKS = {
         NONE,
         ("backup_name", "backup_timeout"),
     ),
-    "backups": Rules("Lists the backups, and the scheduled jobs that have failed.", NONE),
+    "backups": Rules("Lists the backups, and the scheduled jobs that have failed.", NONE, is_read_only=True),
     "certificates": Rules("Shows when each certificate expires, and can create a CA.", NONE, ("new_ca",)),
     "clean_logs": Rules("Removes old server log files.", NONE, ("clean_logs_days",)),
     "clone": Rules(
@@ -75,11 +76,13 @@ PLAYBOOKS = {
         "Fails if the options of a running node differ from the inventory.",
         NONE,
         requires="``eventstore_admin_password``",
+        is_read_only=True,
     ),
     "fetch_logs": Rules(
         "Collects the server logs of all hosts into one zip file.",
         NONE,
         ("logs_since", "logs_until", "support_directory"),
+        is_read_only=True,
     ),
     "full_stop_upgrade": Rules(
         "Upgrades with downtime, where two versions cannot run in one cluster.",
@@ -92,6 +95,7 @@ PLAYBOOKS = {
         "Shows what was written and deleted in a time range, and what fills the disk.",
         NONE,
         ("since", "before", "stream", "show", "export", "backup_name", "aside", REPORT),
+        is_read_only=True,
     ),
     "move_data": Rules(
         "Moves the data to another directory or disk, one host at a time.",
@@ -133,7 +137,12 @@ PLAYBOOKS = {
         requires="``stop_cluster`` if the cluster would lose quorum",
         fence_checks="nothing",
     ),
-    "render": Rules("Writes all configuration files to a directory on the controller.", NONE, ("render_directory",)),
+    "render": Rules(
+        "Writes all configuration files to a directory on the controller.",
+        NONE,
+        ("render_directory",),
+        is_read_only=True,
+    ),
     "renew_certificates": Rules("Replaces the certificates without a restart.", NONE, ("renew_days",)),
     "repair": Rules(
         "Replaces the corrupt files of a node from another node or a backup.",
@@ -207,6 +216,7 @@ PLAYBOOKS = {
         "Shows the servers and their problems. Exits with 0 only if the cluster is healthy.",
         NONE,
         ("status_fail", "status_watch", "enable_projections", REPORT),
+        is_read_only=True,
     ),
     "stop": Rules(
         "Stops all servers, or those in ``--limit``.",
@@ -216,7 +226,7 @@ PLAYBOOKS = {
         fence_checks="nothing",
     ),
     "support_bundle": Rules(
-        "Collects status, configuration and logs for a support case.", NONE, ("support_directory",)
+        "Collects status, configuration and logs for a support case.", NONE, ("support_directory",), is_read_only=True
     ),
     "take_over": Rules(
         "Moves the nodes of an adopted cluster to this collection's services.",
@@ -224,14 +234,20 @@ PLAYBOOKS = {
         ("take_over_changes", "take_over_back", *STOPS),
     ),
     "upgrade_plan": Rules(
-        "Shows the upgrade path to another version.", NONE, ("upgrade_to",), requires="``upgrade_to``"
+        "Shows the upgrade path to another version.",
+        NONE,
+        ("upgrade_to",),
+        requires="``upgrade_to``",
+        is_read_only=True,
     ),
     "users": Rules(
         "Applies the database users, and replaces the default passwords.",
         NONE,
         requires="``eventstore_admin_password``",
     ),
-    "verify_data": Rules("Finds corruption by checksums and by comparing the nodes, while they run.", NONE),
+    "verify_data": Rules(
+        "Finds corruption by checksums and by comparing the nodes, while they run.", NONE, is_read_only=True
+    ),
     "windows_live_check": Rules(
         "Tests the modules on a real Windows host, and cleans up afterwards.",
         NONE,

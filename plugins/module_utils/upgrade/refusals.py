@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import functools
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.certificates import checks
@@ -26,7 +26,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.plan.server imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade import encryption, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import STOP_ALL
-from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.routes import ABANDON
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.status import (
     is_full_stop_interrupted,
     list_left_out_machines,
@@ -50,6 +49,18 @@ class Asked:
     shortest: bool = False
     abandon: str = ""
     to: str = ""  # upgrade_to, which belongs to playbook upgrade_plan
+    typed: t.Mapping[str, str] = field(default_factory=dict)  # the options of this run, from the table of playbooks
+
+    @property
+    def playbook(self) -> str:
+        return "full_stop_upgrade" if self.stop_all else "rolling_upgrade"
+
+    def repeat(self, plan: Plan, playbook: str = "", **more: str) -> Playbook:
+        """Return the operator's command with more variables, or for the other playbook."""
+        variables = {**self.typed, **more}
+        if list_lost(plan):
+            variables.setdefault(LOST, ",".join(list_lost(plan)))
+        return Playbook(playbook or self.playbook, variables)
 
 
 class Reason(t.NamedTuple):
@@ -96,7 +107,7 @@ def find_upgrade_refusal(
     """Return the first reason not to begin, or "". ``way``: the ``hops`` and the ``problems`` of the route."""
     missing = list_left_out_machines(plan, looks)
     if missing:
-        again = _repeat(plan, asked, **{LOST: ",".join([*list_lost(plan), *missing])})
+        again = asked.repeat(plan, **{LOST: ",".join([*list_lost(plan), *missing])})
         remedy = Remedy("If they never return", again, discards=f"the data on {', '.join(missing)}")
         return append_remedies(refuse_left_out_machines(plan, looks), [remedy])
     reason = _check_new_machines(gossip, plan, looks, asked)
@@ -106,21 +117,6 @@ def find_upgrade_refusal(
     if reason is None:
         return ""
     return f"Not upgraded: {reason.why}. Nothing was changed. {append_remedies(reason.hint, reason.remedies)}"
-
-
-def _repeat(plan: Plan, asked: Asked, playbook: str = "", **more: str) -> Playbook:
-    """Return the operator's command with more variables, or for the other playbook."""
-    typed = {
-        "upgrade_accept": asked.accept,
-        "stop_cluster": asked.stop_cluster,
-        "upgrade_from": asked.start,
-        "upgrade_shortest": "true" if asked.shortest else "",
-        LOST: ",".join(list_lost(plan)),
-        **({"eventstore_version": plan["version"], ABANDON: asked.abandon} if asked.abandon else {}),
-        **more,
-    }
-    playbook = playbook or ("full_stop_upgrade" if asked.stop_all else "rolling_upgrade")
-    return Playbook(playbook, {name: str(value) for name, value in typed.items() if value})
 
 
 def _check_new_machines(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], asked: Asked) -> Reason | None:
@@ -135,14 +131,14 @@ def _check_new_machines(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, 
     names = ",".join(new)
     if is_interrupted:
         commands = [
-            _repeat(plan, asked, **{LOST: ",".join([*list_lost(plan), *new])}),
+            asked.repeat(plan, **{LOST: ",".join([*list_lost(plan), *new])}),
             Playbook("replace", {LOST: names}),
         ]
     else:
         has_begun = any(is_release(version, plan["version"]) for version in running)
         last = [version for look in looks.values() for version in look.get("last_versions", {}).values()]
         before = {} if has_begun else {"eventstore_version": (last or running)[0]}
-        commands = [Playbook("replace", {LOST: ",".join([*list_lost(plan), *new]), **before}), _repeat(plan, asked)]
+        commands = [Playbook("replace", {LOST: ",".join([*list_lost(plan), *new]), **before}), asked.repeat(plan)]
     return Reason(
         f"no node is deployed on {', '.join(new)}", remedies=[Remedy("To deploy it and to upgrade", *commands)]
     )
@@ -230,7 +226,7 @@ def _check_spare_node(gossip: ClusterFacts, plan: Plan, asked: Asked) -> t.Itera
     if list_lost(plan) and not asked.stop_all and not gossip["can_lose"] and asked.stop_cluster != name:
         yield Reason(
             f"without {', '.join(list_lost(plan))}, no client can write while a node restarts",
-            remedies=[Remedy("To accept that, type the cluster's name", _repeat(plan, asked, stop_cluster=name))],
+            remedies=[Remedy("To accept that, type the cluster's name", asked.repeat(plan, stop_cluster=name))],
         )
 
 
@@ -256,15 +252,15 @@ def _check_playbook(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason]:
     stops_all = hop["mode"] == STOP_ALL
     down = f"all nodes of {name} have to be stopped together, and no client can read or write until they run again"
     if stops_all and not asked.stop_all:
-        yield Reason(f"this hop needs a full stop: {down}", f"Run {_repeat(plan, asked, 'full_stop_upgrade')}")
+        yield Reason(f"this hop needs a full stop: {down}", f"Run {asked.repeat(plan, 'full_stop_upgrade')}")
     if asked.stop_all and not stops_all:
         yield Reason(
-            "this hop allows a rolling upgrade, without downtime", f"Run {_repeat(plan, asked, 'rolling_upgrade')}"
+            "this hop allows a rolling upgrade, without downtime", f"Run {asked.repeat(plan, 'rolling_upgrade')}"
         )
     if stops_all and asked.stop_cluster != name:
         yield Reason(
             down,
-            remedies=[Remedy("To stop the cluster on purpose, type its name", _repeat(plan, asked, stop_cluster=name))],
+            remedies=[Remedy("To stop the cluster on purpose, type its name", asked.repeat(plan, stop_cluster=name))],
         )
 
 
@@ -275,7 +271,7 @@ def _check_acceptance(plan: Plan, hop: Facts, asked: Asked) -> t.Iterator[Reason
             f"what has to be done before this hop ({len(hop['before'])}) and what cannot be undone after it "
             f"({len(hop['one_way'])}) is listed above",
             remedies=[
-                Remedy("When you have done and accepted that", _repeat(plan, asked, upgrade_accept=plan["version"]))
+                Remedy("When you have done and accepted that", asked.repeat(plan, upgrade_accept=plan["version"]))
             ],
         )
 

@@ -3,16 +3,27 @@
 
 from __future__ import annotations
 
+import os
 import random
 import shlex
+import sys
 import typing as t
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+from ansible.parsing.dataloader import DataLoader
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.options import NAMES
 from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.table import PLAYBOOKS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import CommandLine, parse_command_line
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import (
+    CommandLine,
+    parse_command_line,
+    read_command_line,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import (
     Given,
     check_options,
@@ -22,7 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_option
 
 def parse(line: str, *in_files: str) -> CommandLine:
     words = shlex.split(f"eventstore.cluster.{line}")
-    return parse_command_line(words, words[:1], in_files)
+    return replace(parse_command_line(words), names=in_files)
 
 
 def check(line: str, inventory: t.Any = (), **in_file: object) -> list[str]:
@@ -47,6 +58,10 @@ def check(line: str, inventory: t.Any = (), **in_file: object) -> list[str]:
         ("scavenge -e scavenge_stop:true", "`-e scavenge_stop=true`"),
         ("scavenge -e scavenge_stop=ture", "expected true or false"),
         ("scavenge -e scavenge_every=2h", "expected a number"),
+        ("restore -e restore_to=yesterday", "point-misnamed"),
+        ("restore -e estore_untl=x", "point-misnamed"),
+        ("scavenge -e scavenge_state=stopped", "Did you mean scavenge_stop?"),
+        ("scavenge -e 'ticket=7 scavenge_stop'", "`-e scavenge_stop=true`"),
         ("scavenge -e dry_run=true", "Did you mean --check?"),
         ("move_master -e move_to=es2", "Did you mean move_leader_to?"),
         ("inspect -e from=1h", "Did you mean since?"),
@@ -76,6 +91,47 @@ def test_unrelated_variables_change_nothing(playbook: str) -> None:
 def test_a_wrapper_may_pass_the_options_of_other_playbooks(playbook: str) -> None:
     for name in set(NAMES) - {"since", "until", "before"}:
         assert NAMES[name] in PLAYBOOKS[playbook].options or check(playbook, **{name: "1"}) == []
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "site -e report=weekly",
+        "site -e es_cluster=orders",
+        "site -e 'eventstore_version=24.10.14 comment=two words'",
+        "scavenge -e 'reason=weekly backup'",
+        "scavenge -e verify=strict",
+        "status -e dry_run=true",
+        "inspect -e upstream=origin",
+        "fetch_logs -e to=ops@example.com",
+        "restore -e restore_to=staging",
+        "restore -e pitr_enabled=true",
+    ],
+)
+def test_a_doubtful_variable_only_warns(line: str) -> None:
+    assert check(line) == ["warning"]
+
+
+def test_the_inventory_may_make_an_option_from_a_variable_of_the_user() -> None:
+    inventory = {"restore_until": "2026-12-26T23:30Z"}
+    assert check("restore -e restore_time=2026-12-26T23:30", inventory) == []
+    assert check("restore -e restore_time=2026-12-27T08:00", inventory)[0].startswith("point-misnamed")
+
+
+def test_until_wins_over_its_newer_name() -> None:
+    variables = {"until": "90m", "before": "a commit"}
+    assert Given(variables.get, variables).read("before") == "90m"
+
+
+@pytest.mark.parametrize("program", [["/bin/ansible-playbook"], ["cli/playbook.py"], ["__main__.py", "playbook"]])
+def test_the_names_of_all_extra_vars(program: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "v.yml").write_text("c: 1")
+    os.mkfifo(tmp_path / "pipe")
+    extra = ["-ea=1", "--extra-vars", '{\t"b": 1}', f"-e@{tmp_path}/v.yml", f"-e@{tmp_path}/pipe"]
+    monkeypatch.setattr(sys, "argv", [*program, "-vt", "x", "--step", "eventstore.cluster.stop", *extra])
+    monkeypatch.setattr(internals, "find_task", lambda: SimpleNamespace(get_loader=DataLoader))
+    command = read_command_line()
+    assert (command.playbook, command.names, command.has_more) == ("stop", {"a", "b", "c"}, True)
 
 
 def test_a_name_in_a_file_is_refused_only_if_ignoring_it_does_harm() -> None:

@@ -5,10 +5,12 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.filter import es_upgrade_check as plugin
 from ansible_collections.eventstore.cluster.plugins.filter.es_upgrade_check import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import ROLLING, STOP_ALL
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.refusals import Asked, find_upgrade_refusal
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import CommandLine
 
 es_upgrade_check = FilterModule().filters()["es_upgrade_check"]
 HOSTS = ("node1", "node2", "node3")
@@ -25,7 +27,7 @@ RUNS = {"running": [{"pid": 1}], "last_versions": {"es-cluster1": "4.0.3"}}
 RUN = dict.fromkeys(HOSTS, RUNS)
 INTERRUPTED = {**RUN, "node2": {"running": [], "last_versions": {}, "full_stop_begun": True}}
 NOTHING = Asked()
-NAMED = Asked(stop_all=True, stop_cluster="cluster1")
+NAMED = Asked(stop_all=True, stop_cluster="cluster1", typed={"stop_cluster": "cluster1"})
 
 
 def planned(**variables):
@@ -182,7 +184,10 @@ def running(*versions):
     [
         (begin(gossip={**DOWN, "problems": [{**PROBLEM, "code": "quorum-unknown"}]}), ["status"]),
         (begin(gossip=DOWN), ["recover"]),
-        (begin(looks=TWO, asked=Asked(accept="4.1.4")), ["rolling_upgrade -e upgrade_accept=4.1.4 -e lost=node3"]),
+        (
+            begin(looks=TWO, asked=Asked(typed={"upgrade_accept": "4.1.4"})),
+            ["rolling_upgrade -e upgrade_accept=4.1.4 -e lost=node3"],
+        ),
         (
             begin(looks={**TWO, "node3": BARE}, gossip=running("4.1.4.0", "4.0.3.0")),
             ["replace -e lost=node3", "rolling_upgrade"],
@@ -217,3 +222,12 @@ def test_the_switch_for_certificates_without_client_auth_counts_in_the_environme
     made = planned(eventstore_version="24.10.12", eventstore_discovery="seeds", eventstore_environment=environment)
     said = find_upgrade_refusal(*begin(gossip=serving("digitalSignature", "keyAgreement", "serverAuth"), made=made))
     assert ("without clientAuth" in said) is is_refused
+
+
+def test_a_repeated_upgrade_keeps_all_options(monkeypatch: pytest.MonkeyPatch) -> None:
+    gossip, plan, *_rest = begin()
+    variables = {"stop_wait": "90", "eventstore_admin_password": "secret"}
+    monkeypatch.setattr(plugin, "read_command_line", lambda: CommandLine(names=variables))
+    monkeypatch.setattr(plugin.refusals, "check", lambda _gossip, _plan, _looks, asked: asked.repeat(plan).variables)
+    found = plugin.es_upgrade_check(gossip, plan, ["node1"], {"node1": variables}, accept="4.1.4", shortest=False)
+    assert found == {"upgrade_accept": "4.1.4", "stop_wait": "90"}
