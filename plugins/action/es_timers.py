@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.zipapp import m
 class ActionModule(HostAction):
     """Runs the module es_timers on a POSIX host, with the arguments that the task does not give."""
 
-    on_windows_hint = "Nothing was changed. Use the task scheduler of Windows, which this collection does not set up"
+    on_windows_hint = "Nothing was changed. Use Windows Task Scheduler, which this collection does not set up"
 
     def run_on_posix(self) -> Result:
         given = {name: self.variables[name] for name in settings.VARIABLES if name in self.variables}

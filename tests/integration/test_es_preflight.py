@@ -682,7 +682,7 @@ def test_too_few_files_for_dotnet(today, look, monkeypatch):
 def test_a_variable_that_systemd_gives_to_all(today, look, monkeypatch):
     shown = "LANG=C\nEVENTSTORE_SERVICE_HOST=10.0.0.1\nEVENTSTORECLIENT=1\n"
     monkeypatch.setattr(programs, "run", lambda *_words, **_how: (0, shown, ""))
-    assert "systemd gives EVENTSTORE_SERVICE_HOST to every service" in only(look(today()), "inherited-variable")
+    assert "systemd passes EVENTSTORE_SERVICE_HOST to every service" in only(look(today()), "inherited-variable")
     assert look(today("20.10.6"))["problems"] == []  # passes over it
 
 

@@ -32,8 +32,8 @@ TIMEOUT_S = 5.0
 CHANGE_S = 30.0  # a projection writes a checkpoint before it stops
 EVENTS = {"Content-Type": "application/vnd.eventstore.events+json"}
 PLAIN = (
-    "The passwords of users go over plain HTTP, because nodes up to 5.x have no TLS for it: run this only where no one "
-    "else can read the network between the controller and the nodes"
+    "User passwords go over plain HTTP, because nodes up to 5.x have no TLS for it: run this only where no one else "
+    "can read the network between the controller and the nodes"
 )
 AGAIN = "Run it again"
 _IF_AGAIN = Remedy("If it persists", Playbook("status"))
@@ -116,7 +116,8 @@ class Admin:
                 "this node has no users",
                 where=target.label,
                 hint="With AuthenticationType, users are managed elsewhere. From 20.6 on, nodes with Insecure "
-                "accept everyone: set eventstore_tls to certificates, or restrict the network of the nodes",
+                "accept everyone: set eventstore_tls to certificates, or restrict network access to the "
+                "nodes",
             )
         if result.status not in (200, 401):
             raise GossipError(result.text, where=target.label)
@@ -172,10 +173,13 @@ class Admin:
             groups = parse_json(current.body).get("data", {}).get("groups") or ["none"]
             names = make_printable(", ".join(map(str, groups)))
             text = f"user {self.user} has no permission to {asked}; its groups are {names}"
-            hint = "Set eventstore_admin_user to a user of the group $admins"
+            hint = "Set eventstore_admin_user to a user in the group $admins"
         elif self.user:
             text = f"the password of user {self.user} is wrong, or there is no such user, or it is disabled"
-            hint = "Correct eventstore_admin_password and eventstore_admin_user. Users exist from the first election on"
+            hint = (
+                "Correct eventstore_admin_password and eventstore_admin_user. In a new cluster, users exist only "
+                "after the first election"
+            )
         else:
             text = "this needs a user of the database"
             hint = "Set eventstore_admin_password, and eventstore_admin_user if the user is not admin"

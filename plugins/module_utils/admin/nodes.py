@@ -110,7 +110,9 @@ def check_restart_elects(cluster: view.ClusterView, wanted: t.Sequence[view.Serv
     others = [node for node in cluster.in_sync if node is not cluster.master]
     candidates = [node for node in others if node in wanted]
     if not candidates:
-        return Problem("no-candidate", "no other node that may be leader is in sync", "Start it, and wait until it is")
+        return Problem(
+            "no-candidate", "no other node that may be leader is in sync", "Start it, and wait until it is in sync"
+        )
     rest = [node for node in others if node not in wanted]
     if rest and max(map(_get_priority, candidates)) <= max(map(_get_priority, rest)):
         names = ", ".join(node.name for node in candidates)

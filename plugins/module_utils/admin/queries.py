@@ -104,9 +104,7 @@ class Query(Definition):
     def _read_settings(self, leader: Leader) -> State | None:
         config = leader.ask(f"{self._path}/config")
         if config is None and leader.ask(f"{OF_THE_SYSTEM}/config") is None:
-            raise self.refusal(
-                "nodes of 3.x have no settings for single projections", "Leave only name, query, emit and state"
-            )
+            raise self.refusal("3.x nodes have no per-projection settings", "Leave only name, query, emit and state")
         return None if config is None else {name: config.get(to_camel_case(name)) for name in SETTINGS}
 
     def _read_status(self, leader: Leader) -> str | None:
@@ -182,7 +180,7 @@ class Query(Definition):
             )
         if writes:
             again = (
-                "A successful run restores the metadata shown. Set those of other streams"
+                "A successful run restores the metadata shown. Restore the metadata of other streams yourself"
                 if self._saved
                 else "Set them"
             )
@@ -247,7 +245,7 @@ class Query(Definition):
         if shall_be_on and found["state"].startswith("Stopped") and not has_new_settings:
             raise self.refusal(
                 "it is enabled, and nodes do not start it",
-                f"{RUN_ALL}. If it is All already, set {HANDLED}, and {UNHANDLED} to at least as much",
+                f"{RUN_ALL}. If it is All already, set {HANDLED}, and set {UNHANDLED} at least as high",
                 DEPLOY_OPTION,
             )
         changes = self._build_command("disable", is_on and (pauses or not shall_be_on))

@@ -25,7 +25,9 @@ class Sorted(t.NamedTuple):
         """Return the result of es_data. ``spell`` gives a path as the operator knows it."""
         removed, left = [*map(spell, self.removed)], [*map(spell, self.left)]
         diff = {"before": {"logs": removed}, "after": {"logs": []}}
-        warnings = {"warnings": [f"These are not logs of a node, and stay: {gate.list_names(left)}"]} if left else {}
+        warnings = (
+            {"warnings": [f"These files are not node logs and were kept: {gate.list_names(left)}"]} if left else {}
+        )
         return {"changed": bool(removed), "removed": removed, "kept": [], "left": left, "diff": diff, **warnings}
 
 

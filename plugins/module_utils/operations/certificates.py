@@ -65,9 +65,9 @@ def _require_name(files: Files, fence: Fence) -> None:
     found = installed.read_common_name(files["certificate"], None if files["key"] else files["password"] or "")
     if found and fence["name"] and not sets.is_accepted(found, fence["name"]):
         raise ServiceError(
-            f"has the common name {found}, expected {fence['name']}, which keeps the nodes of a lost site out",
+            f"has the common name {found}, expected {fence['name']}, which fences off the lost site",
             where=files["certificate"],
-            hint="Nothing was loaded. Let the program that renews it ask for that name, before the node restarts",
+            hint="Nothing was loaded. Configure the renewal tool to request that name before the node restarts",
         )
 
 

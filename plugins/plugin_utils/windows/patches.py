@@ -83,7 +83,7 @@ def _require_installed(host: WindowsHost, step: Step, titles: t.Collection[str])
         raise DistributionError(
             f"installed updates are still pending after the reboot: {', '.join(pending)}",
             where=host.name,
-            hint="Windows may have undone them. Read the history of Windows Update, fix the cause, and run it again",
+            hint="Windows may have rolled them back. Check the Windows Update history, fix the cause, and run it again",
         )
 
 

@@ -221,7 +221,7 @@ def _check_stopped_services(host: WindowsHost) -> Problems:
         yield Problem(
             "packaged-data",
             f"{text}, and starts it at the next boot",
-            "If it is of no use, disable it",
+            "If it is not needed, disable it",
             remedies=[remedy],
         )
 
@@ -367,15 +367,14 @@ def _check_services(machine: InspectedMachine) -> Problems:
     if needs_wrapper and traits.managers:
         yield Problem(
             "no-service",
-            "eventstore_cluster_mode is nodes, and on Windows 3.x to 5.x run as a service only below a manager, "
-            "or below NSSM",
+            "eventstore_cluster_mode is nodes, and on Windows 3.x to 5.x run as a service only under a manager or NSSM",
             "Set eventstore_windows_wrapper to the path of nssm.exe, or eventstore_cluster_mode: managers",
         )
     elif needs_wrapper:
         yield Problem(
             "no-service",
             f"eventstore_version is {version}, whose nodes cannot run as a Windows service by themselves",
-            "Set eventstore_windows_wrapper to the path of nssm.exe, or plan 24.10.6, 25.1.0 or a later one",
+            "Set eventstore_windows_wrapper to the path of nssm.exe, or use 24.10.6, 25.1.0 or later",
         )
     if machine["user"] and machine["user"] not in services.ACCOUNTS:
         yield Problem(
@@ -390,7 +389,7 @@ def _check_services(machine: InspectedMachine) -> Problems:
         if given:
             yield Problem(
                 "not-for-windows",
-                f"{variable} is set, and a service of Windows takes none",
+                f"{variable} is set, but is not supported for Windows services",
                 "Leave it out for Windows machines; the service has the machine's environment",
             )
 
@@ -423,7 +422,7 @@ def _check_addresses_and_ports(host: WindowsHost, machine: InspectedMachine, *, 
             yield Problem(
                 "port-taken",
                 f"{endpoint} is in use by {describe_holder(listener)}",
-                "Unless that is a node with your data, stop that process (tasklist /svc says what it is), or plan "
+                "Unless that is a node with your data, stop that process (tasklist /svc says what it is), or choose "
                 "another port",
                 remedies=[Remedy("If it is such a node, do not stop it", Playbook("take_over"))],
             )
@@ -461,7 +460,7 @@ def _check_space(
             yield prerequisites.report_missing_drive(drive, error.problem, paths)
             continue
         if not free and not size and not runs:
-            yield prerequisites.report_missing_drive(drive, "it has no free byte, like a DVD", paths)
+            yield prerequisites.report_missing_drive(drive, "it has no free space, like a DVD", paths)
         elif free < size:
             yield Problem(
                 space.FULL,

@@ -63,8 +63,8 @@ def check_manager(host: WindowsHost, machine: MachinePlan, *, installed: bool) -
         yield Problem(
             "no-manager",
             f"{where} has no {network.MANAGER_PROGRAM}, without which there is no manager on Windows",
-            "Use the vendor's archive that has managers, the commercial one; or set eventstore_cluster_mode: nodes and "
-            "eventstore_windows_wrapper, with which NSSM runs the nodes",
+            "Use the vendor's commercial archive, which includes the manager; or set eventstore_cluster_mode: nodes "
+            "and eventstore_windows_wrapper, with which NSSM runs the nodes",
         )
 
 
@@ -77,7 +77,7 @@ def check_runtime(host: WindowsHost, machine: MachinePlan, *, installed: bool) -
                 f"version {ntpath.basename(machine['software']['home'])} needs the Visual C++ runtime, and the "
                 f"machine has no {RUNTIME}",
                 "Install Microsoft's Visual C++ Redistributable for x64 on the machine: vc_redist.x64.exe /install "
-                "/quiet /norestart. Or plan 26.1.0 or later, which does not need it",
+                "/quiet /norestart. Or use 26.1.0 or later, which does not need it",
             )
 
 

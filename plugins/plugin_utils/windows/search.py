@@ -135,7 +135,7 @@ class Machine:
         registry = script.query_registry(foreign.MACHINE_VARIABLES)
         host.prefetch(script.list_processes(), script.list_services(), registry, *queries)
         if not network.is_elevated(host.run(*network.SESSION).output):
-            problem = "the session of the connection is not elevated, and is not shown the servers"
+            problem = "the session of the connection is not elevated, so it cannot see the server processes"
             raise ServiceError(problem, where=host.name, hint="Connect as an administrator")
         listed = host.ask(script.list_processes(), expected="PROCESSES", where="processes")
         self._processes = network.read_processes(listed)
@@ -270,7 +270,7 @@ class Machine:
         version = wait_until(ask, bool, timeout_s=ANSWER_S if held else 0).last
         if not version:
             raise ServiceError(
-                f"the node does not tell its version: {'; '.join(reasons)}",
+                f"the node does not report its version: {'; '.join(reasons)}",
                 where=f"{self._host.name}, process {start.process.pid}",
                 hint="Wait until the node is in sync. Check that the firewall lets the controller reach it",
             )
@@ -389,9 +389,10 @@ def _name_program(version: str) -> str:
 def _require_service(start: Start) -> foreign.Service:
     if start.service is None:
         raise ServiceError(
-            f"process {start.process.pid} is a database node of no service, as from a console or a scheduled task",
+            f"process {start.process.pid} is a database node that does not belong to a service; it may have been "
+            "started from a console or a scheduled task",
             where=start.program,
-            hint="Let a service run it first, for example with NSSM, on one machine at a time",
+            hint="Run it as a service first, for example with NSSM, on one machine at a time",
         )
     return start.service
 

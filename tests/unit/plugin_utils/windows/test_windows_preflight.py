@@ -185,7 +185,7 @@ TEST_PROBLEMS: list[tuple[str, dict[str, t.Any], dict[str, list[Step]], str]] = 
     ("clock-skew", {}, {"clock": [clock("2026-11-23T09:52:32")]}, "62 s ahead"),
     ("clock-skew", {}, {"clock": [clock("2026-11-23T09:50:28")]}, "62 s behind"),
     ("no-software", {"eventstore_archive": None}, {}, "eventstore_archive is not set"),
-    ("no-manager", {}, {**INSTALLED, "manager": [kind(MANAGER, "ABSENT")]}, "the commercial one"),
+    ("no-manager", {}, {**INSTALLED, "manager": [kind(MANAGER, "ABSENT")]}, "commercial archive"),
     ("address-absent", {}, {"addresses": [ran(*network.ADDRESSES, out="")]}, f"{IP} is not an address"),
     ("port-taken", {}, {"listeners": listeners(f" TCP  {IP}:1113  0.0.0.0:0  ABH\u00d6REN  812")}, "process 812"),
     ("port-taken", {}, {"listeners": listeners(f"{HTTP_SYS}:30778  0.0.0.0:0  LISTENING  4")}, "servicestate"),
