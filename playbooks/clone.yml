@@ -30,7 +30,7 @@
     preflight_playbook: clone
     new_cluster: "{{ preflight_plan.cluster_name }}" # all nodes get another database
   tasks:
-    - name: Check that the inventory lets the cluster be replaced by a copy
+    - name: Check that the inventory marks this cluster as a clone
       eventstore.cluster.es_refuse:
         msg: >-
           Nothing was cloned. The inventory does not say that {{ preflight_plan.cluster_name }} is a copy of another cluster. If it is a copy, and not the

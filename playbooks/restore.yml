@@ -91,7 +91,7 @@
             quorum_outcome: "{{ __restore_plan.outcome.to_do }}"
             __report_outcome: "{{ __restore_plan.outcome }}"
       rescue:
-        - name: Say that the restore has not finished
+        - name: Report the unfinished restore
           ansible.builtin.fail:
             msg: >-
               {{ ansible_failed_result.msg | default('') }} {{ '' if __restore_others else 'The nodes were started with the backup, and may still be opening it.

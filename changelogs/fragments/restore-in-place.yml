@@ -11,6 +11,7 @@ minor_changes:
   - promote - returning nodes keep their log and index up to the promotion, and copy only what was written since.
   - status - shows the disk space that ``before-restore-TIME`` directories hold, and how to free it.
 bugfixes:
+  - restore - a wrong clock on the controller no longer makes ``restore_until`` choose the log of a replaced history or of the old site.
   - restore - with ``--limit``, a corrupt chunk was left in place if the node had not written since the backup.
   - restore - ``--check`` no longer needs ``stop_cluster`` on a cluster of one node.
   - restore - the active chunk has its disk space allocated, as the server expects.

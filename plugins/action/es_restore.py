@@ -128,5 +128,5 @@ class ActionModule(HostAction):
             backup = store.load(here)
             return {"changed": True, "position": backup.position, "size": backup.size}
         route.send(here)
-        show(f"{self._task.args.get('name')}: got backup {name} from {here} of the controller")
+        show(f"{self.subject}: got backup {name} from {here} of the controller")
         return None

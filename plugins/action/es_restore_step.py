@@ -26,6 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import
 PLANNING = ("look", "decide", "survey", "download", "describe", "measure", "approve")
 STEPS = (*PLANNING, "stage", "relay", "receive", "discard", "replace", "finish")
 _TEXTS = ("source", "backup", "copy", "confirmed", "again", "discard", "clone_of", "list", "receive", "fetch", "report")
+_OLD_DATA = "Delete before-restore-TIME before the next scavenge: its hard links keep every replaced chunk on the disk."
 _REQUEST: Spec = {"until": {"type": "str"}, **{name: {"type": "str", "default": ""} for name in _TEXTS}}
 
 
@@ -258,13 +259,24 @@ class ActionModule(Action):
         restore.note("discards", discards, CONTROLLER)
         lines += deciding.format_discards(discards)
         self._show(lines)
-        advice = [] if restore.others else losses.advise_clients(told["shared"])
         offer = choice.get("offer")
-        if offer and offer["may_revive"]:
-            advice.append(losses.format_revival(offer["base"]))
+        advice = self._advise(told["shared"], offer, keeps_old=len(discards) < len(work))
         outcome = {"title": "Clone" if request.clone_of else "Restore", "facts": told["lines"], "to_do": advice}
         worker = self._choose_worker(offer)
         return {"lines": lines, "outcome": outcome, "offer": offer, "discards": discards, "worker": worker}
+
+    def _advise(self, shared: int | None, offer: Result | None, *, keeps_old: bool) -> list[str]:
+        """List what the operator has to do afterwards."""
+        advice = [] if self._restore.others else losses.advise_clients(shared)
+        if self._request.clone_of:  # which has set the passwords
+            advice = [line for line in advice if not line.startswith("Passwords")]
+        elif not self._restore.decision["backup"]:
+            advice.append(f"The chunks that the nodes kept were not read. To check them: {Playbook('verify_data')}.")
+        if keeps_old:
+            advice.append(_OLD_DATA)
+        if offer and offer["may_revive"]:
+            advice.append(losses.format_revival(offer["base"]))
+        return advice
 
     def _recall_shared(self) -> int | None:
         """Return the position at which an interrupted run has found the logs to part, if it is still known."""
@@ -287,8 +299,8 @@ class ActionModule(Action):
         if "offsite" in decision:
             return [
                 f"Backup {decision['offsite']} is not downloaded yet, so the dropped events and the space needed are "
-                f"not known. To download it first, run with -e backup_name={decision['offsite']}, without --check "
-                "and stop_cluster"
+                f"not known (to download and preview it, add -e backup_name={decision['offsite']}, without --check "
+                "and stop_cluster)"
             ]
         if not decision["previews"]:
             return ["A dry run downloads nothing, so the dropped events and the space needed are not known"]

@@ -10,10 +10,10 @@ short_description: Internal - Prepare a backup of one cluster for another cluste
 version_added: 2.1.0
 description:
   - Starts the installed node with a backup that M(eventstore.cluster.es_backup) made of another cluster, as a cluster
-    of one that only this machine can reach. Changes the users there, stops the node, and makes a backup of its data.
+    of one that only this host can reach. Changes the users there, stops the node, and makes a backup of its data.
   - No password of the first cluster works in the new backup, unless O(users) has it. Connectors and scheduled scavenges
     do not run meanwhile.
-  - The playbook C(eventstore.cluster.clone) then restores the new backup on all machines.
+  - The playbook C(eventstore.cluster.clone) then restores the new backup on all hosts.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.nodes.alone
@@ -24,7 +24,7 @@ attributes:
   diff_mode: {support: none}
 options:
   name:
-    description: The C(name) of a node of this machine in O(cluster.endpoints), whose certificate is used.
+    description: The C(name) of a node of this host in O(cluster.endpoints), whose certificate is used.
     type: str
     required: true
   source:

@@ -11,8 +11,9 @@ version_added: 2.0.0
 description:
   - Replaces the data of a node with a backup that M(eventstore.cluster.es_backup) made. The old data stay in the
     directory C(before-restore-TIME), below O(data) and O(index).
-  - On Linux, files that already match the backup are verified and kept. Only the others are copied.
-  - The playbook C(eventstore.cluster.restore) does this on all machines, and stops and starts the nodes.
+  - On Linux, files that already match the backup are verified and kept. Only the others are copied. A corrupt
+    index is left out, and the node rebuilds it.
+  - The playbook C(eventstore.cluster.restore) does this on all hosts, and stops and starts the nodes.
   - Fails if a running server would start the node meanwhile, or would replace the log of the backup with its own.
   - Fails if the node would delete the log at its start, lacks a master key of the backup, or with O(history) has an
     archive, which would undo the restore.
@@ -26,17 +27,17 @@ attributes:
   diff_mode: {support: none}
 options:
   name:
-    description: The C(name) of the node in O(cluster.endpoints). The module runs on its machine.
+    description: The C(name) of the node in O(cluster.endpoints). The module runs on its host.
     type: str
     required: true
   state:
     description:
       - V(restored) replaces the data of the node with the backup.
       - V(copied) copies the backup next to the data, so that V(restored) then takes only a moment. The node can run.
-      - V(fetched) copies the backup from this machine to the directory O(fetch) on the controller.
-      - V(received) copies the backup from the machine O(origin) to O(path), through the controller's memory. It does
-        nothing unless Ansible reaches that machine with OpenSSH; see RV(received).
-      - V(checked) fails if the node would not keep what is restored, as beside an archive. It reads no backup.
+      - V(fetched) copies the backup from this host to the directory O(fetch) on the controller.
+      - V(received) copies the backup from the host O(origin) to O(path), through the controller's memory. It does
+        nothing unless Ansible reaches that host with OpenSSH; see RV(received).
+      - V(checked) fails if the node would undo the restore, for example from its archive. It reads no backup.
       - V(finished) records that the restore O(history) has finished. It changes no data.
     type: str
     choices: [checked, fetched, received, copied, restored, finished]
@@ -50,11 +51,11 @@ options:
     type: path
     default: /var/backups/eventstore
   fetch:
-    description: A directory on the controller with backups, for a machine that does not have the backup in O(path).
+    description: A directory on the controller with backups, for a host that does not have the backup in O(path).
     type: str
     version_added: 2.1.0
   origin:
-    description: The machine that has the backup, for O(state=received).
+    description: The host that has the backup, for O(state=received).
     type: dict
     version_added: 2.3.0
     suboptions:

@@ -116,8 +116,17 @@ class Stager:
         return DiskUse(path=str(directory), device=device, free=free, needed=needed, old=old, abandoned=abandoned)
 
     def _list_missing(self, delta: matching.Delta) -> dict[str, Piece]:
-        staging = self._earlier.staging if self._earlier else None
-        return {key: it for key, it in delta.pieces.items() if not (staging and _is_there(_locate(staging, key), it))}
+        return {key: piece for key, piece in delta.pieces.items() if not self._is_there(key, piece)}
+
+    def _is_there(self, key: str, piece: Piece) -> bool:
+        path = _locate(self._earlier.staging, key) if self._earlier else None
+        if not (path and path.exists()):
+            return False
+        # All copies of a backup have the same files, but the samples of this copy may be corrupt.
+        if self._blueprint.kept is None:
+            return path.stat().st_size == piece.size
+        there = sample(path, piece.used)
+        return there.likeness == piece.likeness and (piece.is_final or there.tail == piece.tail)
 
     def stage(self, history: str, *, only_kept: bool = False) -> Staged:
         """Stage what this host can, and seal the exchange if that is all.
@@ -306,14 +315,6 @@ def _is_stale(found: exchange.Exchange) -> bool:
 
 def _locate(data_dirs: DataDirectories, key: str) -> Path:
     return data_dirs[os.path.dirname(key)] / os.path.basename(key)
-
-
-def _is_there(path: Path, piece: Piece) -> bool:
-    try:
-        there = sample(path, piece.used)
-    except FileNotFoundError:
-        return False
-    return there.likeness == piece.likeness and (piece.is_final or there.tail == piece.tail)
 
 
 def _link(source: Path, target: Path) -> bool:

@@ -417,3 +417,14 @@ def test_the_findings_about_a_set_aside_index_still_count(host: Host, is_differe
     move_aside.put_aside(str(host.db), "index")
     host.restore(last.position)
     assert (host.db / name).exists() == (name in record.read_faults(host.db)) == is_difference
+
+
+def test_a_corrupt_copy_of_the_backup_does_not_undo_what_another_has_staged(host: Host) -> None:
+    host.db.mkdir()
+    backup, other = host.back_up(real("26.1.0", "after")), Host(host.db.parent / "other")
+    flip(other.back_up(real("26.1.0", "after")).path / "db" / FIRST, 200)
+    flip(backup.path / "db/chunk-000001.000000", 200)
+    for source in (host, other):
+        host.run("copied", blueprint=source.describe(backup=backup.name)["blueprint"], verify=True)
+    host.run("restored")
+    assert list(Log(host.db).read_events()) == list(Log(real("26.1.0", "after")).read_events())
