@@ -49,7 +49,7 @@ problems:
   elements: dict
   sample:
     - code: drift
-      text: runs with StatsPeriodSec 30, planned is 60
-      hint: Run playbooks eventstore.cluster.site and rolling_restart; or write into the plan what runs
+      text: runs with StatsPeriodSec 30, but the inventory has 60
+      hint: Update the inventory to match the node, or apply the inventory's value
       where: node1/database
 """

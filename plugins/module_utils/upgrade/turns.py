@@ -70,7 +70,10 @@ def _find_leader_host(machines: t.Mapping[str, Facts]) -> str:
 
 def _find_refusal(plan: Plan, machines: t.Mapping[str, Facts], typed: str) -> str:
     if typed not in ("", plan["cluster_name"]):
-        return f"rolling_all is {typed}, but the cluster is {plan['cluster_name']}. No running node was stopped."
+        return (
+            f"rolling_all is {typed}, but the cluster is {plan['cluster_name']}. No running node was stopped. "
+            "To restart all nodes, set rolling_all to the cluster's name."
+        )
     results = (result for machine in machines.values() for result in _list_results(machine))
     wide = dict.fromkeys(name for result in results for name in result.get("stop_all_needed", []))
     if not wide:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # With serial, a new node may start only if no planned node has data. Each machine gets its full check in its own batch.
-- name: Look at the machines of later batches
+- name: Inspect the machines of later batches
   eventstore.cluster.es_preflight:
     plan: "{{ preflight_plan.hosts[item] | combine({'dns': none, 'provider': preflight_plan.provider, 'version': preflight_plan.version}) }}"
   loop: "{{ ansible_play_hosts | difference(ansible_play_batch) | intersect(preflight_plan.hosts | list) }}"
@@ -13,7 +13,7 @@
   run_once: true
 
 # Without its planned address it is another machine: delegation misses where ansible_host is made of inventory_hostname.
-- name: Note which of their nodes have data
+- name: Record which of their nodes have data
   ansible.builtin.set_fact:
     preflight_look:
       nodes: "{{ item.nodes }}"

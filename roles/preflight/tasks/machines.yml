@@ -4,7 +4,7 @@
   ansible.builtin.import_tasks: look.yml
 
 # All machines are checked before any is changed.
-- name: Check that every machine can run its part
+- name: Check the requirements on every machine
   eventstore.cluster.es_preflight:
     together:
       certificates: "{{ preflight_certificates | default(false) }}"

@@ -4,7 +4,7 @@
 - name: Collect the state of each machine
   ansible.builtin.import_tasks: look.yml
 
-- name: Check that no node runs beside the planned services
+- name: Check that no node runs outside the managed services
   eventstore.cluster.es_refuse:
     msg: "Nothing was changed:"
     problems: "{{ preflight_others }}"

@@ -10,6 +10,6 @@
 - name: Write the configuration of this machine
   ansible.builtin.import_tasks: files.yml
 
-- name: Let the timers use the planned directories
+- name: Point the timers at the new directories
   eventstore.cluster.es_timers:
   when: __services_has_timers
