@@ -9,6 +9,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.checks.all_mach
 from ansible_collections.eventstore.cluster.plugins.module_utils.deployed.types import index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.reports import recovery
 
 DOCUMENTATION = r"""
@@ -72,7 +73,8 @@ def es_recovery(
         for node in (hostvars or {})[host].get("__recover_files", {}).get("nodes", ())
         if node.get("corruption")
     }
-    return recovery.plan_recovery(gossip, plan, checkpoints, replicas, corrupt)
+    given_up = [host for host in looks if host in parse_hosts((hostvars or {})[host].get("start_empty"))]
+    return recovery.plan_recovery(gossip, plan, checkpoints, replicas, corrupt, given_up)
 
 
 class FilterModule:

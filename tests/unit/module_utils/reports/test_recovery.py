@@ -250,3 +250,9 @@ def test_a_corrupt_node_is_started_only_if_the_majority_needs_it(third, order):
     answer = plan_recovery(gossip(), PLAN, found, corrupt={"a/database": ["chunk-000000.000000 is torn"]})
     assert answer["order"] == order
     assert "repair --limit a" in text(answer)
+
+
+def test_a_corrupt_node_in_start_empty_is_started_when_the_others_have_quorum() -> None:
+    found = checkpoints(a=(10, 700), b=(10, 600), c=(10, 600))
+    answer = plan_recovery(gossip(), PLAN, found, corrupt={"a/database": ["it is torn"]}, given_up=["a"])
+    assert (answer["order"], answer["last"], answer["corrupt"]) == (["b", "c"], ["a"], [])
