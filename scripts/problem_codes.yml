@@ -452,7 +452,7 @@ codes:
       this server.
 
   data-corrupt:
-    severity: [alert, failure, refusal]
+    severity: [unhealthy, failure, refusal]
     meaning: >-
       A verification found files that fail their checksum, are missing, or differ from those of the other nodes. The
       node may serve wrong events, and may not survive a restart. It is not scavenged.
@@ -868,8 +868,8 @@ codes:
   leader-corrupt:
     severity: [refusal]
     meaning: >-
-      A node without data would copy the log of a leader that has a corrupt chunk ([data-corrupt]). The copy would get
-      a valid checksum.
+      A node without data, or one whose log `repair` would truncate, would copy the log of a leader that has a corrupt
+      chunk ([data-corrupt]). The copy would get a valid checksum.
     remedy: >-
       Make an intact node the leader with playbook `move_leader`, or repair the leader with playbook `repair`.
 
