@@ -255,7 +255,8 @@ class ActionModule(Action):
             *(() if restore.asked["copy"] else told["lines"]),
             *costs.format_costs(work),
         ]
-        discards = deciding.approve(request, lines, work, is_backed_up=bool(restore.decision["backup"]))
+        is_backed_up, offsite = bool(restore.decision["backup"]), restore.decision.get("offsite", "")
+        discards = deciding.approve(request, lines, work, is_backed_up=is_backed_up, offsite=offsite)
         restore.note("discards", discards, CONTROLLER)
         lines += deciding.format_discards(discards)
         self._show(lines)
@@ -297,11 +298,7 @@ class ActionModule(Action):
         if not decision["stages"]:
             return [f"Finishing the interrupted restore {decision['history']}"]
         if "offsite" in decision:
-            return [
-                f"Backup {decision['offsite']} is not downloaded yet, so the dropped events and the space needed are "
-                f"not known (to download and preview it, add -e backup_name={decision['offsite']}, without --check "
-                "and stop_cluster)"
-            ]
+            return [f"Backup {decision['offsite']} is not downloaded yet, so the dropped events are not known"]
         if not decision["previews"]:
             return ["A dry run downloads nothing, so the dropped events and the space needed are not known"]
         return ["On Windows, the dropped events are not listed"] if self._is_windows else []

@@ -148,12 +148,15 @@ class Restore:
             verified |= missing.keys() - set(bad) if how["only_kept"] else set()
             if not bad and (how["only_kept"] or not self.run_delta(node, origin, packed)["progress"]["missing"]):
                 return {}
-        if waiting:
-            return waiting
+        return waiting or self._stage_node(node, self._drop_index(node, sources, bad, corrupt), is_relayed, **how)
+
+    def _drop_index(
+        self, node: Result, sources: dict[str, str], bad: list[str] | None, corrupt: list[str]
+    ) -> dict[str, str]:
+        """Return the sources without their index, if only its files are ``bad``; otherwise raise ServiceError."""
         if bad and all(key.startswith(INDEX) for key in bad):
             self.warnings.append(f"{self.name(node)} rebuilds its index, because that of the backup is corrupt")
-            logs = {origin: Blueprint.unpack(packed).without_index().pack() for origin, packed in sources.items()}
-            return self._stage_node(node, logs, is_relayed, **how)
+            return {origin: Blueprint.unpack(packed).without_index().pack() for origin, packed in sources.items()}
         raise ServiceError(
             f"no intact copy was found of {gate.list_names(corrupt) or 'a file that changed during the copy'}",
             where=self.name(node),

@@ -135,10 +135,13 @@ def list_equal_offers(chosen: Offer, survey: Survey, unfinished: str) -> list[Of
     return sorted(equal, key=lambda offer: ((NODE, ASIDE, BACKUP).index(offer["kind"]), -offer["base_end"]))[:_SOURCES]
 
 
-def approve(request: Request, lines: t.Sequence[str], work: costs.Work, *, is_backed_up: bool) -> list[str]:
+def approve(
+    request: Request, lines: t.Sequence[str], work: costs.Work, *, is_backed_up: bool, offsite: str = ""
+) -> list[str]:
     """Refuse a restore that does not fit or is not confirmed. Return the hosts that must delete their old data first.
 
-    ``lines``: the preview. ``is_backed_up``: no file has to come from the old data of a node.
+    ``lines``: the preview. ``is_backed_up``: no file has to come from the old data of a node. ``offsite``: the
+    backup that has to be downloaded for a preview.
     """
     full = {host: disks for host, of_nodes in work.items() if (disks := costs.list_full_disks(of_nodes.values()))}
     may_discard = (is_backed_up or bool(request.clone_of)) and all(map(costs.fits_alone, full.values()))
@@ -152,13 +155,18 @@ def approve(request: Request, lines: t.Sequence[str], work: costs.Work, *, is_ba
         heading = f"{request.refused} The new files do not fit beside the old ones."
         raise Refusal(heading, *([discard] if may_discard else []), problems=problems)
     if not (request.others or request.is_dry_run or request.is_confirmed):
-        source = request.clone_of or ("a backup" if request.until is None else "an earlier point")
-        heading = f"{request.refused} This replaces all data of {request.cluster} with those of {source}."
-        discards = f"all events of {request.cluster}" if request.clone_of else "all events written after that"
-        purpose = "If you want that, type the cluster's name"
-        confirm = Remedy(purpose, Again({"stop_cluster": request.cluster}), discards=discards)
-        raise Refusal("\n".join([heading, *lines, *format_discards(full)]), confirm)
+        raise _ask_to_confirm(request, [*lines, *format_discards(full)], offsite)
     return list(full)
+
+
+def _ask_to_confirm(request: Request, lines: t.Sequence[str], offsite: str) -> Refusal:
+    source = request.clone_of or ("a backup" if request.until is None else "an earlier point")
+    heading = f"{request.refused} This replaces all data of {request.cluster} with those of {source}."
+    discards = f"all events of {request.cluster}" if request.clone_of else "all events written after that"
+    purpose = "If you want that, type the cluster's name"
+    confirm = Remedy(purpose, Again({"stop_cluster": request.cluster}), discards=discards)
+    preview = [Remedy("To only download and preview it", Again({"backup_name": offsite}))] if offsite else []
+    return Refusal("\n".join([heading, *lines]), confirm, *preview)
 
 
 def format_discards(hosts: t.Collection[str]) -> list[str]:

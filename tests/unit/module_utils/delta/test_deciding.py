@@ -96,3 +96,14 @@ def test_old_servers_open_each_chunk_five_times(monkeypatch: pytest.MonkeyPatch)
     open_files.require_enough(7500, "24.10.14", "es-orders")
     with pytest.raises(ServiceError, match="needs 37,600 open files"):
         open_files.require_enough(7500, "23.10.6", "es-orders")
+
+
+def test_a_clone_to_a_time_may_discard_because_it_needs_no_old_file() -> None:
+    request = CONFIRMED._replace(discard="orders", clone_of="shop", until="5")
+    assert deciding.approve(request, [], work(1, 1), is_backed_up=False) == ["es1"]
+
+
+def test_an_unconfirmed_run_offers_to_preview_an_offsite_backup() -> None:
+    with pytest.raises(Refusal) as raised:
+        deciding.approve(Request("orders", until="5"), [], {}, is_backed_up=False, offsite="b")
+    assert "backup_name=b" in str(raised.value.remedies[-1])
