@@ -1,18 +1,8 @@
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lookup es_command: validate the options of a playbook."""
 
 from __future__ import annotations
-
-from ansible.utils.display import Display
-
-from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.hosts import parse_hosts
-from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.table import get_rules
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import read_command_line
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import (
-    Given,
-    OptionLookup,
-    check_options,
-)
 
 DOCUMENTATION = r"""
 name: es_command
@@ -37,6 +27,17 @@ _raw:
   description: A dictionary with C(problems), the C(lost) hosts, and whether the playbook C(needs_all) hosts.
   type: dict
 """
+
+from ansible.utils.display import Display
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.hosts import parse_hosts
+from ansible_collections.eventstore.cluster.plugins.module_utils.playbooks.table import get_rules
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.command_line import read_command_line
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import (
+    Given,
+    OptionLookup,
+    check_options,
+)
 
 
 class LookupModule(OptionLookup):

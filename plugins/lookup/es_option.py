@@ -1,9 +1,8 @@
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lookup es_option: read an option of a playbook."""
 
 from __future__ import annotations
-
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import Given, OptionLookup
 
 DOCUMENTATION = r"""
 name: es_option
@@ -30,6 +29,8 @@ _raw:
   type: list
   elements: raw
 """
+
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.playbook_options import Given, OptionLookup
 
 
 class LookupModule(OptionLookup):

@@ -15,6 +15,8 @@ import pkgutil
 import sys
 import typing as t
 
+from ansible.utils.collection_loader import AnsibleCollectionConfig
+
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import payload
 
 if t.TYPE_CHECKING:
@@ -41,7 +43,8 @@ class _LibraryFinder:
 
 def prepare_controller() -> None:
     """Prepare the main process, so that its workers inherit what each of them would otherwise load again."""
-    sys.meta_path.insert(0, _LibraryFinder)
+    if AnsibleCollectionConfig.collection_finder in sys.meta_path:  # import hooks that precede Ansible's stay first
+        sys.meta_path.insert(sys.meta_path.index(AnsibleCollectionConfig.collection_finder), _LibraryFinder)
     gc.freeze()  # a search for cycles would make a worker copy its parent's memory
     payload.collect_garbage_rarely()
     payload.skip_last_collection()

@@ -50,8 +50,9 @@ def test_recover_refuses_what_could_lose_acknowledged_writes_and_starts_the_high
     for host in ("node1", "node2"):
         (cluster.lab / host / "data").rmdir()
         (cluster.lab / host / "kept").rename(cluster.lab / host / "data")
-    assert "bytes less than node" in cluster.settled(RECOVER)
-    assert last_started(cluster) == "node1"
+    said = cluster.settled(RECOVER)
+    assert "bytes less than node" in said
+    assert last_started(cluster) == "node1", said
     wait_for(lambda: event in stored(cluster.nodes[0]))
 
 

@@ -90,7 +90,7 @@ def check_groups(groups: Groups, names: t.Collection[Name], watch_s: float) -> t
 def report_group(group: Group, stall: str) -> t.Iterator[Problem]:
     """Yield the problems of one group. ``stall``: the result of ``find_stall``."""
     if stall:
-        problem = next(each for each in _STALLS if each.code == stall)
+        (problem,) = (each for each in _STALLS if each.code == stall)
         hint = problem.hint
         if group.name.stream == ALL and group.waiting:
             hint += ". If the group has a filter, an election can make it skip its backlog"

@@ -25,7 +25,7 @@ def main(arguments: t.Sequence[str]) -> int:
     try:
         given = _parse(arguments)
     except SystemExit as end:  # argparse exits with 2, and a typo is not corruption
-        return FAILED if end.code else 0
+        return 0 if end.code == 0 else FAILED
     background.lower_priority()
     try:
         with meter.report_to(_warn):
