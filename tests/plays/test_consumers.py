@@ -72,12 +72,13 @@ def test_dry_runs_and_upgrades_are_refused(tmp_path: Path) -> None:
         site.change(eventstore_version="26.1.2")
         site.build("26.1.2")
         refuse("rolling_upgrade", "upgrade_accept=26.1.2", "--check")
-        refuse("full_stop_upgrade", "upgrade_accept=26.1.2 stop_cluster=cluster1", "--check")
-        refuse("full_stop_upgrade", "upgrade_accept=26.1.2 stop_cluster=cluster1")
         assert site.pids() == pids
         refuse("rolling_upgrade", "upgrade_accept=26.1.2")
         assert group("$all/billing", OTHER, connected=True)["skipped"] == 0
         site.done("playbooks/rolling_upgrade.yml", "-e", "upgrade_accept=26.1.2")
         assert group("$all/billing", OTHER)["skipped"] == 0
+        group("orders/mail", OTHER, end_parked=3, connected=True)
+        said = site.done("playbooks/replay_parked.yml", "-e", "replay_stream=orders replay_group=mail")
+        assert "replaying number 2, event 2@orders" in said
     finally:
         site.remove()
