@@ -9,14 +9,14 @@ module: es_backup
 short_description: Copy the data of a running node
 version_added: 2.0.0
 description:
-  - Makes a backup of one node while it runs. One node has all data of the cluster. The playbook
+  - Makes a backup of one node while it runs. Every node holds the whole database. The playbook
     C(eventstore.cluster.backup) chooses the node.
   - Reads the files in an order that lets a node start with the copy, and starts over if the node replaces files
     meanwhile. The backup gets its name only when it is complete and on disk.
-  - Links completed files that the previous backup of the node already has, so that they take no space again.
+  - Hard-links unchanged files to the node's previous backup, so that they take no extra space.
   - On Linux, compares the server's checksums of chunks and index files while it copies. If one is wrong, the backup
     is kept and marked as failed, and the task fails. An interrupted backup resumes in the next run.
-  - Fails at once if the node is being scavenged, if the disk of O(path) is not mounted, or if there is no space for
+  - Fails immediately if the node is being scavenged, if the disk of O(path) is not mounted, or if there is no space for
     the backup.
   - Until the backup is done, M(eventstore.cluster.es_service) stops no node of the cluster, and
     M(eventstore.cluster.es_scavenge) scavenges none.
@@ -25,14 +25,14 @@ extends_documentation_fragment:
   - eventstore.cluster.nodes.exclusive
 attributes:
   platform: {platforms: "linux, windows"}
-  check_mode: {details: "Makes all checks but that of O(current), and copies nothing."}
+  check_mode: {details: "Runs all checks except O(current), and copies nothing."}
   diff_mode: {support: none}
 options:
   index:
     description: The directory of the node's index, C(Index). By default C(index) in O(data).
     type: path
   path:
-    description: The directory for backups, which is created if necessary. Use another disk than that of O(data). A
+    description: The directory for backups, which is created if necessary. Use a different disk from O(data). A
       backup is in O(path)/O(cluster.name)/TIME-NODE. On Windows the default is C(c:\EventStore-Backups).
     type: path
     default: /var/backups/eventstore
@@ -50,9 +50,9 @@ options:
     type: str
     default: ""
   current:
-    description: For a read-only replica, whether to wait until it has all that the leader has now, and to fail if it
+    description: For a read-only replica, whether to wait until it has caught up with the leader, and to fail if it
       does not within 60 seconds. The playbooks and the timers set this. Without it, the replica is copied as it is,
-      also if it has no leader.
+      even if it has no leader.
     type: bool
     default: false
     version_added: 2.3.0
@@ -89,7 +89,7 @@ position:
   returned: success, except in check mode
   type: int
 size:
-  description: The size of the backup in bytes; in check mode, the most that it can take.
+  description: The size of the backup in bytes; in check mode, an upper bound.
   returned: success
   type: int
 copied:

@@ -10,10 +10,10 @@ short_description: Scavenge a node, and wait until it is done
 version_added: 2.0.0
 description:
   - A scavenge frees the disk space of deleted events. Each node scavenges only itself, so run this on all of them, one
-    after the other and the leader last. The playbook C(eventstore.cluster.scavenge) does that.
-  - Fails at once if the disk has no space for the new chunks and the largest table of the index, if the cluster could
-    not do without this node, or if the version scavenges wrongly with the C(ChunkSize) of the node.
-  - It removes what was deleted until now. From 22.10 on, a node first catches up with the scavenges of the other nodes,
+    at a time and the leader last. The playbook C(eventstore.cluster.scavenge) does that.
+  - Fails immediately if the disk has no space for the new chunks and the largest index table, if the cluster would
+    lose quorum without this node, or if this version cannot scavenge with the node's C(ChunkSize).
+  - It removes all events deleted so far. From 22.10 on, a node first catches up with the scavenges of the other nodes,
     as after a restore, and then writes a new scavenge point. That can take two passes.
   - Until the scavenge ends, M(eventstore.cluster.es_service) stops no node of the cluster.
   - A scavenge can take hours. If the node is restarted meanwhile, the module starts the scavenge again.
@@ -23,7 +23,7 @@ extends_documentation_fragment:
   - eventstore.cluster.nodes.exclusive
 attributes:
   platform: {platforms: "linux, windows"}
-  check_mode: {details: Makes all checks and starts nothing.}
+  check_mode: {details: Runs all checks and starts nothing.}
   diff_mode: {support: none}
 options:
   index:
@@ -43,7 +43,7 @@ options:
     default: true
     version_added: 2.4.0
   verify_rate:
-    description: The most MiB per second to read for O(verify), or V(0) for no limit.
+    description: The maximum read rate of O(verify) in MiB per second, or V(0) for no limit.
     type: int
     default: 0
     version_added: 2.4.0
@@ -59,8 +59,8 @@ options:
     type: path
   state:
     description:
-      - V(scavenged) scavenges, after it has waited for a scavenge that already runs. Up to 21.10 it only waits then.
-      - V(stopped) stops a running scavenge, from 22.10 on. Chunks that are done stay done.
+      - V(scavenged) starts a scavenge. If one is running, it waits for it, and up to 21.10 starts no other.
+      - V(stopped) stops a running scavenge, from 22.10 on. Chunks already scavenged are not reverted.
     type: str
     choices: [scavenged, stopped]
     default: scavenged

@@ -43,6 +43,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.starting import
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
 from ansible_collections.eventstore.cluster.plugins.module_utils.upgrade.matrix import find_edge
 from ansible_collections.eventstore.cluster.plugins.module_utils.versions import Version, is_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.wait import wait_until
 
 ATTEMPTS = 5
 REFUSED = "no backup was made"
@@ -144,18 +145,17 @@ def run(
         cluster=params["cluster"]["name"],
         node=node.name,
         version=version,
-        time=time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(began)),
+        time=_format_time(began),
         event=params["event"],
         history=read_history(str(db)),
     )
     needed = copying.estimate_bytes(str(db), str(data_dirs[INDEX]), last, has_holes=disk.has_holes)
     partial = resuming.Partial(backups, node.name, data_dirs) if disk.is_local else None
     needed = max(0, needed - sum(file.used for file in partial.files.values())) if partial else needed
-    directory = str(backups.path / new.name)
     if check:
         with _blame_storage(backups):
             copying.require_space(backups.path, needed, disk)
-        return {"changed": True, "directory": directory, "size": needed}
+        return {"changed": True, "directory": str(backups.path / new.name), "size": needed}
     if params.get("current"):
         stops.require_current(node)
     with stops.held(node) as renew:
@@ -166,6 +166,7 @@ def run(
 
         with _blame_storage(backups):
             backups.create()
+            _choose_free_name(backups, new)
             with partial.open(new) if partial else contextlib.nullcontext():
                 backups.clear()  # what a killed run has left takes space
                 copying.require_space(backups.path, needed, disk)
@@ -189,7 +190,7 @@ def run(
     warnings += [*stops.warnings, *_warn(backups, new, copied, outcome)]
     return {
         "changed": True,
-        "directory": directory,
+        "directory": str(backups.path / new.name),
         "position": new.position,
         "size": new.size,
         "copied": copied.size,
@@ -197,6 +198,21 @@ def run(
         "removed": outcome.removed,
         **({"warnings": warnings} if warnings else {}),
     }
+
+
+def _format_time(seconds: float) -> str:
+    return time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(seconds))
+
+
+def _choose_free_name(backups: store.Store, new: store.Backup) -> None:
+    """Move to a later second if the name is taken: the backup and scavenge timers can fire together."""
+
+    def is_free() -> bool:
+        if os.path.lexists(backups.path / new.name):
+            new.time = _format_time(time.time())
+        return not os.path.lexists(backups.path / new.name)
+
+    wait_until(is_free, bool, timeout_s=3)
 
 
 @contextlib.contextmanager

@@ -144,6 +144,8 @@ def test_a_backup_that_is_killed_at_any_step_resumes(node: Node) -> None:
 def test_a_file_that_was_scavenged_since_the_interruption_is_not_kept(node: Node) -> None:
     flip(node.locate(CHUNK))
     node.back_up(skip_corrupt=True)
+    flip(node.locate(CHUNK))
+    record.forget(node.database.path)  # repaired: a scavenge alone does not clear corruption
     for number in range(2):
         node.database.scavenge(number)
     names = sorted(path.name for path in Path(node.back_up()["directory"]).glob("db/chunk-*"))
@@ -300,3 +302,9 @@ def test_a_scavenge_needs_space_for_chunks_that_are_linked_to_old_data(node: Nod
     os.link(node.locate(CHUNK), old)
     with pytest.raises(ServiceError, match=r"Delete .*before-restore-"):
         work.require_space()
+
+
+def test_two_backups_that_begin_in_the_same_second_get_different_names(node: Node, monkeypatch) -> None:
+    monkeypatch.setattr(backup.time, "time", itertools.count(1_700_000_000, 0.25).__next__)
+    made = [Path(node.back_up(keep=2)["directory"]) for _timer in range(2)]
+    assert [entry.path for entry in node.backups.all()] == made
