@@ -76,4 +76,5 @@
         name: eventstore.cluster.quorum
         tasks_from: end
       vars:
+        quorum_until: "{{ 'quorum' if __repair_found.results | map(attribute='expects_quorum') is all else 'none' }}"
         quorum_done: checked for corruption

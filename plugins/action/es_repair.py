@@ -105,8 +105,16 @@ class ActionModule(HostAction):
         is_due = is_corrupt or is_named or found["is_held"]
         if not is_due:
             self._say(["no corruption found", *self._list_limits()])
-        is_in_sync = any(node.name == self._label for node in self._sweep().in_sync)
-        return {"changed": found["changed"], "is_due": is_due, "is_in_sync": is_in_sync, "is_intact": not is_corrupt}
+        cluster = self._sweep()
+        return {
+            "changed": found["changed"],
+            "is_due": is_due,
+            "is_in_sync": any(node.name == self._label for node in cluster.in_sync),
+            "is_intact": not is_corrupt,
+            # Without quorum, the hosts outside --limit may be lost or corrupt too.
+            "expects_quorum": cluster.has_quorum
+            or {*self.plan["hosts"]} <= {*self.variables["ansible_play_hosts_all"]},
+        }
 
     def _is_another_node_waiting(self) -> bool:
         """Tell whether another node of the play is out of sync, or is known to be corrupt."""

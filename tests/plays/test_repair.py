@@ -117,6 +117,16 @@ def test_start_empty_heals_a_node_whose_files_show_no_fault(site: Site) -> None:
 
 
 @pytest.mark.slow
+def test_one_node_is_repaired_while_the_others_are_down(site: Site) -> None:
+    event = write_event(site)
+    lose_power(site, *HOSTS)
+    change_event(site.lab / "node2/data")
+    site.done(REPAIR, "--limit", "node2")
+    site.done(START)
+    require_intact(site, event)
+
+
+@pytest.mark.slow
 def test_a_manager_starts_when_all_of_its_nodes_are_repaired(tmp_path: Path) -> None:
     ports = {"int_tcp_port": 3112, "ext_tcp_port": 3113, "int_http_port": 4112, "ext_http_port": 4113}
     site = Site(tmp_path, "127.0.220")

@@ -13,8 +13,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHUNK, LAST_VERIFICATION
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
+from ansible_collections.eventstore.cluster.plugins.module_utils.files.links import open_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable, parse_json
 
 CORRUPT = "data-corrupt"
@@ -85,11 +84,13 @@ def read(db: Path) -> Record:
     stored = parse(read_note(db, LAST_VERIFICATION))
     faults = {name: fault for name, fault in stored.faults.items() if _applies(db, fault)}
     gone = [name for name in stored.faults if name not in faults and CHUNK.fullmatch(name) and not (db / name).exists()]
-    return stored._replace(faults={**dict(_follow_scavenge(db, gone)), **faults})
+    return stored._replace(faults={**dict(_follow_scavenge(db, gone)), **faults} if gone else faults)
 
 
 def _follow_scavenge(db: Path, gone: t.Sequence[str]) -> t.Iterator[tuple[str, Fault]]:
-    newest = chunk_files.list_newest(db) if gone else {}
+    from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import chunk_files  # rarely used
+
+    newest = chunk_files.list_newest(db)
     for number in (int(name[6:12]) for name in gone):
         first = max((first for first in newest if first <= number), default=None)
         if first is not None:

@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import A
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import NodeData
 from ansible_collections.eventstore.cluster.plugins.module_utils.quorum import count_common_nodes, quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.sentences import EMPTY_HINT
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting.last_data import LastData
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import conditions as stopping
@@ -29,10 +30,6 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.starting.place import Place
 
 EMPTY, DAMAGED = "start-empty", "data-damaged"
-EMPTY_HINT = (
-    "To start a machine without its data and replicate from scratch, if the other nodes have quorum: -e "
-    "start_empty=<host>"
-)
 RECOVER_FIRST = Remedy("To see how far each log goes, and start the nodes that have data", Playbook("recover"))
 # Node -> whether it has data; None where no one knows: its machine was not asked, or its disk is away.
 HasData = t.Mapping[str, t.Optional[bool]]

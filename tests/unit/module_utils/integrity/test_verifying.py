@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import errno
+import json
 import os
 import random
 import shutil
@@ -20,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import S
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import background, record, verifying
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.survey import survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.verifying import Verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.operations import scavenge
+from ansible_collections.eventstore.cluster.plugins.module_utils.operations import results, scavenge, units
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.verification import find_problems, summarize_stored
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.verification import find_faults
 from es_manager import jobs, verification
@@ -197,3 +198,13 @@ def test_a_fault_that_a_backup_reports_during_a_run_is_kept(db: Path) -> None:
 
 def test_the_stored_list_of_repaired_chunks_is_opened() -> None:
     assert record.read(Path(__file__).parents[2] / "promises/stored/2.4.0/verified").repaired == ((3, 2914075816),)
+
+
+def test_the_timer_fails_on_corruption_and_is_not_retried(db: Path) -> None:
+    config = db.with_name("jobs.json")
+    config.write_text(json.dumps({"nodes": [{"name": "es2/database", "data": str(db), "index": None}]}))
+    assert jobs.main(["verify", "--config", str(config)]) == 0
+    corruption.flip(db / corruption.CHUNK, 5000)
+    assert jobs.main(["verify", "--config", str(config)]) == 2
+    assert not results.read_results(str(db))["verify"]["code"]  # or the next boot would repeat it
+    assert "\nRestartPreventExitStatus=2\n" in units.render_units("es", ["job"], {"verify": "Sat"})["es-verify.service"]
