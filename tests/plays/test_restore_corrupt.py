@@ -34,7 +34,7 @@ def test_a_corrupt_chunk_comes_from_another_copy_and_a_corrupt_index_is_left_out
     change_event(site.lab / host / "data")
     said = site.done(RESTORE, *arguments, *CONFIRMED)
     assert f"{host}/database: corrupt or missing: {backup}/db/{FIRST}" in said
-    assert "rebuilds its index" in said
+    assert not list(site.lab.glob(f"node*/data/{table}"))
     require_intact(site, kept)
     assert dropped not in stored(site.nodes[0])
 
