@@ -14,14 +14,14 @@ MAX_NAMES = 10
 
 # The way out where a node has no service of its own; the guide has each step.
 OWN_SERVICE = (
-    "Give the node a systemd service of its own first, one machine after the other, as the guide 'Taking over a "
-    "cluster' shows"
+    "Give the node a systemd service of its own first, one machine at a time, as the guide 'Taking over an "
+    "existing cluster' shows"
 )
 EMPTY_HINT = (
     "To start a machine without its data and replicate from scratch, if the other nodes have quorum: -e "
     "start_empty=<host>"
 )
-DEPLOY = Remedy("To deploy a new or reinstalled machine, with its data if they are there", Playbook("site"))
+DEPLOY = Remedy("To deploy a new or reinstalled machine, keeping any existing data", Playbook("site"))
 ADOPT = Remedy("Then", Playbook("adopt"), Playbook("take_over"))
 
 

@@ -141,3 +141,10 @@ def test_a_restore_that_recorded_no_options_is_not_advised_without_them(begun: s
     assert [remedy.commands[0].facts()["playbook"] for remedy in problem.remedies] == commands
     assert "repeat its original command, with the same backup_name, stop_cluster and --limit" in problem.hint
     assert ("It restores B." in problem.hint) == bool(begun)
+
+
+def test_each_task_that_a_rescue_recognizes_by_name_exists() -> None:
+    text = "".join(path.read_text() for path in ROOT.glob("roles/*/tasks/*.yml"))
+    names = set(re.findall(r"ansible_failed_task\.name [!=]= '([^']+)'", text))
+    assert names
+    assert names - set(re.findall(r"- name: ([^#\n]*\w)", text)) == set()
