@@ -145,7 +145,7 @@ def test_a_file_that_was_scavenged_since_the_interruption_is_not_kept(node: Node
     flip(node.locate(CHUNK))
     node.back_up(skip_corrupt=True)
     flip(node.locate(CHUNK))
-    record.forget(node.database.path)  # repaired: a scavenge alone does not clear corruption
+    record.write(node.database.path, record.Record(1, {}))  # repaired: a scavenge alone does not clear corruption
     for number in range(2):
         node.database.scavenge(number)
     names = sorted(path.name for path in Path(node.back_up()["directory"]).glob("db/chunk-*"))
