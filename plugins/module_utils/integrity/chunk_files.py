@@ -21,6 +21,7 @@ MISSING, UNREADABLE = "is missing", "cannot be read: input/output error"
 NO_FOOTER = "is truncated or has an invalid footer"
 GUID = slice(18, 34)  # in the header
 UNKNOWN = -1
+_LENGTH_BYTES = 4  # a record has its length before and after it
 
 
 class ChunkFile(t.NamedTuple):
@@ -83,11 +84,20 @@ def describe(path: Path) -> ChunkFile:
             file = file._replace(
                 last=last, chunk_size=chunk.size, is_scavenged=chunk.is_scavenged, is_encrypted=chunk.is_encrypted
             )
-            return file if chunk.is_encrypted else file._replace(used=Reader(chunk, descriptor, chunk.end + 1).used)
+            if chunk.is_encrypted or _ends_with_record(descriptor, size):
+                return file
+            return file._replace(used=Reader(chunk, descriptor, chunk.end + 1).used)
     except FormatError:  # the active chunk has no footer
         return file if file.chunk_size else file._replace(fault="has an invalid header")
     except OSError as error:
         return file._replace(fault=blame(error))
+
+
+def _ends_with_record(descriptor: int, size: int) -> bool:
+    """Recognise an active chunk without its preallocated space, whose last bytes could be mistaken for a footer."""
+    suffix = os.pread(descriptor, _LENGTH_BYTES, size - _LENGTH_BYTES)
+    start = size - int.from_bytes(suffix, "little") - 2 * _LENGTH_BYTES
+    return any(suffix) and start >= HEADER_BYTES and os.pread(descriptor, _LENGTH_BYTES, start) == suffix
 
 
 def blame(error: OSError) -> str:
