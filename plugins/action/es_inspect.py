@@ -47,7 +47,7 @@ class _Export:
         try:
             for item in host.call(inspecting.stream_export, params):
                 if isinstance(item, bytes):
-                    self.write(inspecting.unpack(item, unpacker))
+                    self.write(inspecting.unpack(item, unpacker.decompress))
                 elif "begin" in item:
                     self.clear()
                     unpacker = zlib.decompressobj()

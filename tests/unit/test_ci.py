@@ -34,6 +34,7 @@ def clone(tmp_path: Path) -> Path:
     write_program(tmp_path / "bin/make", 'echo "make $* required=$LAB_HOSTS_REQUIRED"')
     write_program(tmp_path / HOSTS / "install", "echo installed")
     write_program(tmp_path / "scripts/venv", "exit 0")
+    write_program(tmp_path / "scripts/promtool", "exit 0")
     return tmp_path
 
 
@@ -54,7 +55,7 @@ def test_root_on_debian_fails_at_once_without_machines(clone: Path) -> None:
     assert "no machines here: ip is missing" in done.stderr
 
 
-@pytest.mark.parametrize("program", [f"{HOSTS}/install", "scripts/venv"])
+@pytest.mark.parametrize("program", [f"{HOSTS}/install", "scripts/venv", "scripts/promtool"])
 def test_a_failed_installation_fails(clone: Path, program: str) -> None:
     write_program(clone / program, "exit 100")
     assert run(clone, ".ci/run").returncode == 100

@@ -260,14 +260,14 @@ class _Page:
 
 def unpack_page(page: str) -> t.Iterator[bytes]:
     """Yield the lines in a page of an export, in blocks."""
-    return unpack(base64.b64decode(page), zlib.decompressobj())
+    return unpack(base64.b64decode(page), zlib.decompressobj().decompress)
 
 
-def unpack(packed: bytes, unpacker: zlib._Decompress) -> t.Iterator[bytes]:
+def unpack(packed: bytes, decompress: t.Callable[[bytes], bytes]) -> t.Iterator[bytes]:
     """Decompress in steps, which bound the memory."""
     step = 16 * 1024
     for start in range(0, len(packed), step):
-        yield unpacker.decompress(packed[start : start + step])
+        yield decompress(packed[start : start + step])
 
 
 __all__ = [

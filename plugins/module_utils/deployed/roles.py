@@ -73,7 +73,8 @@ def _is_safely_stopped(plan: Plan, looks: Looks) -> bool:
     # The best log of any majority of the former voters is complete, even that of the majority that is furthest behind.
     complete = sorted(ranks[name] for name in former)[plan["quorum_size"] - 1]
     # An epoch at a later position can be that of a deposed leader, so it proves nothing.
-    return sum(ranks[name] < complete or ranks[name][0] != complete[0] for name in planned) < plan["quorum_size"]
+    outdated = [name for name in planned if ranks[name] < complete or ranks[name][0] != complete[0]]
+    return len(outdated) < plan["quorum_size"]
 
 
 def _list_possible_voters(plan: Plan, looks: Looks, gossip: Gossip) -> list[str]:

@@ -9,7 +9,7 @@
       codes: "{{ ansible_failed_result.results | default([ansible_failed_result]) | map(attribute='codes', default=[]) | flatten | unique }}"
   when: ansible_failed_task.name != 'Pass the failure on'
 
-- name: Fail with the original error
+- name: Pass the failure on
   ansible.builtin.fail:
     msg: "The task '{{ services_failure.task }}' has failed. Its error is above.{{ services_where | default('') }}{{ services_codes }}"
   vars:

@@ -154,7 +154,7 @@ def test_the_leader_waits_before_its_first_scavenge(monkeypatch: pytest.MonkeyPa
 
     def scavenge(*_task: object, **_how: object) -> dict[str, str]:
         done.append("scavenge")
-        return {"outcome": "success"}
+        return {"outcome": "success", "notes": []}
 
     monkeypatch.setattr(jobs, "_look", lambda _settings: {"master": {"name": "n1"}, "members": [{}, {}, {}]})
     monkeypatch.setattr(jobs.time, "sleep", done.append)
