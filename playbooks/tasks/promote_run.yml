@@ -23,9 +23,8 @@
 
 # Only now that there is a leader. The hold would keep repair out.
 - name: Release the corrupt nodes for their repair
-  ansible.builtin.file:
-    path: "{{ preflight_plan.hosts[inventory_hostname].nodes[0].config }}.hold"
-    state: absent
+  eventstore.cluster.es_promotion:
+    state: released
   when: inventory_hostname in promotion.left_stopped
 
 # Also of the nodes that keep their role: their seeds are the voters.

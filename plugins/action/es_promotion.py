@@ -159,7 +159,7 @@ class ActionModule(HostAction):
         unconfirmed = refusals.require_confirmation(sites, request)
         stopped = steps.list_left_stopped(sites, request)
         repairs = wording.advise_repair(stopped)
-        warnings = [] if is_stopped else list(repairs)
+        warnings = list(repairs)
         if sites.leader and not sites.leader.is_to_vote:
             warnings += warn_of_missing_password(cluster, Operator(self.variables, self._templar))
         return {

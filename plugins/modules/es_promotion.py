@@ -28,6 +28,7 @@ options:
       aside: Moves the data of the stopped node aside.
       rewound: After V(aside), gives the node the part of its old log that O(kept) has too, with O(history).
       marked: Gives the log of the stopped node a new history.
+      released: Removes the hold of a node that stays stopped.
       awaited: Once for all machines. Waits until the nodes in O(follow) have the log of the leader.
   is_stopped:
     description: With V(decided), that this run has stopped all nodes since it looked at the machines.
@@ -172,7 +173,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {
         "type": "str",
         "required": True,
-        "choices": ["seen", "decided", "compared", "told", "aside", "rewound", "marked", "awaited"],
+        "choices": ["seen", "decided", "compared", "told", "aside", "rewound", "marked", "released", "awaited"],
     },
     "kept": {"type": "dict"},
     "is_aside": {"type": "bool", "default": False},

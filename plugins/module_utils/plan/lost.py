@@ -127,7 +127,7 @@ def _check_gone(
     there = [host for host in lost if host in running or host in probes.deployed]
     if not there:
         return None
-    if all(host in probes.silent for host in there):
+    if set(there) <= probes.silent.keys():
         text = "declared lost, but its node runs according to the gossip, although the host is unreachable"
         again = Remedy("Switch the host off, and then", request.repeat(request.lost))
         return Problem("lost-node-runs", text, "Nothing was changed", ", ".join(there), [again])

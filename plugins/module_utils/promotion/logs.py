@@ -150,11 +150,22 @@ def run(params: Params, *, check: bool) -> dict[str, t.Any]:
     if check:
         return {"changed": True}
     unfinished.require_own(config, params["hold_owner"] or "")
+    if state == "released":
+        return {"changed": _release(config)}
     if state == "marked":
         mark(config, db, last_data.make_mark(params["history"], params["version"]), params["proposal"])
         return {"changed": True}
     index = params["index"] or os.path.join(db, "index")
     return _rewind(params, index) if state == "rewound" else {"changed": put_aside(config, db, index)}
+
+
+def _release(config: str) -> bool:
+    """Remove the hold of promote, but not that of a repair that has begun meanwhile."""
+    hold = unfinished.read_hold(config)
+    if not hold or hold.operation != unfinished.PROMOTE:
+        return False
+    unfinished.release(config)
+    return True
 
 
 def _rewind(params: Params, index: str) -> dict[str, t.Any]:

@@ -98,3 +98,11 @@ def test_a_later_repair_does_not_hide_the_events_of_the_old_site(params: dict[st
     (replaced / "writer.chk~").write_bytes(bytes(8))
     own = logs.run({**params, "state": "compared", "is_aside": True}, check=False)["own"]
     assert own["loss"]["dropped"]["events"] == 1
+
+
+@pytest.mark.parametrize(("operation", "is_released"), [("promote", True), ("repair", False)])
+def test_only_the_hold_of_promote_is_released(params: dict[str, t.Any], operation: str, is_released: bool) -> None:
+    unfinished.acquire(params["config"], operation, "an earlier run")
+    changes = [logs.run({**params, "state": "released", "hold_owner": ""}, check=False)["changed"] for _run in (1, 2)]
+    assert changes == [is_released, False]
+    assert Path(f"{params['config']}.hold").exists() != is_released
