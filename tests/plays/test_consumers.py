@@ -82,3 +82,21 @@ def test_dry_runs_and_upgrades_are_refused(tmp_path: Path) -> None:
         assert "replaying number 2, event 2@orders" in said
     finally:
         site.remove()
+
+
+def test_the_full_stop_that_turns_tls_on_is_refused_before_any_node_stops(tmp_path: Path) -> None:
+    net, variables = "127.0.167", "upgrade_accept=26.1.0 stop_cluster=cluster1 stop_wait=1"
+    site = Site(tmp_path, net, eventstore_version="26.1.0", eventstore_discovery="seeds", eventstore_tls="insecure")
+    try:
+        site.deploy()
+        group("$all/billing", net, filtered=True, waiting=50)
+        pids = site.pids()
+        site.change(eventstore_tls="certificates", eventstore_certificates=str(tmp_path / "certificates"))
+        site.done("playbooks/certificates.yml", "-e", "new_ca=true")
+        for more in (["--check"], []):
+            done = site.play("playbooks/full_stop_upgrade.yml", "-e", variables, *more)
+            assert (done.returncode, "subscription-would-skip" in done.stdout + done.stderr) == (2, True), done.stdout
+        assert site.pids() == pids
+        site.done("playbooks/full_stop_upgrade.yml", "-e", f"{variables} allow_skipped_events=billing")
+    finally:
+        site.remove()
