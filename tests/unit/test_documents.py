@@ -13,6 +13,18 @@ ROOT = Path(__file__).resolve().parents[2]
 PAGES = sorted(ROOT.glob("docs/docsite/rst/*.rst"))
 MARKDOWN = sorted([*ROOT.glob("*.md"), *ROOT.glob("roles/*/README.md"), ROOT / "lab/README.md"])
 README = (ROOT / "README.md").read_text(encoding="utf-8")
+SEARCHED = (
+    "dry run",
+    "failover",
+    "failback",
+    "point-in-time restore",
+    "RPO",
+    "corruption",
+    "consumer lag",
+    "ports",
+    "uninstall",
+    "troubleshooting",
+)
 LABEL = r"ansible_collections\.eventstore\.cluster\.docsite\.(\w+)"
 
 
@@ -33,6 +45,13 @@ def test_readme_and_the_table_of_contents_list_each_page() -> None:
     sections = yaml.safe_load((ROOT / "docs/docsite/extra-docs.yml").read_text(encoding="utf-8"))["sections"]
     assert sorted(name for section in sections for name in section["toctree"]) == sorted(page.stem for page in PAGES)
     assert [page.name for page in PAGES if f"rst/{page.name})" not in README] == []
+
+
+@pytest.mark.parametrize("term", SEARCHED)
+def test_readme_links_each_common_topic_to_a_page_with_that_heading(term: str) -> None:
+    (target,) = re.findall(rf"\[[^]]*\b{term}\b[^]]*\]\((.*?)\)", README)
+    heading = rf"^.*\b{term}.*\n[=~^-]{{3,}}$"
+    assert re.search(heading, (ROOT / target).read_text(encoding="utf-8"), re.IGNORECASE | re.MULTILINE)
 
 
 def test_the_changelog_announces_only_plugins_that_exist() -> None:
