@@ -83,4 +83,5 @@ def test_no_upgrade_stops_all_nodes_without_the_name_of_the_cluster(cluster: Sit
     refused = cluster.refused(
         *("playbooks/full_stop_upgrade.yml", "-e", "eventstore_version=4.0.3", "-e", "upgrade_shortest=true")
     )
-    assert "type its name: `ansible-playbook eventstore.cluster.full_stop_upgrade -e stop_cluster=cluster1" in refused
+    command = "ansible-playbook eventstore.cluster.full_stop_upgrade -e upgrade_shortest=true -e stop_cluster=cluster1"
+    assert f"type its name: `{command}" in refused

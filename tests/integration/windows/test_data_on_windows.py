@@ -356,7 +356,7 @@ def test_a_restore_that_is_killed_before_any_change_continues(stand_in, node, cl
         if "writer.chk" in of_node(node.path):
             assert old.items() <= now or new.items() <= now, kill
         else:
-            with pytest.raises(EventStoreError, match="a restore was interrupted"):
+            with pytest.raises(EventStoreError, match="a restore or repair was interrupted"):
                 admit(stand_in, cluster, "unknown")
         put(stand_in, cluster, of_linux.name)
         assert new.items() <= of_node(node.path).items(), kill

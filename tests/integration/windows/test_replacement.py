@@ -124,4 +124,4 @@ def test_a_held_node_and_data_that_are_not_whole_or_not_the_clusters_are_not_exc
     refuse("stopped", "has no database")
     for name in (".restore-", "before-restore-"):
         (data / f"{name}20260101T000000Z").mkdir()
-    refuse("stopped", "a restore was interrupted")
+    refuse("stopped", "a restore or repair was interrupted")
