@@ -9,16 +9,17 @@ from __future__ import annotations
 import base64
 import json
 import os
+import shutil
 import sys
-import urllib.request
 import uuid
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
+from lab.node.log import FileLog
+from lab.node.raft import Entry, Kind
 from tests.doubles.hosts.company import ADDRESSES, DOMAIN, SUDO_PASSWORD, Company, in_a_box, on
-from tests.lab_site import wait_for
 
 MIB = 2**20
 CHUNK_BYTES, CHUNKS, EVENT_BYTES = 256 * MIB, 8, MIB // 2
@@ -37,9 +38,9 @@ def deploy(company: Company) -> None:
         "eventstore_version": VERSION,
         "eventstore_archive": str(package),
         "eventstore_archive_checksum": checksum,
+        "eventstore_cluster_name": "orders",
         "eventstore_discovery": "seeds",
         "eventstore_tls": "insecure",
-        "eventstore_database_options": {"EnableAtomPubOverHttp": True},
         "eventstore_environment": {"LAB_CHUNK_BYTES": str(CHUNK_BYTES)},
     }
     hosts = {name: {"eventstore_int_ip": address} for name, address in ADDRESSES.items()}
@@ -47,22 +48,26 @@ def deploy(company: Company) -> None:
     company.play("hosts.yml", "site")
 
 
-def fill() -> None:
-    """Write random events, as ssh compresses."""
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+def fill(db: Path) -> None:
+    """Append events to the log of a stopped node, which is faster than HTTP. They are random, as ssh compresses."""
     data = base64.b85encode(os.urandom(EVENT_BYTES * 4 // 5)).decode()  # far longer than the window of zlib
-    headers = {"Content-Type": "application/vnd.eventstore.events+json"}
+    log = FileLog(db)
+    while log.end <= CHUNKS * CHUNK_BYTES:
+        events = [{"eventId": str(uuid.uuid4()), "eventType": "fill", "data": {"a": data}}]
+        payload = json.dumps({"stream": "a", "events": events}).encode()
+        log.append([Entry(term=log.term_at(log.last_index), kind=Kind.EVENTS, payload=payload)])
+    log.chaser.write(log.end)
+    log.close()
 
-    def append() -> bool:
-        body = f'[{{"eventId": "{uuid.uuid4()}", "eventType": "fill", "data": {{"a": "{data}"}}}}]'.encode()
-        try:
-            opener.open(urllib.request.Request(f"http://{ADDRESSES['es1']}:2113/streams/a", body, headers)).close()
-        except OSError:  # completing a large chunk can cause an election
-            return False
-        return True
 
-    for _event in range(CHUNKS * CHUNK_BYTES // EVENT_BYTES):
-        wait_for(append)
+def fill_all(company: Company) -> None:
+    company.play("hosts.yml", "stop", "-e", "stop_cluster=orders")
+    first, *others = (Path("/run/lab-hosts", host, "data") for host in ADDRESSES)
+    fill(first)
+    for path in (*first.glob("chunk-*"), *(first / f"{name}.chk" for name in ("writer", "chaser", "epoch"))):
+        for copy in (path, *(Path(shutil.copy(path, db)) for db in others)):
+            os.chown(copy, copy.parent.stat().st_uid, copy.parent.stat().st_gid)
+    company.play("hosts.yml", "start", "-e", "quorum_timeout=300")
 
 
 def count_received() -> int:
@@ -73,7 +78,7 @@ def count_received() -> int:
 def main() -> int:
     company = Company()
     deploy(company)
-    fill()
+    fill_all(company)
     chunk = Path("/run/lab-hosts/es2/data/chunk-000001.000000")
     records = chunk.read_bytes()[128:-128]
     with chunk.open("r+b") as stream:  # in place, as the node has it open
@@ -89,6 +94,6 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    os.environ.setdefault("LAB_HOSTS_SIZE", "10g")
+    os.environ["LAB_HOSTS_DATA"] = "2900m"  # 70 % full
     status = main() if sys.argv[1:] == ["--in-box"] else in_a_box(__file__, "--in-box")
     sys.exit(0 if status == 77 else status)
