@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import ntpath
 import time
 import typing as t
@@ -117,12 +118,21 @@ class ActionModule(HostAction):
         plan = _strip_secrets(params["plan"])
         if params["certificates"] and not plan.get("certificates"):
             plan["certificate_files"] = _list_certificate_files(params["plan"])
-        result = self.run_module({"plan": plan, "controller_time": time.time()})
+        result = self._inspect(plan)
         if "python" in result:
             result["problems"] = [_describe_unfit_python(**result.pop("python")).facts()]
         if params["certificates"] and plan.get("certificates"):
             result["problems"] += self._check_key()
         return self._complete_problems(result, params["plan"])
+
+    def _inspect(self, plan: Result) -> Result:
+        """Inspect the machine. Playbook site needs es_machine anyway, and saves packing a second large module."""
+        if self.variables.get("preflight_playbook") == "site":
+            steps = json.dumps({"es_preflight": {"plan": plan, "controller_time": time.time()}})
+            result = self.run_module({"parts": [], "steps": steps}, module_name="eventstore.cluster.es_machine")
+            if not result.get("failed"):  # only es_preflight itself can report that Python is too old
+                return result
+        return self.run_module({"plan": plan, "controller_time": time.time()})
 
     def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission, preflight

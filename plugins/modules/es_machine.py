@@ -113,6 +113,17 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 
 
 def run(module: DiscreetModule, changed_by: list[str]) -> dict[str, t.Any]:
+    """Inspect the machine as es_preflight does, or deploy it."""
+    steps = json.loads(module.params["steps"])
+    if "es_preflight" not in steps:
+        return _deploy(module, steps, changed_by)
+    from ansible_collections.eventstore.cluster.plugins.module_utils.checks.preflight import inspect
+
+    given = steps["es_preflight"]
+    return {"changed": False, **inspect(given["plan"], controller_time=given["controller_time"])}
+
+
+def _deploy(module: DiscreetModule, steps: dict[str, t.Any], changed_by: list[str]) -> dict[str, t.Any]:
     """Run each module and return all results; only ``needs`` if es_distribution needs a file of the controller.
 
     The name of each module that has made a change is appended to ``changed_by``.
@@ -123,7 +134,6 @@ def run(module: DiscreetModule, changed_by: list[str]) -> dict[str, t.Any]:
     from ansible_collections.eventstore.cluster.plugins.module_utils.software import task as software
     from ansible_collections.eventstore.cluster.plugins.module_utils.starting import unfinished
 
-    steps = json.loads(module.params["steps"])
     for config, owner in steps.get("holds", {}).items():
         unfinished.require_own(config, owner)
     results: list[dict[str, t.Any]] = []

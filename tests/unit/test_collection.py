@@ -343,7 +343,7 @@ MUST_NOT_IMPORT = {
     "es_gossip_facts": {"backup", "checks", "plan", "service", "software", "stopping"},
     "es_preflight": {"admin", "backup"},
     "es_service": {"checks", "plan"},
-    "es_machine": {"checks", "plan"},
+    "es_machine": {"take_over", "promotion", "repair", "delta"},  # it does the work of es_preflight and es_service
 }
 
 
