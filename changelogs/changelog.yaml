@@ -853,7 +853,7 @@ releases:
       - es_service - waits for a starting node as long as it reads or writes its database.
       - inspect - ``aside`` reads data that were put aside, and ``export`` works with
         ``since`` for all streams.
-      - promote - the new playbook moves the votes to the read-only replicas of a
+      - promote - the new playbook fails over to the read-only replicas of a
         second site, without a stop while the voters answer, and behind a fence after
         their loss. It takes the old site back, and counts the events that only that
         site has.
@@ -878,10 +878,13 @@ releases:
         how many seconds of writes a loss of all voters would cost, by the best read-only
         replica. The example rules have the alerts ``EventStoreStandbyBehind`` and
         ``EventStoreNoReplicaAnswers``.
-      release_summary: This release is for the worst day. ``inspect`` shows what happened,
-        ``restore_until`` goes back to the second before, and ``promote`` moves a
-        cluster to a second site. ``-e lost=`` goes on without a machine, and refusals
-        name the commands that lead out. Read the porting guide before you update.
+      release_summary: This release adds disaster recovery. ``inspect`` shows what
+        happened, ``restore_until`` does a point-in-time restore, and ``promote`` fails
+        over to a second site. ``-e lost=`` continues without a host, and errors include
+        the command that fixes them. Read the porting guide before you update.
+      breaking_changes:
+      - Several playbooks and modules refuse runs that 2.2.0 accepted. The porting guide
+        lists each change. Release 2.4.0 restores the behaviour that was changed without need.
     fragments:
     - backups.yml
     - development.yml

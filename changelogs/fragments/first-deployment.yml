@@ -8,8 +8,9 @@ minor_changes:
   - >-
     ``eventstore_admin_password`` is stored on a host only for a scheduled scavenge. Without one, a scheduled backup writes its test event only if the nodes accept
     anonymous writes over HTTP.
-  - promote - runs the ``before`` and ``after`` hooks of ``eventstore_turn``, except in a failover.
+  - promote - runs the ``before`` and ``after`` hooks of ``eventstore_turn``, except with ``lost``.
 bugfixes:
+  - Playbooks with ``lost`` wait until gossip has noticed that the host is dead, instead of advising a run without ``lost``.
   - promote, recover - start the nodes with an intact log first, so that one corrupt node does not prolong an outage.
   - promote - waits for a returning node that receives a scavenged chunk over a slow link.
   - es_service - does not restart a node whose account cannot read its configuration file.

@@ -15,7 +15,7 @@ import pkgutil
 import sys
 import typing as t
 
-from ansible.utils.collection_loader import AnsibleCollectionConfig
+from ansible.utils.collection_loader import AnsibleCollectionConfig  # type: ignore[attr-defined]  # it has no __all__
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import payload
 
