@@ -173,9 +173,9 @@ def _has_same_records(own: Piece, piece: Piece, shared: int, *, is_live: bool) -
         return False
     if not chunk.is_scavenged:
         return piece.path.endswith(".000000")  # not redacted
-    # The footers state how many records and bytes are left. Only older copies can predate a redaction.
+    # The footers state how many records and bytes are left. A redaction changes only the version in the name.
     are_live = is_live and piece.crc32 == NO_CRC and database.ASIDE not in piece.path
-    return are_live and own.tail[:-32] == piece.tail[:-32]
+    return are_live and Path(own.path).name == Path(piece.path).name and own.tail[:-32] == piece.tail[:-32]
 
 
 __all__ = ["Delta", "Match", "compare", "list_places"]

@@ -307,6 +307,16 @@ def test_a_node_keeps_the_chunks_that_it_has_scavenged_like_its_peer(host: Host)
     assert list_transfers(host, real("26.1.0", "later")) == [max(host.db.glob("chunk-*")).name]
 
 
+def test_a_scavenged_chunk_that_the_source_has_rewritten_is_not_kept(host: Host, tmp_path: Path) -> None:
+    """A redaction raises the version in the file name, and changes no size in the footer."""
+    source = Path(shutil.copytree(real("26.1.0", "later"), tmp_path / "redacted"))
+    host.give(source)
+    give_own_headers(host.db)
+    chunk = min(path for path in source.glob("chunk-*") if int(path.suffix[1:]))
+    redacted = chunk.rename(chunk.with_suffix(".000009"))
+    assert redacted.name in list_transfers(host, source)
+
+
 def test_a_corrupt_chunk_that_a_repair_has_set_aside_does_not_come_back(host: Host) -> None:
     backup = host.back_up(real("26.1.0", "after"))
     host.give(real("26.1.0", "scavenged"))
