@@ -15,7 +15,7 @@ import threading
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import secret
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import make_printable
 
 LINE_BYTES = 65536
@@ -112,16 +112,19 @@ def run(
 
 @contextlib.contextmanager
 def _supervise(program: programs.Program, may_continue: t.Callable[[], bool]) -> t.Iterator[None]:
-    """Wait for a program in its own process group. Kill the group when told to, or if this process is interrupted."""
+    """Wait for a program in its own session. Kill the session when told to, or if this process is interrupted."""
     over = threading.Event()
 
     def watch() -> None:
         while not over.wait(POLL_S) and may_continue():
             pass
         if program.returncode is None:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(program.pid, signal.SIGKILL)
+            _kill_session(program.pid)
 
+    def interrupt(number: int, _frame: object) -> None:
+        raise SystemExit(128 + number)
+
+    handlers = {number: signal.signal(number, interrupt) for number in (signal.SIGTERM, signal.SIGHUP)}
     thread = threading.Thread(target=watch)
     thread.start()
     try:
@@ -130,6 +133,20 @@ def _supervise(program: programs.Program, may_continue: t.Callable[[], bool]) ->
     finally:
         over.set()
         thread.join()
+        for number, handler in handlers.items():
+            signal.signal(number, handler)
+
+
+def _kill_session(leader: int) -> None:
+    """Kill each process group of a session. Programs such as ``timeout`` create their own."""
+    groups = set()
+    for pid in procfs.all_pids():
+        with contextlib.suppress(ProcessLookupError):
+            if os.getsid(pid) == leader:
+                groups.add(os.getpgid(pid))
+    for group in (leader, *groups - {leader}):  # the shell first, or it would start its next step
+        with contextlib.suppress(ProcessLookupError, PermissionError):
+            os.killpg(group, signal.SIGKILL)
 
 
 __all__ = ["STEPS", "Outcome", "advise_on_steps", "find_secrets", "has_several_steps", "run"]
