@@ -139,7 +139,7 @@ def set_passwords(action: Action, request: Request) -> Result | None:
         wait_until(do_users_exist, bool, timeout_s=CREATION_S)
     if not (request.is_new or has_default(ADMIN)):
         return None
-    users = request.users
+    users = request.users or action.resolve(action.variables.get(_USERS)) or []  # now undefined variables do matter
     try:
         if isinstance(users, list) and all(isinstance(entry, dict) and entry.get("name") for entry in users):
             users = _put_admin_last(users if request.is_new else list(map(keep_password, users)), request.password)
