@@ -190,9 +190,11 @@ class Projections:
             return ""
 
         # An abort without a response may still have taken effect. It also disables the projection for later leaders.
-        refusal = send("abort")
-        reaches("Aborted", "Stopped", "Faulted")
-        failure = wait_until(lambda: send("enable"), operator.not_, timeout_s=CONFIRM_S, longest_pause_s=1.0).last
+        try:
+            refusal = send("abort")
+            reaches("Aborted", "Stopped", "Faulted")
+        finally:  # also on Ctrl-C
+            failure = wait_until(lambda: send("enable"), operator.not_, timeout_s=CONFIRM_S, longest_pause_s=1.0).last
         if refusal or failure or not reaches("Running", "Faulted"):
             reason = failure or refusal or f"it is not running after {CONFIRM_S:g} s"
             hint = "If it is left aborted or stopped, enable it in the web UI"
