@@ -258,7 +258,8 @@ class ClusterPermission(Permission):
         return ServiceError(
             f"not stopped: it would take down {names or 'its database nodes'}, but {reasons}",
             where=self._where,
-            hint=f"{problems[0].hint}. To skip the check of the quorum, type the cluster's name: override: {name}",
+            hint=f"{problems[0].hint}. To skip the quorum check, set the variable stop_cluster to {name}, "
+            f"or give es_service override: {name}",
             codes=list(dict.fromkeys(problem.code for problem in problems)),
             remedies=problems[0].remedies,
         )
