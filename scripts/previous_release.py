@@ -19,11 +19,14 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
-from scripts.test import BIN, apart  # noqa: E402 -- needs the path
+from scripts.test import BIN, ROLL, apart  # noqa: E402 -- needs the path
 from tests.releases import COMMITS  # noqa: E402 -- needs the path
 
 # The product, and the stand-ins that import its private modules. Tests, inventories and examples are the release's.
 CURRENT = ("galaxy.yml", "meta", "playbooks", "plugins", "roles", "site.yml", "lab", "tests/doubles")
+# These cannot share a cluster: status has a line about what a restore leaves, and the roll changes the inventory.
+SEPARATE = ("tests/plays/test_terminal.py", ROLL)
+NO_TESTS = 5  # the exit code of pytest if -k selects none
 PHRASE = re.compile(r"[A-Za-z][,:;.]? +\S|\S +[A-Za-z]")
 
 
@@ -60,9 +63,11 @@ def main() -> int:
         for path in tree.glob("tests/plays/test_*.py"):
             path.write_text(ignore_wording(path.read_text()))
         print(f"Running the playbook tests of {release} against this tree", flush=True)
-        pytest = [sys.executable, "-m", "pytest", "tests/plays", "-m", "not slow", "-n", "3", "--dist", "loadfile"]
+        pytest = [sys.executable, "-m", "pytest", "-m", "not slow", "-n", "3", "--dist", "loadfile"]
         environment = {**os.environ, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}"}
-        return subprocess.call([*apart(), *pytest, *sys.argv[1:]], cwd=tree, env=environment)
+        runs = (["tests/plays", *(f"--deselect={test}" for test in SEPARATE)], SEPARATE)
+        codes = {subprocess.call([*apart(), *pytest, *run, *sys.argv[1:]], cwd=tree, env=environment) for run in runs}
+        return int(codes - {NO_TESTS} != {0})
 
 
 if __name__ == "__main__":

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -59,6 +60,8 @@ def test_a_play_with_nothing_to_do_changes_nothing_and_is_short(
         cluster.done("playbooks/rolling_restart.yml")
     for note in cluster.lab.glob(f"node*/data/{NOTES}*"):  # of other tests' backups, about which status has lines
         note.unlink()
+    for old in list(cluster.lab.glob("node*/data/**/before-restore-*")):  # and of their restores
+        shutil.rmtree(old)
     before = cluster.state()
     lines = play(cluster, playbook)
     assert set(changed("\n".join(lines)).values()) == {0}
