@@ -1,16 +1,8 @@
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Lookup es_once: evaluate a variable once for all hosts and tasks of a play."""
 
 from __future__ import annotations
-
-import json
-import mmap
-import typing as t
-
-from ansible.plugins.lookup import LookupBase
-
-from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 
 DOCUMENTATION = r"""
 name: es_once
@@ -34,6 +26,15 @@ _raw:
   description: The value of the variable.
   type: raw
 """
+
+import json
+import mmap
+import typing as t
+
+from ansible.plugins.lookup import LookupBase
+
+from ansible_collections.eventstore.cluster.plugins.plugin_utils import internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 
 # The last key and value, a line each. Workers inherit this memory from the main process (see startup.py).
 # It is not a file, because a plan holds secrets. Only the pages that are written take up space.

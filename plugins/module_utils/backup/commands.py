@@ -100,7 +100,7 @@ def run(
                 stderr=subprocess.STDOUT,
                 start_new_session=bool(may_continue),
             ) as program,
-            _supervise(program, may_continue) if may_continue else contextlib.nullcontext(),
+            _supervise(program, may_continue),
         ):
             while program.stdout and (raw := program.stdout.readline(LINE_BYTES)):
                 line = secret.redact_secrets(raw.decode("utf-8", "replace").rstrip(), hidden)
@@ -111,8 +111,11 @@ def run(
 
 
 @contextlib.contextmanager
-def _supervise(program: programs.Program, may_continue: t.Callable[[], bool]) -> t.Iterator[None]:
+def _supervise(program: programs.Program, may_continue: t.Callable[[], bool] | None) -> t.Iterator[None]:
     """Wait for a program in its own session. Kill the session when told to, or if this process is interrupted."""
+    if may_continue is None:  # it shares the session of this process
+        yield
+        return
     over = threading.Event()
 
     def watch() -> None:
