@@ -26,6 +26,21 @@ from tests.releases import COMMITS  # noqa: E402 -- needs the path
 CURRENT = ("galaxy.yml", "meta", "playbooks", "plugins", "roles", "site.yml", "lab", "tests/doubles")
 # These cannot share a cluster: status has a line about what a restore leaves, and the roll changes the inventory.
 SEPARATE = ("tests/plays/test_terminal.py", ROLL)
+# Deliberate changes, by release and test file: what the test says, and what is right now.
+AMENDMENTS = {
+    "2.3.0": {
+        # Wording outside of an assertion.
+        "test_operations.py": ("planned is 61", "but the inventory has 61"),
+        # A restore writes the data once, and leaves no copy of the backup on the other hosts.
+        "test_restore.py": ("backup.json'))) == 3", "backup.json'))) == 1"),
+        # Suggested commands include the inventory.
+        "test_empty_nodes.py": ("Command('site'))", "Command('site', ('-i', str(cluster.inventory))))"),
+        "test_two_databases.py": (
+            "Command('start', ('-e', 'start_empty=node3'))",
+            "Command('start', ('-e', 'start_empty=node3', '-i', str(cluster.inventory)))",
+        ),
+    }
+}
 NO_TESTS = 5  # the exit code of pytest if -k selects none
 PHRASE = re.compile(r"[A-Za-z][,:;.]? +\S|\S +[A-Za-z]")
 
@@ -61,7 +76,8 @@ def main() -> int:
             (ROOT / name).mkdir(exist_ok=True)
             (tree / name).symlink_to(ROOT / name)
         for path in tree.glob("tests/plays/test_*.py"):
-            path.write_text(ignore_wording(path.read_text()))
+            old, new = AMENDMENTS.get(release, {}).get(path.name, ("", ""))
+            path.write_text(ignore_wording(path.read_text()).replace(old, new))
         print(f"Running the playbook tests of {release} against this tree", flush=True)
         pytest = [sys.executable, "-m", "pytest", "-m", "not slow", "-n", "3", "--dist", "loadfile"]
         environment = {**os.environ, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}"}
