@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import fcntl
 import inspect
 import os
 import re
@@ -72,3 +73,11 @@ def cluster(request: pytest.FixtureRequest, shared_sites: t.Callable[[str], Site
             site.deploy()
         wait_for(lambda: has_full_cluster(site.net))
     return site
+
+
+@pytest.fixture
+def sole_user_of_all_configs() -> t.Iterator[None]:
+    """adopt reads the configuration of every node on this computer, so no other test may break one meanwhile."""
+    with open(__file__, "rb") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield

@@ -32,6 +32,7 @@ def gossip(cluster: Site, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Si
 PASSWORD = ("-e", "eventstore_admin_password=changeit")
 
 
+@pytest.mark.usefixtures("sole_user_of_all_configs")
 def test_site_finds_the_adopted_cluster_unchanged(gossip: Site, tmp_path: Path) -> None:
     adopted = tmp_path / "adopted.yml"
     done = gossip.play("playbooks/adopt.yml", *PASSWORD, "-e", f"adopt_inventory={adopted}")

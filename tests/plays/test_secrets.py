@@ -90,6 +90,7 @@ PLAYS: list[tuple[str, ...]] = [
 
 
 @pytest.mark.parametrize("plays", [PLAYS[1:2], pytest.param(PLAYS, marks=pytest.mark.slow)], ids=["site", "all"])
+@pytest.mark.usefixtures("sole_user_of_all_configs")
 def test_no_playbook_shows_a_secret(site: Site, command_lines: set[str], plays: list[tuple[str, ...]]) -> None:
     texts = {play: shown(site, *(word.format(folder=site.folder) for word in play)) for play in plays}
     assert {play: leaks(text) for play, text in texts.items() if leaks(text)} == {}
