@@ -20,11 +20,18 @@ DOWNLOAD = """timeout 60 sh -c 'exec >"$PIPE"; echo started; sleep 20; echo surv
 def test_a_full_disk_or_a_signal_ends_all_processes(tmp_path: Path, interruption: int | None) -> None:
     pipe, full = tmp_path / "pipe", tmp_path / "full"
     os.mkfifo(pipe)
-    arguments = (DOWNLOAD, {"PIPE": str(pipe)}, len, lambda: not full.exists())
+    supervised = multiprocessing.Event()
+
+    def has_space() -> bool:
+        supervised.set()
+        return not full.exists()
+
+    arguments = (DOWNLOAD, {"PIPE": str(pipe)}, len, has_space)
     module = multiprocessing.get_context("fork").Process(target=commands.run, args=arguments)
     module.start()
     with pipe.open() as output:
         assert output.readline() == "started\n"
+        assert supervised.wait(15)
         if interruption:
             os.kill(module.pid, interruption)
         else:
