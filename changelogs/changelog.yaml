@@ -618,6 +618,10 @@ releases:
     release_date: '2026-12-26'
   2.3.0:
     changes:
+      breaking_changes:
+      - Several playbooks and modules refuse runs that 2.2.0 accepted. The porting
+        guide lists each change. Release 2.4.0 restores the behaviour that was changed
+        without need.
       bugfixes:
       - A checksum without ``sha256:``, or with the name of the file, is refused with
         the value to write.
@@ -853,10 +857,10 @@ releases:
       - es_service - waits for a starting node as long as it reads or writes its database.
       - inspect - ``aside`` reads data that were put aside, and ``export`` works with
         ``since`` for all streams.
-      - promote - the new playbook fails over to the read-only replicas of a
-        second site, without a stop while the voters answer, and behind a fence after
-        their loss. It takes the old site back, and counts the events that only that
-        site has.
+      - promote - the new playbook fails over to the read-only replicas of a second
+        site, without a stop while the voters answer, and behind a fence after their
+        loss. It takes the old site back, and counts the events that only that site
+        has.
       - restore - beside lost machines it raises the next epoch, so that from 20.10
         on the restored nodes outrank a lost one that boots (``outvote`` of ``es_restore``).
       - rolling_upgrade - ``-e upgrade_abandon=VERSION`` takes the nodes of a half-done
@@ -879,12 +883,9 @@ releases:
         replica. The example rules have the alerts ``EventStoreStandbyBehind`` and
         ``EventStoreNoReplicaAnswers``.
       release_summary: This release adds disaster recovery. ``inspect`` shows what
-        happened, ``restore_until`` does a point-in-time restore, and ``promote`` fails
-        over to a second site. ``-e lost=`` continues without a host, and errors include
-        the command that fixes them. Read the porting guide before you update.
-      breaking_changes:
-      - Several playbooks and modules refuse runs that 2.2.0 accepted. The porting guide
-        lists each change. Release 2.4.0 restores the behaviour that was changed without need.
+        happened, ``restore_until`` does a point-in-time restore, and ``promote``
+        fails over to a second site. ``-e lost=`` continues without a host, and errors
+        include the command that fixes them. Read the porting guide before you update.
     fragments:
     - backups.yml
     - development.yml
@@ -947,5 +948,253 @@ releases:
         namespace: null
       - description: Internal \- Leave the lost machines out of the hosts of a play
         name: es_without_lost
+        namespace: null
+    release_date: '2026-12-27'
+  2.4.0:
+    changes:
+      breaking_changes:
+      - Messages and task names are reworded. Problem codes, result keys and metrics
+        keep their names.
+      - Runs that would lose events or spread corruption are now refused, as are misspelt
+        options. ``status`` fails for corrupt data and stalled projections. The porting
+        guide lists each change.
+      bugfixes:
+      - A download with ``eventstore_backup_receive`` is stopped before it fills the
+        disk.
+      - A full or unmounted backup disk no longer stops scavenges, and the backup
+        before a scheduled scavenge no longer displaces a regular one.
+      - All playbooks accept a data or log directory below ``Index`` again, as in
+        2.2.0.
+      - An option whose value contains a space is rejected instead of being cut short.
+      - Over OpenSSH, playbooks give up on a dead host within a minute instead of
+        15.
+      - Playbooks no longer wait 10 seconds and report ``projections-unknown`` on
+        3.4.0 without projections.
+      - Playbooks with ``lost`` wait until gossip has noticed that the host is dead,
+        instead of advising a run without ``lost``.
+      - The advice for a projection that compiles too slowly names ``ProjectionCompilationTimeout``.
+      - The advice for a restore that was interrupted under 2.2.0 or earlier no longer
+        suggests a command that cannot finish it.
+      - The built-in manager now logs the exit reason of a node, even if the node
+        goes on logging.
+      - When a scheduled backup is skipped because the database is empty, the other
+        hosts no longer report that it was made.
+      - With systemd 252, a failed start showed the first lines of the journal instead
+        of the last, and a normal truncation was reported as a failure.
+      - Your own inventory variables and registered results, such as ``restore_to``
+        or ``lost``, no longer stop a playbook.
+      - '``backup_verify`` no longer fails a large backup for the limit of open files,
+        for a fixed timeout, or because the cluster sets ``MaxAutoMergeIndexLevel``.'
+      - '``backup`` succeeds again while a host is down, and ignores an inventory
+        variable named ``backup_hosts``.'
+      - '``inspect`` and ``restore_until`` read a log up to a torn or corrupt record
+        instead of refusing it, and prefer an intact log. ``inspect`` also prefers
+        the least scavenged node.'
+      - '``inspect`` shows the events that a pending truncation will delete, says
+        when the start of the log is archived, is not misled by a wrong timestamp,
+        and no longer reads a date or a Unix time as a position. It lists truncations
+        of link streams, metadata that are not strict JSON, and long names in full.'
+      - '``recover`` no longer moves the data of a read-only replica aside unless
+        ``start_empty`` names it.'
+      - '``restore --check`` warns instead of failing if the backup can only be in
+        other storage.'
+      - '``restore_until`` accepts a time between the last write and a later backup.
+        If no local log has the time, it gets a backup from off-site storage.'
+      - '``restore_until`` no longer brings back events that were scavenged or redacted
+        before the target. Where it has to use older chunks, the preview warns. It
+        also warns about the schema registry and secondary indexes.'
+      - '``start_empty`` and ``release_hold`` accept a list, and spaces after commas.'
+      - '``start_empty`` now works whatever error the node exits with, and fails unless
+        the node joins the cluster or is seen to catch up.'
+      - '``start`` and ``status`` now diagnose a failing node from its files, and
+        report ``data-damaged`` with the file''s name, also for a wrong checksum,
+        a torn last record and a wrong checkpoint.'
+      - '``status`` and ``es-manager.pyz check`` no longer report a healthy cluster
+        when a projection is running but stalled. ``enable_projections`` restarts
+        it.'
+      - es-manager.pyz check - a total outage is CRITICAL again. ``--unreachable unknown``
+        gives the result of 2.3.0.
+      - es_config - accepts ``Dev`` for 20.6.0.
+      - es_config - an option's other name, such as ``ExtIp`` for ``NodeIp``, no longer
+        overrides the requested value silently. With ``exclusive=false`` both names
+        get the value, and a task whose old name would override its new one is refused.
+      - es_config - no longer makes a file that already contains a secret unreadable
+        to the server. It warns instead.
+      - es_distribution - accepts a package with a hard link to one of its own files.
+      - es_distribution - removing a running version fails again, as documented. ``keep_shared``
+        gives the warning of 2.3.0.
+      - es_service - does not restart a node whose account cannot read its configuration
+        file.
+      - promote - the certificates that are signed for a fence keep all names and
+        addresses of the certificates that they replace.
+      - promote - waits for a returning node that receives a scavenged chunk over
+        a slow link.
+      - promote, recover - start the nodes with an intact log first, so that one corrupt
+        node does not prolong an outage.
+      - restore - ``--check`` no longer needs ``stop_cluster`` on a cluster of one
+        node.
+      - restore - a wrong clock on the controller no longer makes ``restore_until``
+        choose the log of a replaced history or of the old site.
+      - restore - the active chunk has its disk space allocated, as the server expects.
+      - restore - with ``--limit``, a corrupt chunk was left in place if the node
+        had not written since the backup.
+      - rolling_restart - says when options in the inventory have not been deployed
+        yet.
+      - scavenge - a failure quotes the error in the node's log.
+      - site - changes the roles of a stopped cluster again, if the logs show that
+        no acknowledged event can be lost.
+      - status - also warns if ``ops`` still has the default password, and names a
+        full disk in the summary when its node is down.
+      - users - an unquoted password of digits gets a warning instead of an error.
+      major_changes:
+      - 'Data loss fixed: ``promote -e fence=firewall`` accepted rules that blocked
+        nothing, because an earlier rule accepted the connection or their chain was
+        never reached. The check now follows the rules in order, also covers the ``ansible_host``
+        of each lost host, and warns about other source addresses before any node
+        stops.'
+      - 'Data loss fixed: ``start_empty``, ``replace`` and ``scale`` no longer replicate
+        from a leader that is known to have a corrupt chunk.'
+      - 'Data loss fixed: a corrupt chunk or index file passed ``backup`` and ``backup_verify``,
+        and could displace the last intact backup. Both now compare the server''s
+        checksums, as do scheduled backups and ``move_data``. A corrupt node is skipped.
+        The first backup after the upgrade reads the previous one once.'
+      - 'Data loss fixed: a node with an empty ``truncate.chk`` was started, and deleted
+        its log. Playbooks, the built-in manager and the systemd unit now keep it
+        down. Run ``site`` to update the units; this change requires no restart.'
+      - 'Data loss fixed: a scavenge gave a corrupt chunk a valid checksum. It now
+        verifies the files first, which can take one more pass over the data, and
+        skips a corrupt node. Set ``eventstore_scavenge_verify`` to ``false`` to opt
+        out.'
+      - 'Data loss fixed: a switchover or a planned stop of the leader could make
+        a persistent subscription on filtered ``$all`` skip its backlog. Playbooks
+        now wait for such groups, and stop before the election if events would be
+        skipped. ``-e allow_skipped_events=GROUP`` overrides this.'
+      - 'Data loss fixed: after a clock had been ahead, ``restore_until`` could choose
+        the log that an earlier restore had discarded, and drop all newer events.'
+      - 'Data loss fixed: from 22.10 on, ``scavenge`` could remove events whose soft
+        delete, ``$tb``, ``$maxCount`` or ``$maxAge`` had been undone after an earlier
+        scavenge began. It now refuses, unless ``scavenge_discard_undeleted`` is set,
+        and ``inspect`` warns of a scavenge point after a deletion.'
+      - 'Data loss fixed: restore playbook - ``restore_target_time`` was ignored,
+        so the whole backup was restored. It is now rejected in favour of ``restore_until``.'
+      - 'Data loss fixed: retention removed the last backup before a restore if release
+        2.2.0 or earlier had made it.'
+      - 'Data loss fixed: scavenge playbook - a misspelt ``scavenge_stop``, or the
+        value ``y``, started a scavenge, and ``scavenge_backup=y`` skipped the backup.'
+      - 'Data loss fixed: with an archive, either site could overwrite the other''s
+        log. A failover now always needs ``archive_closed``, and cannot be abandoned
+        with ``start_empty``.'
+      - The new playbook ``verify_data`` finds corruption on running nodes, by checksums
+        and by comparing the nodes. ``eventstore_verify_schedule`` runs the local
+        checks from a timer, and ``es-manager.pyz verify`` without Ansible. The result
+        appears in ``status``, the HTML report, two metrics and two alerts.
+      - restore - on Linux, each node keeps the chunks and index tables that are already
+        right. Going back a few minutes takes the time and space of one chunk and
+        one index table, whatever the size of the database. It derives no backup and
+        starts no extra node, so ``backup_timeout`` no longer applies to it.
+      minor_changes:
+      - 'A planned stop resets the node''s client connections, so clients reconnect
+        at once. ``eventstore_reset_connections: false`` turns this off.'
+      - A refusal is printed once, as plain text. Suggested commands include the inventory
+        and login arguments, and never a secret.
+      - All time options share one grammar. ``inspect`` accepts durations such as
+        ``90m``, dates, and times without a zone, which are in UTC. Positions can
+        be written as ``C:73418/P:73418``. ``restore_until`` still needs a time zone.
+      - An interrupted backup resumes, unchanged Bloom filters are linked, and copies
+        wait for the disk once in 16 MiB instead of once in each MiB.
+      - Internal plugins and their options are private if they were added after 2.3.0.
+      - Large transfers over OpenSSH prefer AES-GCM if the SSH configuration allows
+        it. Exports are streamed over OpenSSH in one pass over the log.
+      - Long operations print their progress, rate and time left every 20 seconds.
+        Read-only work on a host ends on Ctrl-C.
+      - New alerts and dashboard panels cover stalled consumers, subscription lag,
+        memory and garbage collection pauses. The dashboard also shows standby lag.
+      - Playbooks validate their options before they connect to a host, and suggest
+        the right name for a misspelt one. The playbook reference lists all options.
+      - Previews and loss reports count the events of clients separately from those
+        of projections, and list the deletions that a restore applies again.
+      - The HTML report of a restore shows the target, the dropped events and what
+        clients must do. A cluster that has quorum but is not healthy is shown as
+        "Degraded", and one dead host is one problem.
+      - The new playbook ``repair`` replaces only the corrupt files of a node, from
+        another node or a backup. It also resets wrong checkpoints and cuts a torn
+        log.
+      - The new playbook ``replay_parked`` replays parked messages in batches, and
+        parks a batch again after an election. From 26.1.1 on, it replays one message
+        at a time.
+      - The new variable ``eventstore_scavenge_backup`` requires or disables the backup
+        before a scavenge, also for the timer.
+      - '``eventstore_admin_password`` is stored on a host only for a scheduled scavenge.
+        Without one, a scheduled backup writes its test event only if the nodes accept
+        anonymous writes over HTTP.'
+      - '``inspect`` shows progress, ends on Ctrl-C, lists single events with ``show=events``,
+        and exports much faster. ``backups`` and ``restore_until`` read a chunk that
+        several backups share only once.'
+      - '``status`` reports out-of-memory kills, the memory leak of 26.2.0 and 26.2.1,
+        and versions in which persistent subscriptions are known to stall.'
+      - '``status`` warns about stalled persistent subscriptions, parked messages
+        and aborted projections. Rolling restarts warn about consumers that did not
+        reconnect.'
+      - inspect playbook - ``before`` is a new name for ``until``, which Ansible warns
+        about as reserved.
+      - promote - returning nodes keep their log and index up to the promotion, and
+        copy only what was written since.
+      - promote - runs the ``before`` and ``after`` hooks of ``eventstore_turn``,
+        except with ``lost``.
+      - restore, clone - disk space and the open files limit are checked before anything
+        is copied, also by ``--check``. The preview shows what each node keeps, reads
+        and transfers. With ``restore_discard``, a backup that does not fit beside
+        the old data replaces them.
+      - restore, clone - missing files go straight to the data directory. A host no
+        longer gets a copy of the backup in ``eventstore_backup_dir``.
+      - restore, clone - the server's checksums are verified during the copy, and
+        a corrupt file is taken from another copy of the backup.
+      - site - sets ``eventstore_admin_password`` and ``eventstore_users`` on a cluster
+        that it has just created, and prints when each scheduled job runs next.
+      - site, status - use less processor time. Each runs one module fewer on every
+        host, and ``status`` plans the cluster once instead of once per host.
+      - status - shows the disk space that ``before-restore-TIME`` directories hold,
+        and how to free it.
+      release_summary: This release fixes several bugs that could lose data, which
+        are listed first. It adds ``verify_data`` and ``repair`` for corruption, restores
+        in place, detects stalled consumers, and validates playbook options. Programs
+        that stopped working with 2.3.0 work again. Read the porting guide before
+        you update.
+    fragments:
+    - backup-checksums.yml
+    - compatibility.yml
+    - consumers.yml
+    - corrupt-nodes.yml
+    - fencing.yml
+    - first-deployment.yml
+    - playbook-options.yml
+    - restore-in-place.yml
+    - speed.yml
+    - summary.yml
+    - undo.yml
+    - verify-data.yml
+    modules:
+    - description: Internal \- Run one step of the repair of a node
+      name: es_repair
+      namespace: ''
+    - description: Internal \- Replay the parked messages of a persistent subscription
+      name: es_replay
+      namespace: ''
+    - description: Internal \- Run one step of a restore
+      name: es_restore_step
+      namespace: ''
+    - description: Internal \- Run a step of the playbook verify\_data
+      name: es_verify
+      namespace: ''
+    plugins:
+      lookup:
+      - description: Internal \- Validate the options of a playbook
+        name: es_command
+        namespace: null
+      - description: Internal \- Evaluate a variable once per play
+        name: es_once
+        namespace: null
+      - description: Internal \- Read an option of a playbook
+        name: es_option
         namespace: null
     release_date: '2026-12-27'
