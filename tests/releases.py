@@ -11,7 +11,14 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[1]
-COMMITS = {"1.0.0": "6a90b64", "2.0.0": "ddf2cb3", "2.1.0-dev": "7969b57d", "2.2.0": "323a8cc6", "2.3.0": "82760d5f"}
+COMMITS = {
+    "1.0.0": "6a90b64",
+    "2.0.0": "ddf2cb3",
+    "2.1.0-dev": "7969b57d",
+    "2.2.0": "323a8cc6",
+    "2.3.0": "82760d5f",
+    "2.4.0": "d3839ff5",
+}
 
 
 def read_files(release: str, *folders: str) -> dict[str, bytes]:
