@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import pwd
 import stat
 import typing as t
 
@@ -120,6 +121,9 @@ def _replace(module: AnsibleModule, file: Desired) -> dict[str, t.Any]:
         wanted["mode"] = "0644"
     if file.has_secret and wanted["group"] is None:
         wanted["group"] = _choose_reader_group(file.path)
+        loses_readers = is_new or (not file.had_secret and os.stat(file.path).st_mode & stat.S_IROTH)
+        if wanted["group"] in _ROOT and loses_readers and not module.params.get("mode"):
+            wanted["group"] = _find_server_group(file.data_directory)
     if wanted["mode"] == "o-rwx" and not module.params.get("mode"):
         wanted["mode"] = _choose_secret_mode(module, file, wanted["group"])
     attributes: dict[str, t.Any] = {}
@@ -158,6 +162,18 @@ def _choose_reader_group(path: str) -> str | None:
     if os.geteuid() != 0 or not os.path.isdir(directory) or (os.path.exists(path) and os.stat(path).st_gid != 0):
         return None
     return str(os.stat(directory).st_gid)
+
+
+def _find_server_group(data_directory: str) -> str:
+    """Return a group of the account that owns the server's data; that of root if there are no data."""
+    if not (os.path.isabs(data_directory) and os.path.isdir(data_directory)):
+        return "0"
+    status = os.stat(data_directory)
+    with contextlib.suppress(KeyError):  # the account may exist only in a container
+        account = pwd.getpwuid(status.st_uid)
+        if status.st_uid and status.st_gid not in os.getgrouplist(account.pw_name, account.pw_gid):
+            return str(account.pw_gid)
+    return str(status.st_gid)
 
 
 def remove(module: AnsibleModule, path: str) -> dict[str, t.Any]:

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicio
     describe_suspicious_values,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.server_traits import traits
 
 Params = t.Mapping[str, t.Any]
 
@@ -44,6 +45,7 @@ class Desired:
     warnings: list[str] = field(default_factory=list)
     instead_of: str = ""
     had_secret: bool = False
+    data_directory: str = ""  # belongs to the account that has to read the file
 
     @property
     def diff(self) -> dict[str, str]:
@@ -134,6 +136,10 @@ def desire_watchdog(
     )
 
 
+def _locate_data(params: Params, effective: Params) -> str:
+    return str(effective.get("Db", {}).get("value") or traits(params["version"]).db)
+
+
 def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desired:
     """Compute the wanted file from its current text; raise ConfigError for what a server would misread.
 
@@ -172,6 +178,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         text=text,
         result=result,
         has_secret=document.has_secret(text),
+        data_directory=_locate_data(params, shown),
         had_secret=document.has_secret(before or ""),
         before=DAMAGED if damaged else document.mask(before or ""),
         after=document.mask(text),

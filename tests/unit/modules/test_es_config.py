@@ -5,6 +5,7 @@ import importlib.util
 import json
 import os
 import stat
+import subprocess
 import syslog
 
 import pytest
@@ -681,6 +682,23 @@ def test_a_file_that_the_server_reads_as_another_user_stays_readable(es_config, 
     path.write_text("WorkerThreads: 7\n")
     assert "can no longer read it" in str(es_config(options={"CertificatePassword": SECRET})["warnings"])
     assert mode(path) == 0o640
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as another account")
+@pytest.mark.parametrize("is_new", [False, True])
+@pytest.mark.parametrize("data_group", [0, 65534])
+def test_the_owner_of_the_data_can_read_a_file_that_gets_its_first_secret(es_config, path, is_new, data_group):
+    (db := path.with_name("data")).mkdir()
+    os.chown(db, 65534, data_group)
+    if not is_new:
+        path.write_text(f"Db: {db}\n")
+    options = {"Db": str(db), "CertificatePassword": SECRET}
+    assert "no longer read" not in str(es_config(options=options))
+    path.parent.chmod(0o755)
+    for account, code in ((65534, 0), (65533, 1)):
+        how = {"user": account, "group": account, "extra_groups": [], "cwd": path.parent}
+        assert subprocess.call(["/usr/bin/test", "-r", path.name], **how) == code
+    assert not es_config(options=options)["changed"]
 
 
 @pytest.mark.parametrize(
