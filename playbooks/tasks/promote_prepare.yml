@@ -35,6 +35,7 @@
 - name: Set aside the old site's data
   eventstore.cluster.es_promotion:
     state: aside
+    history: "{{ promotion.fork.history | default(promotion.history) }}"
   when: inventory_hostname in promotion.returning
 
 # Before the fence: a node with the fence and without the mark would pass for one of the old site.

@@ -45,7 +45,7 @@ options:
     type: bool
     default: false
   history:
-    description: With V(marked), the name of the new history.
+    description: The name of the history that the node begins or joins.
     type: str
   proposal:
     description: With V(marked), the number above which the next epoch begins.

@@ -61,12 +61,12 @@ def now() -> str:
     return format_time(time.time())
 
 
-def make_tag(db: Path) -> str:
+def make_tag(db: Path, *earlier: str) -> str:
     """Return the TIME for new set-aside data. It sorts after all earlier ones, even if the clock has stepped back."""
     tags = [now()]
-    for path in db.glob(f"{ASIDE}*"):
+    for name in (*earlier, *(path.name for path in db.glob(f"{ASIDE}*"))):
         with contextlib.suppress(ValueError):  # renamed by an operator
-            tags.append(format_time(calendar.timegm(time.strptime(path.name.removeprefix(ASIDE), _TIME)) + 1))
+            tags.append(format_time(calendar.timegm(time.strptime(name.removeprefix(ASIDE), _TIME)) + 1))
     return max(tags)
 
 

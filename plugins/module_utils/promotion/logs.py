@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.files import at
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.record import read_faults
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log, read_checkpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import rewinding
+from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
 
@@ -91,8 +92,27 @@ def survey(config: str, db: str) -> LogFacts:
         if log.epochs:
             facts["epoch_number"], facts["kept"] = log.epochs[-1].number, describe_kept(log, log.end, facts["history"])
     if aside and facts["kept"]:
+        facts["aside"] = aside = _skip_copies(db, aside, facts["kept"])
+        facts["aside_history"] = last_data.read(config, os.path.join(db, aside)).history
         facts["aside_is_older"] = _is_older(Path(db, aside), facts["kept"])
     return facts
+
+
+def _skip_copies(db: str, newest: str, kept: Kept) -> str:
+    """Return the directory with the old site's log if later copies of the leader's log hide it, and else ``newest``."""
+    for name in (newest, *_list_asides(db)):
+        if not _is_copy(Path(db, name), kept):
+            return name if _is_older(Path(db, name), kept) is False else newest
+    return newest
+
+
+def _is_copy(directory: Path, kept: Kept) -> bool:
+    """Tell whether a log has followed the leader's beyond the promotion, and has no history of its own."""
+    with contextlib.suppress(FormatError, OSError):
+        if kept["fork"] is not None:
+            last = Log(directory, salvage=True).epochs[-1:]
+            return any(kept["epochs"].get(epoch.id, -1) >= kept["fork"] for epoch in last)
+    return False
 
 
 def _is_older(aside: Path, kept: Kept) -> bool | None:
@@ -107,6 +127,7 @@ def _is_older(aside: Path, kept: Kept) -> bool | None:
 def compare(db: str, kept: Kept | None, *, is_aside: bool) -> Own | None:
     """Find what only this log has, or the one that was put aside last; None if there is no such log."""
     aside = _find_newest_aside(db) if is_aside or not Path(db, database.WRITER).exists() else ""
+    aside = _skip_copies(db, aside, kept) if kept else aside
     found = database.find(os.path.join(db, aside)) if aside or not is_aside else None
     if found is None:
         return None
@@ -115,14 +136,15 @@ def compare(db: str, kept: Kept | None, *, is_aside: bool) -> Own | None:
     return Own(aside=aside, rank=[found.epoch, found.log_end], loss=loss)
 
 
-def put_aside(config: str, db: str, index: str) -> bool:
-    """Move the data of a stopped node aside, so that it starts empty; return whether anything has changed."""
+def put_aside(config: str, db: str, index: str, history: str = "") -> bool:
+    """Move the data of a stopped node aside, so that it joins ``history``; return whether anything has changed."""
     rewinding.undo(move_aside.locate_data_directories(db, index))
     is_noted = last_data.locate_directory_note(config).exists()
     if _is_half_aside(config, db):
         move_aside.put_aside(db, index, name=_find_newest_aside(db))
     elif database.find(db):
-        move_aside.put_aside(db, index)
+        tag = move_aside.make_tag(Path(db), RestoreName.parse(history).time)
+        move_aside.put_aside(db, index, name=f"{database.ASIDE}{tag}")
     elif not is_noted:
         return False
     last_data.forget_directory(config)  # last, so that the next run knows of an interrupted move
@@ -156,7 +178,9 @@ def run(params: Params, *, check: bool) -> dict[str, t.Any]:
         mark(config, db, last_data.make_mark(params["history"], params["version"]), params["proposal"])
         return {"changed": True}
     index = params["index"] or os.path.join(db, "index")
-    return _rewind(params, index) if state == "rewound" else {"changed": put_aside(config, db, index)}
+    if state == "rewound":
+        return _rewind(params, index)
+    return {"changed": put_aside(config, db, index, params.get("history") or "")}
 
 
 def _release(config: str) -> bool:
@@ -181,8 +205,12 @@ def _rewind(params: Params, index: str) -> dict[str, t.Any]:
 
 
 def _find_newest_aside(db: str) -> str:
+    return max(_list_asides(db), default="")
+
+
+def _list_asides(db: str) -> list[str]:
     found = (path for path in Path(db).glob(f"{database.ASIDE}*") if not path.is_symlink())
-    return max((path.name for path in found if not _is_from_repair(path)), default="")
+    return sorted((path.name for path in found if not _is_from_repair(path)), reverse=True)
 
 
 def _is_from_repair(aside: Path) -> bool:

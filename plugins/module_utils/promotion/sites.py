@@ -71,7 +71,10 @@ def list_returned(sites: Sites) -> list[Node]:
 
 
 def _is_aside_older(node: Node, promotion: str) -> bool:
-    """Tell whether old data were replaced before a promotion. Clocks decide only if the logs are unreadable."""
+    """Tell whether old data were replaced before a promotion. For unreadable logs, the order of the names tells.
+
+    A promotion is named after all old data of its nodes, and the data of a returning node after that promotion.
+    """
     known = node.log.get("aside_is_older")
     return read_beginning(node.log["aside"].removeprefix(ASIDE)) < read_beginning(promotion) if known is None else known
 

@@ -13,7 +13,7 @@ import typing as t
 from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import name_promotion
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import EPOCH_LEAD
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, EPOCH_LEAD
 from ansible_collections.eventstore.cluster.plugins.module_utils.identity import ANY_HISTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.nodes import Node, join_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion.sites import Sites, is_only_marked
@@ -99,7 +99,8 @@ def plan_fork(sites: Sites, now: int) -> Fork | None:
     if best is None or (len(histories) <= 1 and all(node.file_votes for node in sites.current if node.is_to_vote)):
         return None
     highest = max(max(node.log["epoch_number"] or 0, node.log["proposal"]) for node in nodes)
-    history = name_promotion(best.log["end"], now, (node.log["history"] for node in nodes))
+    former = (name for node in nodes for name in (node.log["history"], node.log["aside"].removeprefix(ASIDE)))
+    history = name_promotion(best.log["end"], now, former)
     return Fork(
         history=history, proposal=highest + EPOCH_LEAD, hosts=[node.host for node in sites.current if node.log["end"]]
     )
