@@ -258,6 +258,8 @@ class ActionModule(Action):
         is_backed_up, offsite = bool(restore.decision["backup"]), restore.decision.get("offsite", "")
         discards = deciding.approve(request, lines, work, is_backed_up=is_backed_up, offsite=offsite)
         restore.note("discards", discards, CONTROLLER)
+        history = deciding.add_fork(t.cast("deciding.Steps", restore.decision), work)
+        restore.note("decision", {**restore.decision, "history": history}, CONTROLLER)
         lines += deciding.format_discards(discards)
         self._show(lines)
         offer = choice.get("offer")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The name of a restore, ``BACKUP~POINT@TIME``, which becomes the history of the restored data."""
+"""The name of a restore, ``BACKUP~POINT@FORK@TIME``, which becomes the history of the restored data."""
 
 from __future__ import annotations
 
@@ -11,26 +11,33 @@ _NO_BACKUP = "log"  # stands for the backup in a restore to a point in the nodes
 
 
 class RestoreName(t.NamedTuple):
-    """What was restored, and when that began. Each part is empty if the name does not have it."""
+    """What was restored, and when that began. Each part is empty if the name does not have it.
+
+    ``fork``: the position at which the restored log ends. Names from before 2.5.0 and from Windows lack it.
+    """
 
     backup: str = ""
     until: str = ""
     time: str = ""
+    fork: int | None = None
 
     @classmethod
     def parse(cls, history: str) -> RestoreName:
         """Split a history. That of a promotion has a time too, and that of data never restored has no parts."""
         target, at, time = history.rpartition("@")
-        backup, _tilde, until = target.partition("~")
-        return cls("" if until and backup == _NO_BACKUP else backup, until, time if at else "")
+        found = re.fullmatch(r"(.*[^~])@([0-9]{1,18})", target)
+        backup, _tilde, until = (found[1] if found else target).partition("~")
+        fork = int(found[2]) if found else None
+        return cls("" if until and backup == _NO_BACKUP else backup, until, time if at else "", fork)
 
     @property
     def target(self) -> str:
-        """The name without its time."""
+        """The name without its position and its time."""
         return f"{self.backup or _NO_BACKUP}~{self.until}" if self.until else self.backup
 
     def __str__(self) -> str:
-        return re.sub(r"[\s/]", "_", f"{self.target}@{self.time}")
+        fork = "" if self.fork is None else f"@{self.fork}"
+        return re.sub(r"[\s/]", "_", f"{self.target}{fork}@{self.time}")
 
     def describe(self) -> str:
         """Say in words what is restored."""

@@ -8,7 +8,11 @@ import re
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import find_promotion, is_before
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import (
+    find_promotion,
+    is_before,
+    read_beginning,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 
@@ -104,16 +108,24 @@ def check_latest_is_own(latest: str, places: Places, nodes: t.Mapping[str, t.Map
     histories = {name: str(node.get("history", "")) for name, node in related.items()}
     promotion = find_promotion(histories.values(), (each.get("history", "") for each in known))
     began, (time, _dash, maker) = RestoreName.parse(promotion).time, latest.partition("-")
-    if not promotion or time < began:
-        return None
-    if backup and is_before(backup.get("history", ""), promotion):
+    is_later = bool(promotion) and time >= began
+    if is_later and backup and is_before(backup.get("history", ""), promotion):
         finding = "has made it, so it lacks all events written since"
-    elif not backup and maker not in _list_valid_makers(histories, promotion):
+    elif is_later and not backup and maker not in _list_valid_makers(histories, promotion):
         finding = "may have made it, and it would then lack all events written since"
     else:
-        return None
+        return _check_history(latest, places, max(histories.values(), key=read_beginning, default=""))
     text = f"the newest backup is {latest}, but the cluster was promoted at {began}. The old site {finding}"
     return Problem("backup-unknown", text, _offer_names(places), remedies=[_offer_own(known, promotion)])
+
+
+def _check_history(latest: str, places: Places, current: str) -> Problem | None:
+    """Report that only a wrong clock has dated a backup after those of the cluster's ``current`` history."""
+    backup, known = places.find(latest), [each for listed in places.stores for each in listed]
+    if not (backup and is_before(backup.get("history", ""), current) and _list_own(known, current)):
+        return None
+    text = f"{latest} has the latest date, but lacks all events written since the last restore or promotion"
+    return Problem("backup-unknown", text, _offer_names(places), remedies=[_offer_own(known, current)])
 
 
 def _list_valid_makers(histories: t.Mapping[str, str], promotion: str) -> list[str]:
@@ -122,13 +134,16 @@ def _list_valid_makers(histories: t.Mapping[str, str], promotion: str) -> list[s
     return [name.replace("/", "-") for name in valid]
 
 
-def _offer_own(known: Listed, promotion: str) -> Remedy:
-    own = [
-        each["name"] for each in known if each.get("history") == promotion and not (each["failed"] or each["cut_of"])
-    ]
+def _list_own(known: Listed, history: str) -> list[str]:
+    own = (each for each in known if each.get("history") == history)
+    return [each["name"] for each in own if not (each["failed"] or each["cut_of"] or each.get("is_empty"))]
+
+
+def _offer_own(known: Listed, history: str) -> Remedy:
+    own = _list_own(known, history)
     if not own:
         return Remedy("To list all", Playbook("backups"))
-    return Remedy("To take the last one of the promoted cluster", Again({"backup_name": max(own)}), discards=_SINCE)
+    return Remedy("To take the last one made since", Again({"backup_name": max(own)}), discards=_SINCE)
 
 
 def check_exists(name: str, places: Places, *, is_check: bool) -> Problem | None:

@@ -35,6 +35,25 @@ def read_beginning(history: str) -> int:
     return read_time(RestoreName.parse(history).time or history) or 0
 
 
+def follows_fork(history: str, position: int, time: int) -> bool:
+    """Tell whether a record was written after the restore or the promotion that began a history.
+
+    The record's time counts only if the history does not name its position.
+    """
+    fork = read_fork(history)
+    fork = RestoreName.parse(history).fork if fork is None else fork
+    return read_beginning(history) <= time if fork is None else fork <= position
+
+
+def is_hole(own: str, histories: t.Iterable[str], before: t.Sequence[int], epoch: t.Sequence[int]) -> bool:
+    """Tell whether one of the histories began between a record and the epoch after it, each as position and time.
+
+    A log of the history ``own`` then does not show what the database had between these two times.
+    """
+    earlier = (history for history in histories if read_beginning(history) and not is_before(own, history))
+    return any(follows_fork(history, *epoch) and not follows_fork(history, *before) for history in earlier)
+
+
 def find_promotion(of_nodes: t.Iterable[str], of_copies: t.Iterable[str] = ()) -> str:
     """Return the history of the last promotion; empty if there was none, or if no node has gone on from it.
 
@@ -53,4 +72,4 @@ def is_before(history: str, promotion: str) -> bool:
     return bool(promotion) and history not in ("", ANY_HISTORY) and read_beginning(history) < read_beginning(promotion)
 
 
-__all__ = ["find_promotion", "is_before", "name_promotion", "read_beginning", "read_fork"]
+__all__ = ["find_promotion", "follows_fork", "is_before", "is_hole", "name_promotion", "read_beginning", "read_fork"]

@@ -45,7 +45,7 @@ def find_unfinished_backup(nodes: t.Mapping[str, t.Mapping[str, t.Any]], until: 
     """Return the backup of the unfinished restore that ends at this point; empty if there is none."""
     for node in nodes.values():
         name = RestoreName.parse(str(node.get("restore", "")))
-        if name.backup and name_restore(name_point(name.backup, until), name.time) == str(name):
+        if name.backup and name_restore(name_point(name.backup, until), name.time) == str(name._replace(fork=None)):
             return name.backup
     return ""
 
@@ -80,9 +80,9 @@ def decide(
     """
     prefix = name_restore(backup, "")
     histories = [str(node.get("history", "")) for node in nodes.values()]
-    unfinished = sorted(name for node in nodes.values() if (name := node.get("restore", "")).startswith(prefix))
+    unfinished = [name for node in nodes.values() if (name := node.get("restore", "")).startswith(prefix)]
     if unfinished:
-        name = unfinished[-1]
+        name = max(unfinished, key=lambda each: RestoreName.parse(each).time)
         is_put = all(found == name for found in histories)
         # Each run of a clone makes another backup, which all nodes have to get.
         if is_put or not is_clone:

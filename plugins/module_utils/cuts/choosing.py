@@ -11,11 +11,13 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import (
     find_promotion,
+    follows_fork,
     is_before,
+    is_hole,
     read_beginning,
     read_fork,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import ASIDE, BACKUP, NODE, list_forks
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import ASIDE, BACKUP, NODE
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     ConfigError,
     Playbook,
@@ -30,7 +32,6 @@ if t.TYPE_CHECKING:
 
 NOT_IN_LOG, SCAVENGED = "point-not-in-log", "point-scavenged"
 REFUSED = "Nothing was restored"
-_EPOCH_BYTES = 1024  # at most. An epoch that does not fit into its chunk begins the next one.
 _SPANS = Remedy("To see the spans of time that can be restored", Playbook("backups"))
 
 
@@ -90,8 +91,9 @@ def _refuse_ambiguous(surveys: t.Mapping[str, Survey], offers: list[Offer]) -> N
 
 def _had_replaced(offer: Offer, history: str) -> bool:
     """Tell whether an offer is from a later history, which was already being written at the time."""
-    is_later = bool(history) and read_beginning(history) < read_beginning(offer["history"]) <= offer["time_before"]
-    return is_later and offer["reaches"]
+    is_later = bool(history) and read_beginning(history) < read_beginning(offer["history"])
+    is_begun = follows_fork(offer["history"], offer["position_before"], offer["time_before"])
+    return is_later and is_begun and offer["reaches"]
 
 
 def _drop_replaced(offers: list[Offer]) -> list[Offer]:
@@ -159,19 +161,9 @@ def _locate_epoch(offer: Offer) -> int:
 
 
 def _has_hole(offer: Offer, histories: t.Collection[str]) -> bool:
-    """Tell whether the time falls between the end of a restored or promoted log and the election that continued it.
-
-    A promotion names its position. A restore names its time by the clocks of the nodes, which also date the records.
-    """
-    if offer["election_after"] < 0:
-        return False
-    for history in histories:
-        fork = read_fork(history)
-        is_at_fork = fork is not None and _locate_epoch(offer) < fork <= offer["kept"]["end"] < fork + _EPOCH_BYTES
-        if is_at_fork and not is_before(offer["history"], history):
-            return True
-    times = list_forks(offer["history"], (history for history in histories if read_fork(history) is None))
-    return any(offer["time_before"] < time <= offer["election_after"] for time in times)
+    """Tell whether the time falls between the end of a restored or promoted log and the election that continued it."""
+    before, epoch = (offer["position_before"], offer["time_before"]), offer["election_after"]
+    return bool(epoch) and is_hole(offer["history"], histories, before, epoch)
 
 
 def _find_witnesses(offers: list[Offer], histories: t.Collection[str], point: Point) -> tuple[Offer, list[Offer]]:

@@ -14,7 +14,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import read_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Cache, Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data
 
 BACKUP, NODE, ASIDE = "backup", "node", "aside"
@@ -69,21 +68,4 @@ def _keep_known(name: str) -> str:
     return "" if name == identity.ANY_HISTORY else name
 
 
-def read_restore_time(name: str) -> int | None:
-    """Return when the restore began that a history is named after; None for any other history."""
-    return read_time(RestoreName.parse(name).time)
-
-
-def list_forks(own: str, histories: t.Iterable[str]) -> list[int]:
-    """Return the times of the restores, of those that began these histories, which a log of ``own`` can have seen.
-
-    Such a log has a hole: nothing in it tells what the database had between the end of the backup and that restore.
-    """
-    own_time = read_restore_time(own)
-    if own and own_time is None:
-        return []
-    times = {time for time in map(read_restore_time, histories) if time is not None}
-    return sorted(time for time in times if own_time is None or time <= own_time)
-
-
-__all__ = ["ASIDE", "BACKUP", "NODE", "Source", "list_forks", "list_sources", "read_restore_time", "share_cache"]
+__all__ = ["ASIDE", "BACKUP", "NODE", "Source", "list_sources", "share_cache"]

@@ -7,8 +7,9 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.lineage import follows_fork, is_hole
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import Source, list_forks, share_cache
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.sources import Source, share_cache
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import list_bases
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import SECOND, format_second
@@ -61,12 +62,13 @@ def _find_spans_of(source: Source, sources: t.Sequence[Source]) -> list[Span]:
 def _list_holes(source: Source, sources: t.Sequence[Source]) -> list[tuple[int, int]]:
     """List the times between the end of a restored backup and the first election after its restore."""
     holes = []
-    for fork in list_forks(source.history, {other.history for other in sources}):
-        epoch = next((epoch for epoch in source.log.epochs if epoch.time >= fork), None)
+    for history in {other.history for other in sources}:
+        epoch = next((it for it in source.log.epochs if follows_fork(history, it.position, it.time)), None)
         before = source.log.find_previous(epoch.position) if epoch else None
-        if epoch and before and before.time < fork:
-            holes.append((before.time, epoch.time))
-    return holes
+        if epoch and before:
+            ends = (before.position, before.time), (epoch.position, epoch.time)
+            holes += [(before.time, epoch.time)] if is_hole(source.history, [history], *ends) else []
+    return sorted(holes)
 
 
 def merge(spans: t.Iterable[Span]) -> list[Span]:

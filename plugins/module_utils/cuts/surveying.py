@@ -45,8 +45,9 @@ class Kept(t.TypedDict):
 class Offer(t.TypedDict):
     """What one log has of a point. Times are ticks, and -1 where there is no such record.
 
-    ``reaches``: it has a record at or after the point. ``time_before``: of the last one before. ``election_after``: the
-    time of the first one after, if that is an epoch. ``progress``: the number of its last epoch, and its end.
+    ``reaches``: it has a record at or after the point. ``time_before``, ``position_before``: of the last one before.
+    ``election_after``: the position and the time of the first one after, if that is an epoch.
+    ``progress``: the number of its last epoch, and its end.
     ``epoch``: the ID of the one in force at the cut. ``base``: the backup that fits best, or empty.
     ``around``: names the records around a position at which none begins or ends; else empty.
     ``may_revive``: the chunks that it needs from the base can have events that were erased before the point.
@@ -62,7 +63,8 @@ class Offer(t.TypedDict):
     proposal: int
     reaches: bool
     time_before: int
-    election_after: int
+    position_before: int
+    election_after: list[int]
     epoch: str
     base: str
     base_end: int
@@ -142,7 +144,8 @@ def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None
         proposal=-1 if proposal is None else proposal,
         reaches=after is not None,
         time_before=before.time if before else -1,
-        election_after=after.time if after and after.kind == EPOCH else -1,
+        position_before=before.position if before else -1,
+        election_after=[after.position, after.time] if after and after.kind == EPOCH else [],
         epoch=epoch.id if epoch else "",
         base=base.name if base else "",
         base_end=base.log.end if base else 0,

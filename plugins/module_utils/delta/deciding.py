@@ -57,9 +57,13 @@ class Refusal(Exception):
 
 
 class Steps(t.TypedDict):
-    """What is left of the restore ``history``: whether it ``stages`` files, and ``replaces`` the data with them."""
+    """What is left of the restore ``history``: whether it ``stages`` files, and ``replaces`` the data with them.
+
+    ``is_begun``: an earlier run has started to replace the data.
+    """
 
     history: str
+    is_begun: bool
     stages: bool
     replaces: bool
 
@@ -94,13 +98,13 @@ def check_request(request: Request, gossip: ClusterFacts | None) -> None:
 def decide(request: Request, backup: str, nodes: Seen, staged: Seen, now: str) -> Steps:
     """Begin a restore or continue one. ``nodes``: as es_preflight has seen them. ``staged``: their sealed exchanges.
 
-    ``now`` must come from the nodes' clocks, because it is later compared with the times of records.
+    ``now`` must come from the nodes' clocks: in a name without a position, it is compared with the times of records.
 
     No node stops before all have staged their files. So a run that finds an exchange half done needs no source, which
     may have been the very log that is now half moved.
     """
     if request.others:  # they keep all events, so the history stays
-        return Steps(history="", stages=True, replaces=True)
+        return Steps(history="", is_begun=False, stages=True, replaces=True)
     # Later than all former histories, even if a clock has stepped back.
     former = (lineage.read_beginning(str(node.get("history", ""))) + SECOND for node in nodes.values())
     now = max(now, re.sub("[-:]", "", format_second(max(former, default=0))).zfill(len(now)))
@@ -112,7 +116,15 @@ def decide(request: Request, backup: str, nodes: Seen, staged: Seen, now: str) -
     is_begun = any(node.get("restore") == history for node in nodes.values())
     waiting = [name for name, node in nodes.items() if node.get("history") != history]
     is_staged = is_begun and all(name in staged and is_staged_for(staged[name], history) for name in waiting)
-    return Steps(history=history, stages=not is_staged, replaces=not step["is_put"])
+    return Steps(history=history, is_begun=is_begun, stages=not is_staged, replaces=not step["is_put"])
+
+
+def add_fork(steps: Steps, work: costs.Work) -> str:
+    """Return the name of the restore. A new one gets the position at which its log ends, now that this is known."""
+    ends = [cost["position"] for of_nodes in work.values() for cost in of_nodes.values()]
+    if steps["is_begun"] or not (steps["history"] and ends):
+        return steps["history"]
+    return str(RestoreName.parse(steps["history"])._replace(fork=ends[0]))
 
 
 def is_staged_for(journal: t.Mapping[str, t.Any], history: str) -> bool:
@@ -178,6 +190,7 @@ __all__ = [
     "Refusal",
     "Request",
     "Steps",
+    "add_fork",
     "approve",
     "check_request",
     "decide",

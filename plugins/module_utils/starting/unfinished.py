@@ -210,8 +210,8 @@ def find_operations(nodes: Seen, cluster: str) -> list[Problem]:
     problems = find_holds(nodes)
     if problems or not restores:
         return problems
-    restore = max(restores.values())
-    backup, until, _time = RestoreName.parse(restore)
+    restore = max(restores.values(), key=lambda name: RestoreName.parse(name).time)
+    backup, until, _time, _fork = RestoreName.parse(restore)
     variables = {"backup_name": backup, "restore_until": until}
     finish = Playbook("restore", {**{name: text for name, text in variables.items() if text}, "stop_cluster": cluster})
     remedies = [Remedy("To finish it", finish), *_advise_to_abandon(Hold("restore", "", "", finish.variables), nodes)]

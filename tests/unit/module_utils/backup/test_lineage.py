@@ -49,3 +49,19 @@ def test_an_unknown_history_is_not_the_old_one():
 
 def test_a_promotion_is_not_called_a_restore_that_is_repeated():
     assert progress.check_latest_is_meant({"es5/database": {"history": PROMOTION}}, OWN, "20261218T000000Z") is None
+
+
+@pytest.mark.parametrize("history", ["promotion-900@20261230T120000Z", "log~900@900@20261219T010000Z"])
+def test_a_wrong_clock_does_not_make_a_backup_of_a_discarded_history_the_latest(history, monkeypatch):
+    monkeypatch.setitem(HISTORIES, OWN, history)
+    assert f"backup_name={OWN}" in str(check(STRAY, [OWN, STRAY], history).remedies[0])
+    assert check(STRAY, [STRAY], history) is None
+
+
+def test_a_restore_that_names_its_position_is_continued_and_not_repeated():
+    name = "b~900@880@20261219T010000Z"
+    nodes = {"es1": {"history": name, "restore": name}, "es2": {"restore": "b~900@890@20261218T010000Z"}}
+    assert progress.find_unfinished_backup(nodes, "900") == "b"
+    assert progress.decide(nodes, "b~900", "", again=False, is_clone=False)["history"] == name
+    done = progress.decide({"es1": {"history": name}}, "b~900", "", again=False, is_clone=False)
+    assert done.text.startswith("backup b up to 900 was restored at 20261219T010000Z")

@@ -269,6 +269,23 @@ def test_a_time_of_a_lost_history_is_refused(machine: Machine, forked: tuple[Pat
     assert list_streams(machine.derive(at(3))) == ["common"] * 2
 
 
+@pytest.mark.parametrize("clock", ["1101", "1301"])
+def test_a_restore_is_found_by_its_position_whatever_the_clocks_said(
+    machine: Machine, forked: tuple[Path, Path, Path], clock: str
+) -> None:
+    machine.give(forked[2], of_history=f"log~x@{read_checkpoint(forked[0], 'writer')}@20261218T{clock}00Z")
+    with pytest.raises(ServiceError, match="a restore has replaced it"):
+        machine.choose(at(7))
+    assert machine.list_spans() == [f"{at(1)[:19]}Z to {at(4)[:19]}Z", f"{at(71)[:19]}Z to {at(75)[:19]}Z"]
+
+
+def test_an_ordinary_election_at_the_time_in_the_name_of_a_restore_hides_nothing(
+    machine: Machine, forked: tuple[Path, Path, Path]
+) -> None:
+    machine.give(forked[2], of_history=f"log~x@{read_checkpoint(forked[2], 'writer')}@20261218T120100Z")
+    assert list_streams(machine.derive(at(7))) == ["common"] * 4
+
+
 def test_a_backup_of_another_history_is_no_base(machine: Machine, forked: tuple[Path, Path, Path]) -> None:
     machine.back_up(forked[1])
     machine.give(forked[2], of_history=RESTORED)
@@ -378,21 +395,22 @@ def test_a_redaction_is_not_undone(machine: Machine) -> None:
     assert "db/chunk-000001.000001" in machine.derive(BEFORE_DELETIONS["26.1.0"]).files
 
 
+@pytest.mark.parametrize("history", [RESTORED, "log~x@{fork}@20261219T120100Z"])
 @pytest.mark.parametrize("steps_back", [False, True])
 def test_a_discarded_log_whose_clock_was_ahead_is_not_chosen(
-    machine: Machine, tmp_path: Path, steps_back: bool
+    machine: Machine, tmp_path: Path, steps_back: bool, history: str
 ) -> None:
     old = logs.Writer(tmp_path / "old")
     old.elect()
     new = old.fork(tmp_path / "new")
     new.time = NOON + 70 * SECOND
-    new.elect()
+    fork = new.elect()
     written = [new.write(b"new") for _count in range(4)]
     for second in (72.5, 9000, 20 if steps_back else 9001, 9002, 9003, 9004):
         old.time = NOON + int(second * SECOND)
         old.write(b"old")
     machine.give(old.close(), "before-restore-20261218T120100Z")
-    machine.give(new.close(), of_history=RESTORED)
+    machine.give(new.close(), of_history=history.format(fork=fork))
     missed = Machine(tmp_path / "es2")
     missed.give(old.directory)
     for until in (written[2], at(72.7)):
