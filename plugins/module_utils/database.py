@@ -24,6 +24,7 @@ INDEX_MAP = "indexmap"
 NOTES = "last-"
 LAST_BACKUP, LAST_SCAVENGE = f"{NOTES}backup", f"{NOTES}scavenge"
 LAST_VERIFICATION, VERIFIED_FILES = f"{NOTES}verification", f"{NOTES}verification-files"
+SCAVENGED_CHUNKS = f"{LAST_SCAVENGE}-chunks"  # see cuts/scavenged.py
 # Files there that say where the data were before a move, and which history they have (starting/last_data.py).
 FORMER, MARK = "moved-from", "log-history"
 # Directories there that only root may read: a copy on its way into its place, and the data that were there before.
@@ -55,7 +56,7 @@ LOG_DIRECTORY = re.compile(r"kontroller(?:-retired-[\dTZ_:.-]+)?|kurrent\.ddb\.t
 _LOCAL_FILE = re.compile(r"tag\.chk|(?:eventstore|kurrent)\.sock")
 OUR_FILE = re.compile(
     rf"{NOTES}(?:backup(?:-disk)?|scavenge|sent|proof(?:-failed)?|run-[a-z]+)|{FORMER}|{MARK}|(?:backup|exchange)\.json"
-    rf"|{LAST_VERIFICATION}|{VERIFIED_FILES}"
+    rf"|{LAST_VERIFICATION}|{VERIFIED_FILES}|{SCAVENGED_CHUNKS}"
 )
 # A node copies an index that it calls corrupt to index-backup-TIME.
 _DIRECTORY = re.compile(rf"index|index-backup-[\d_.-]+|{INDEX_DIRECTORY.pattern}|(?:{re.escape(COPY)}|{ASIDE}){_TIME}")
@@ -199,6 +200,7 @@ __all__ = [
     "NOTES",
     "OUR_FILE",
     "PROPOSAL",
+    "SCAVENGED_CHUNKS",
     "TRUNCATE",
     "VERIFIED_FILES",
     "WRITER",

@@ -11,6 +11,7 @@ from __future__ import annotations
 import bisect
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.scavenged import read_position
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import Chunk, read_ends
 
 if t.TYPE_CHECKING:
@@ -46,7 +47,8 @@ def find_safe_start(donor: Log) -> int | None:
     """Return the position from which on a cut misses only events that were hidden before it; None if there is none.
 
     From 22.10 on, a scavenge decides by the log up to its scavenge point, which ends a chunk. Earlier servers decide by
-    their index, and leave no such trace. A node that copies the log can have scavenged chunks, and not yet their point.
+    their index, so only the note of es_scavenge tells. A node that copies the log can have scavenged chunks, and not
+    yet their point.
     """
     if donor.lacks_chunks:  # which may have a later point
         return None
@@ -54,7 +56,7 @@ def find_safe_start(donor: Log) -> int | None:
         if point := donor.read_scavenge_point(chunk):
             return point.end
         if chunk.is_scavenged:
-            return None
+            return read_position(donor)
     return 0
 
 

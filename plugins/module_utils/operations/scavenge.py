@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import time
 import typing as t
 from pathlib import Path
@@ -12,11 +13,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import meter, s
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import scavenge
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining, scavenged
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import LAST_SCAVENGE
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
+    EventStoreError,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.verifying import Verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.stopping import exclusive
 
 REFUSED = "not scavenged"
@@ -49,6 +57,10 @@ class Machine:
 
     def note_end(self) -> None:
         store.note(self._params["data"], LAST_SCAVENGE, "", time.time())
+        with contextlib.suppress(EventStoreError, OSError):  # without this note, restore_until uses a backup
+            log = Log(Path(self._params["data"]))
+            if joining.find_safe_start(log) is None:
+                scavenged.note_position(log, self.stops.read_leaders_end)
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None = None) -> dict[str, t.Any]:

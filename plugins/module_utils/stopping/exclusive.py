@@ -93,6 +93,14 @@ class Exclusive:
         if not waited.ok:
             raise ServiceError.of(self._report_stale(*waited.last))
 
+    def read_leaders_end(self) -> int | None:
+        """Return where the leader's log ends: 0 in a cluster of one, and None if it is not known."""
+        cluster = self._peers.sweep()
+        if cluster.single:
+            return 0
+        leader = cluster.master.own if cluster.master and cluster.has_quorum else None
+        return leader.writer_checkpoint if leader and leader.writer_checkpoint >= 0 else None
+
     def _report_stale(self, cluster: view.ClusterView, node: view.ServerView) -> Problem:
         text = f"{self._refused}: within {CATCH_UP_S:g} s this read-only replica did not get the leader's log"
         remedies = [Remedy("To see why", Playbook("status"))]

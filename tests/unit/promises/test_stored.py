@@ -15,15 +15,18 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, exchange, listing, mounts, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.checks import preflight
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.joining import find_safe_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record as verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.verifying import parse_progress
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import moving, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan import in_use
 from ansible_collections.eventstore.cluster.plugins.module_utils.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data, replacement, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.software import installed
@@ -37,7 +40,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.windows import 
 from es_manager import jobs
 from es_manager.state import State
 from lab.node.log import FileLog
-from tests.doubles.logs import Writer
+from tests.doubles.logs import Writer, unpack
 
 STORED = Path(__file__).parent / "stored"
 BOOT = "00000000-0000-4000-8000-000000000000"
@@ -275,6 +278,16 @@ def open_verified_files(path: Path) -> None:
     assert (progress.began, len(progress.files)) == (0, 12)
 
 
+def open_scavenged_chunks(path: Path) -> None:
+    shutil.copytree(unpack("3.4.0") / "later/db", path.parent, dirs_exist_ok=True)
+    assert find_safe_start(Log(path.parent)) == 398171
+
+
+def test_the_name_of_a_restore_has_its_position() -> None:
+    history = last_data.read_mark(str(STORED / "2.5.0/restored")).history
+    assert RestoreName.parse(history) == ("", "2026-12-18T14:05:00Z", "20261218T141000Z", 399640)
+
+
 # The end of a path -> what opens it. The other files are read together with one of these.
 OPENED: dict[str, t.Callable[[Path], None]] = {
     ".service": open_unit,
@@ -305,6 +318,7 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
     "fence.json": open_fence,
     "last-verification": open_verification,
     "last-verification-files": open_verified_files,
+    "last-scavenge-chunks": open_scavenged_chunks,
     "nssm.json": open_nssm_values,
     **dict.fromkeys((".due", ".verified", ".sent", ".failed"), open_backup_notes),
 }
@@ -312,6 +326,7 @@ TOGETHER = ("ballot.chk", "chaser.chk", "epoch.chk", "events.log", "chunk-000000
 FILES = sorted(path for path in STORED.rglob("*") if path.is_file() and path.name not in TOGETHER)
 FILES = [path for path in FILES if "2.3.0-recovery" not in path.parts]  # see test_stored_recovery.py
 FILES = [path for path in FILES if STORED / "2.4.0/backups" not in path.parents]  # see test_stored_backups.py
+FILES.remove(STORED / "2.5.0/restored/log-history")  # has its own test
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: str(path.relative_to(STORED)))

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Records how far the log had grown when its chunks were scavenged, which servers before 22.10 do not.
+
+No record after that position has caused an event to be removed, so a restore to a later point can keep these chunks.
+The note identifies them by a digest, and is void as soon as another scavenge or a repair replaces one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, SCAVENGED_CHUNKS
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import read_ends
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
+
+
+def note_position(log: Log, ask_leader: t.Callable[[], int | None]) -> None:
+    """Write the note, unless the end of the leader's log is unknown.
+
+    A node that is catching up receives chunks that the leader has scavenged by its own, longer log. Both ends are read
+    after the digest, so that they also cover a scavenge that is still running.
+    """
+    digest, leaders_end = _digest(log), ask_leader()
+    if leaders_end is not None:
+        position = max(leaders_end, Log(log.directory).end)
+        record.write_note(log.directory, SCAVENGED_CHUNKS, {"position": position, "digest": digest})
+
+
+def read_position(log: Log) -> int | None:
+    """Return the position in the note if it describes this log. The note stays in place when data are set aside."""
+    directory = log.directory.parent if log.directory.name.startswith(ASIDE) else log.directory
+    with contextlib.suppress(FormatError, OSError, KeyError, TypeError):
+        note = parse_json(record.read_note(directory, SCAVENGED_CHUNKS))
+        if note["format"] == record.FORMAT and isinstance(note["position"], int) and note["digest"] == _digest(log):
+            return note["position"]
+    return None
+
+
+def _digest(log: Log) -> str:
+    return hashlib.sha256(b"".join(read_ends(chunk) for chunk in log.chunks if chunk.is_scavenged)).hexdigest()
+
+
+__all__ = ["note_position", "read_position"]
