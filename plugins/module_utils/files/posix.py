@@ -120,10 +120,7 @@ def _replace(module: AnsibleModule, file: Desired) -> dict[str, t.Any]:
     elif wanted["mode"] is None and is_new:
         wanted["mode"] = "0644"
     if file.has_secret and wanted["group"] is None:
-        wanted["group"] = _choose_reader_group(file.path)
-        loses_readers = is_new or (not file.had_secret and os.stat(file.path).st_mode & stat.S_IROTH)
-        if wanted["group"] in _ROOT and loses_readers and not module.params.get("mode"):
-            wanted["group"] = _find_server_group(file.data_directory)
+        wanted["group"] = _choose_secret_group(module, file, is_new=is_new)
     if wanted["mode"] == "o-rwx" and not module.params.get("mode"):
         wanted["mode"] = _choose_secret_mode(module, file, wanted["group"])
     attributes: dict[str, t.Any] = {}
@@ -154,6 +151,14 @@ def _choose_secret_mode(module: AnsibleModule, file: Desired, new_group: str | N
         return "o-wx"
     module.warn(f"{file.path} now contains a secret, so a server of another account can no longer read it. {advice}")
     return "o-rwx"
+
+
+def _choose_secret_group(module: AnsibleModule, file: Desired, *, is_new: bool) -> str | None:
+    group = _choose_reader_group(file.path)
+    loses_readers = is_new or (not file.had_secret and os.stat(file.path).st_mode & stat.S_IROTH)
+    if group in _ROOT and loses_readers and not module.params.get("mode"):
+        return _find_server_group(file.data_directory)
+    return group
 
 
 def _choose_reader_group(path: str) -> str | None:
