@@ -9,7 +9,7 @@
 #   -e restore_until=<point>         keeps what was written before this time, with its zone, or position; backup_name is then optional
 #   -e stop_cluster=<cluster name>   required to restore the whole cluster
 #   -e restore_again=<cluster name>  required to restore the same backup once more after its restore has finished
-#   -e restore_discard=<cluster name>  deletes the old data first on hosts where the backup does not fit beside them
+#   -e restore_discard=<cluster name>  deletes the old data, or only their index, on hosts that lack the space
 #   -e lost=<hosts>                  machines that never return; they are left out
 # With --limit it restores one node, if the others have quorum.
 - name: Check the plan

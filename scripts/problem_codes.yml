@@ -1886,10 +1886,11 @@ codes:
   restore-space:
     severity: [refusal]
     meaning: >-
-      The files that a node needs for the restore do not fit beside its old data.
+      The files that a node needs for the restore, or its rebuilt index, do not fit beside its old data. Without
+      OpenSSH, the controller needs space for the transferred files too.
     remedy: >-
-      Add space, or remove old `before-restore` directories. With `backup_name`, `restore_discard` deletes the old data
-      first.
+      Add space, or remove old `before-restore` directories. `restore_discard` deletes the old index or, with
+      `backup_name`, all old data first.
   restore-undone:
     severity: [refusal]
     meaning: >-

@@ -20,11 +20,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result, Spec, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.restoring import CONTROLLER, Restore, StepFailed
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.restoring import (
+    CONTROLLER,
+    CORRUPT,
+    Restore,
+    StepFailed,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 PLANNING = ("look", "decide", "survey", "download", "describe", "measure", "approve")
-STEPS = (*PLANNING, "stage", "relay", "receive", "discard", "replace", "finish")
+STEPS = (*PLANNING, "stage", "relay", "receive", "abandon", "discard", "replace", "finish")
 _TEXTS = ("source", "backup", "copy", "confirmed", "again", "discard", "clone_of", "list", "receive", "fetch", "report")
 _OLD_DATA = "Delete before-restore-TIME before the next scavenge: its hard links keep every replaced chunk on the disk."
 _REQUEST: Spec = {"until": {"type": "str"}, **{name: {"type": "str", "default": ""} for name in _TEXTS}}
@@ -75,7 +80,7 @@ class ActionModule(Action):
     def _look(self) -> None:
         """List this host's backups, and check that its nodes would keep restored data."""
         restore, staged = self._restore, {}
-        for what in ("survey", "blueprint", "errors", "loss", "costs", "choice"):  # a clone plans twice
+        for what in ("survey", "blueprint", "errors", "loss", "costs", "choice", "refusal"):  # a clone plans twice
             for host in (self.target, CONTROLLER):
                 restore.note(what, None, host)
         task.read_point(restore.asked if self._is_first else {"until": None})
@@ -224,10 +229,11 @@ class ActionModule(Action):
     def _measure(self) -> Result:
         """Work out what the restore costs each node of this host."""
         restore, found = self._restore, {}
-        sources = list(restore.recall("blueprint").items())
+        sources = list(restore.sources.items())
         for node in restore.nodes:
             if sources and (cost := restore.run_delta(node, *sources[0], check=True).get("cost")):
                 found[restore.name(node)] = cost
+                restore.require_relay_space(cost["transfer"])
             elif self._is_windows and self._request.is_dry_run and restore.decision["previews"] and self._has_backup:
                 restore.run_on(node, "copied", fetch=restore.fetch)
         if restore.asked["clone_of"]:
@@ -243,7 +249,7 @@ class ActionModule(Action):
             remedies = [Remedy("To list the backups", Playbook("backups"))]
             remedies += [] if restore.decision["backup"] else [Remedy("To repair the nodes first", Playbook("repair"))]
             text = "\n".join([f"{request.refused} No usable source was found:", *errors])
-            raise ServiceError(text, codes=["restore-corrupt"], remedies=remedies)
+            raise ServiceError(text, codes=[CORRUPT], remedies=remedies)
         choice: Result = next(iter(restore.recall("choice").values()), {})
         loss: Result = next(iter(restore.recall("loss").values()), {})
         if not restore.asked["copy"]:
@@ -257,16 +263,16 @@ class ActionModule(Action):
         ]
         is_backed_up, offsite = bool(restore.decision["backup"]), restore.decision.get("offsite", "")
         discards = deciding.approve(request, lines, work, is_backed_up=is_backed_up, offsite=offsite)
-        restore.note("discards", discards, CONTROLLER)
+        restore.note("discards", discards._asdict(), CONTROLLER)
         history = deciding.add_fork(t.cast("deciding.Steps", restore.decision), work)
         restore.note("decision", {**restore.decision, "history": history}, CONTROLLER)
         lines += deciding.format_discards(discards)
         self._show(lines)
         offer = choice.get("offer")
-        advice = self._advise(told["shared"], offer, keeps_old=len(discards) < len(work))
+        advice = self._advise(told["shared"], offer, keeps_old=len(discards.data) < len(work))
         outcome = {"title": "Clone" if request.clone_of else "Restore", "facts": told["lines"], "to_do": advice}
         worker = self._choose_worker(offer)
-        return {"lines": lines, "outcome": outcome, "offer": offer, "discards": discards, "worker": worker}
+        return {"lines": lines, "outcome": outcome, "offer": offer, "discards": discards.data, "worker": worker}
 
     def _advise(self, shared: int | None, offer: Result | None, *, keeps_old: bool) -> list[str]:
         """List what the operator has to do afterwards."""
@@ -315,21 +321,47 @@ class ActionModule(Action):
         return self.target in self._restore.decision["having"] or self._restore.is_fetched
 
     @property
-    def _discards(self) -> bool:
-        return self.target in self._restore.recall("discards").get(CONTROLLER, ())
+    def _discards(self) -> deciding.Discards:
+        return deciding.Discards(**self._restore.recall("discards")[CONTROLLER])
 
     def _stage(self, *, is_relayed: bool = False) -> Result:
         """Stage the new files while the nodes run. Windows gets a whole backup, by way of the controller."""
         restore = self._restore
         if not self._is_windows:
-            return {"changed": True, "waits": not restore.stage(only_kept=self._discards, is_relayed=is_relayed)}
+            return {"changed": True, "waits": not self._stage_delta(is_relayed=is_relayed)}
         waits = not (is_relayed or self._has_backup)
         for node in () if waits else restore.nodes:
             restore.run_on(node, "copied", fetch=restore.fetch)
         return {"changed": not waits, "waits": waits}
 
+    def _stage_delta(self, *, is_relayed: bool) -> bool:
+        """Return whether all files are staged. A refusal is left to the step abandon, so that all hosts clean up."""
+        restore = self._restore
+        try:
+            return restore.stage(only_kept=self.target in self._discards.data, is_relayed=is_relayed)
+        except (ServiceError, StepFailed) as error:
+            result = error.result if isinstance(error, StepFailed) else error.facts()
+            if restore.decision["is_begun"] or not {CORRUPT, costs.NO_SPACE}.intersection(result.get("codes", ())):
+                raise
+            restore.note("refusal", {key: result[key] for key in ("msg", "codes", "remedies") if key in result})
+            return False
+
+    def _abandon(self) -> Result | None:
+        """Remove the staged files and fail, if any host has refused."""
+        restore = self._restore
+        refusal = next(iter(restore.recall("refusal").values()), None)
+        if refusal is None:
+            return None
+        for node in restore.nodes:
+            restore.run_on(node, "copied", delta={"abandon": True})
+        if self._is_first:
+            gate.remove_scratch(restore.relay_directory)
+        return {**refusal, "failed": True}
+
     def _relay(self) -> None:
         restore = self._restore
+        if restore.recall("refusal"):
+            return
         if not self._is_windows:
             restore.relay()
         elif self.target == restore.decision["having"][0]:
@@ -337,7 +369,7 @@ class ActionModule(Action):
             restore.run_on(any_node, "fetched", fetch=restore.fetch)
 
     def _receive(self) -> Result:
-        return self._stage(is_relayed=True)
+        return {} if self._restore.recall("refusal") else self._stage(is_relayed=True)
 
     def _discard(self) -> Result:
         show(f"{self.target}: deleting the old data, then copying the backup")
@@ -346,6 +378,10 @@ class ActionModule(Action):
 
     def _replace(self) -> Result:
         how: Result = {"outvote": bool(self._request.lost), "delta": self._own_step}
+        # A run that only finishes the exchange has not measured the disks.
+        is_unmeasured = self._request.discard and not self._restore.decision["stages"]
+        if how["delta"] and (is_unmeasured or self.target in self._discards.indexes):
+            how["delta"]["discard_index"] = True
         results = [self._restore.run_on(node, "restored", **how) for node in self._restore.nodes]
         return {"changed": any(result["changed"] for result in results)}
 

@@ -34,6 +34,7 @@ options:
       stage: Prepares the new files while the nodes run.
       relay: Copies files to the controller for hosts that have no OpenSSH stream.
       receive: Stages the relayed files.
+      abandon: Removes the staged files and fails, if a host has found corruption or too little space.
       discard: Deletes the old data of stopped nodes, and then stages the files that did not fit.
       replace: Exchanges the files of stopped nodes.
       finish: Records the end of the restore.

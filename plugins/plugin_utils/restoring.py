@@ -12,18 +12,22 @@ import zlib
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.blueprint import Blueprint
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.costs import NO_SPACE
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import NO_CRC, Piece
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.meter import Meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.plugin_utils import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.terminal import show
 
 CONTROLLER = ""  # in place of the name of a host
+CORRUPT = "restore-corrupt"
 
 
 class StepFailed(Exception):
@@ -61,6 +65,14 @@ class Restore:
     def decision(self) -> Result:
         """The result of the step decide."""
         return t.cast("Result", self.recall("decision")[CONTROLLER])
+
+    @functools.cached_property
+    def sources(self) -> dict[str, str]:
+        """The blueprints by host, the nearest first. A copy of the backup that has lost its index comes last."""
+        found = self.recall("blueprint")
+        if self.asked["until"] is not None:  # each node can keep its own index
+            return found
+        return dict(sorted(found.items(), key=lambda item: not Blueprint.unpack(item[1]).indexed))
 
     @property
     def is_fetched(self) -> bool:
@@ -117,7 +129,7 @@ class Restore:
     def stage(self, *, only_kept: bool = False, discard: bool = False, is_relayed: bool = False) -> bool:
         """Stage the files of each node. Return False if some must first be relayed through the controller's disk."""
         waiting: dict[str, list[str]] = {}
-        sources, how = self.recall("blueprint"), {"only_kept": only_kept, "discard": discard}
+        sources, how = self.sources, {"only_kept": only_kept, "discard": discard}
         for node in self.nodes:
             for origin, keys in self._stage_node(node, sources, is_relayed, **how).items():
                 waiting[origin] = [*waiting.get(origin, ()), *keys]
@@ -160,9 +172,8 @@ class Restore:
         raise ServiceError(
             f"no intact copy was found of {gate.list_names(corrupt) or 'a file that changed during the copy'}",
             where=self.name(node),
-            hint="The restore has not finished. Use another backup, and check the disk. The files staged so far stay "
-            "in .restore-TIME until the next restore",
-            codes=["restore-corrupt"],
+            hint="Use another backup, and check the disk",
+            codes=[CORRUPT],
             remedies=[Remedy("To list the backups", Playbook("backups"))],
         )
 
@@ -195,6 +206,18 @@ class Restore:
     @property
     def relay_directory(self) -> Path:
         return Path(self.fetch, self.asked["source"], f"{store.UNFINISHED}restore")
+
+    def require_relay_space(self, needed: int) -> None:
+        """Raise ServiceError if so many bytes have to pass through the controller's disk, and do not fit there."""
+        relayed = sum(path.stat().st_size for path in self.relay_directory.rglob("*"))
+        free = LOCAL.measure_space(self.relay_directory).free + relayed
+        if needed > free and all(origin and not transfer.reach(self.action, origin) for origin in self.sources):
+            raise ServiceError(
+                f"{format_byte_size(free)} are free, but without OpenSSH the files need {format_byte_size(needed)}",
+                where=f"{self.fetch} on the controller",
+                hint="Nothing was restored. Add space, or set eventstore_backup_fetch to another disk",
+                codes=[NO_SPACE],
+            )
 
     def _locate_relayed(self, origin: str, pieces: t.Mapping[str, Piece]) -> dict[str, Piece]:
         folder = self.relay_directory / f"{origin}-{zlib.crc32(self.recall('blueprint')[origin].encode()):08x}"
@@ -235,4 +258,4 @@ def _is_intact(source: transfer.Source, piece: Piece, meter: Meter) -> bool:
     return True
 
 
-__all__ = ["CONTROLLER", "Restore", "StepFailed"]
+__all__ = ["CONTROLLER", "CORRUPT", "Restore", "StepFailed"]

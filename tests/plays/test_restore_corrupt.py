@@ -50,3 +50,13 @@ def test_going_back_replaces_only_the_chunk_that_is_known_to_be_corrupt(site: Si
     assert second.stat().st_ino == inode
     require_intact(site, kept)
     assert dropped not in stored(site.nodes[1])
+
+
+def test_a_refusal_on_one_host_leaves_no_staged_files_on_any(site: Site) -> None:
+    arguments, later = back_up(site), write_event(site)
+    (manifest,) = site.folder.glob(f"backups/*/cluster1/{arguments[3].partition('backup_name=')[2]}/backup.json")
+    change_event(manifest.parent / "db")
+    change_event(site.lab / "node2/data")
+    assert "no intact copy was found" in site.refused(RESTORE, *arguments, *CONFIRMED)
+    assert not [*site.lab.rglob(".restore-*"), *site.folder.rglob(".unfinished-*")]
+    assert later in stored(site.nodes[0])

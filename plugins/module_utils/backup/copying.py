@@ -232,28 +232,46 @@ def look_at(backup: Backup, disk: Disk) -> None:
     move_aside.look({part: backup.path / part for part in (DB, INDEX)}, disk)
 
 
-def require_whole(backup: Backup) -> None:
+def require_whole(backup: Backup, *, needs_index: bool = True) -> None:
     """Raise ServiceError if the names, sizes or positions in a backup would keep a node from starting."""
     try:
-        for name, file in backup.files.items():
-            size = (backup.path / name).stat().st_size
-            if size != file.size:
-                raise FormatError(f"{name} has {size} bytes, expected {file.size}")
-        db, index = backup.path / DB, backup.path / INDEX
+        _require_sizes(backup, DB)
+        db = backup.path / DB
         positions = contents.read_positions(db)
         contents.require_positions(positions)
         names = {chunk.name for chunk in contents.log(db, positions[WRITER])}
         excess = sorted({*filter(CHUNK.fullmatch, os.listdir(db))} - names)
         if excess:
             raise FormatError(f"{', '.join(excess)} would stop the start of a node")
-        missing = [name for name in contents.read_index_tables(index) if not (index / name).exists()]
-        if missing:
-            raise FormatError(f"the index has no {', '.join(missing)}")
+        if needs_index:
+            _require_whole_index(backup)
     except (FormatError, OSError) as error:
         text = error.problem if isinstance(error, FormatError) else f"{error.filename}: {error.strerror}"
         raise ServiceError(
             f"the backup is incomplete: {text}", where=str(backup.path), hint="Use another backup"
         ) from None
+
+
+def has_whole_index(backup: Backup) -> bool:
+    """Tell whether all files of a backup's index are there. Otherwise a restored node has to rebuild it."""
+    try:
+        _require_whole_index(backup)
+    except (FormatError, FileNotFoundError):
+        return False
+    return True
+
+
+def _require_whole_index(backup: Backup) -> None:
+    _require_sizes(backup, INDEX)
+    index = backup.path / INDEX
+    if missing := [name for name in contents.read_index_tables(index) if not (index / name).exists()]:
+        raise FormatError(f"the index has no {', '.join(missing)}")
+
+
+def _require_sizes(backup: Backup, part: str) -> None:
+    for name, file in backup.files.items():
+        if name.startswith(f"{part}/") and (size := (backup.path / name).stat().st_size) != file.size:
+            raise FormatError(f"{name} has {size} bytes, expected {file.size}")
 
 
 def require_sound(backup: Backup, *, needs_index: bool = True) -> list[str]:
@@ -353,6 +371,7 @@ __all__ = [
     "estimate_bytes",
     "fill",
     "has_failed",
+    "has_whole_index",
     "is_sound",
     "lock_directory",
     "look_at",

@@ -44,7 +44,7 @@ def receive(backups: store.Store, name: str, command: str) -> store.Backup:
         for part in (copying.DB, copying.INDEX):
             (backup.path / part).mkdir(0o700, exist_ok=True)  # object stores have no empty directories
         try:
-            copying.require_whole(backup)
+            copying.require_whole(backup, needs_index=False)
             corrupt = copying.require_sound(backup, needs_index=False)
         except ServiceError as error:
             raise ServiceError(error.problem, where=WHERE, hint="Nothing was kept. Use another backup") from None

@@ -115,7 +115,9 @@ class _Deriver:
         if self._base:
             base = store.load(self._base.directory.parent)
             names = [f"{DB}/{chunk.path.name}" for chunk in chunks if chunk.path.parent != log.directory]
-            for name in (*names, *(name for name in base.files if name.startswith(f"{INDEX}/"))):
+            if copying.has_whole_index(base):
+                names += [name for name in base.files if name.startswith(f"{INDEX}/")]
+            for name in names:
                 self._share(base, name)
         if not self._donor_backup:
             copying.require_space(self._new.path, sum(chunk.path.stat().st_size for chunk in donated))

@@ -90,11 +90,10 @@ def describe(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 
 
 def describe_backup(backup: store.Backup) -> Blueprint:
-    """Describe a whole backup; raise ServiceError if it is incomplete."""
-    copying.require_whole(backup)
+    """Describe a whole backup; raise ServiceError if its log is incomplete."""
+    copying.require_whole(backup, needs_index=False)
     origin = backup.database or store.identify(backup.path, backup.position)
     found = Blueprint(backup.name, backup.cluster, backup.version, origin, {}, keys=keys.find_needed(backup))
-    found.indexed = index.read_reach(backup.path / INDEX)
     last_chunk = max(key for key in backup.files if database.CHUNK.search(key))
     for key, file in backup.files.items():
         if key.endswith(".chk") and file.size == 8:
@@ -102,8 +101,9 @@ def describe_backup(backup: store.Backup) -> Blueprint:
                 raise copying.report_damage(key, backup.path)
             name = os.path.basename(key)
             found.checkpoints[name] = read_checkpoint(backup.path / DB, name) or 0
-        else:
+        elif key.startswith(DB):
             found.pieces[key] = _take(backup, key, is_final=key != last_chunk)
+    _add_index(found, backup)
     return _apply_findings(found, [backup])
 
 
@@ -121,10 +121,14 @@ def describe_cut(new: store.Backup, offer: Offer, sources: t.Iterable[Source]) -
         piece = _take(backup, key) if backup else sample(chunk.path)._replace(is_final=True)
         found.pieces[key] = _shorten(piece, chunk, cut, is_active=is_active) if is_active or chunk.end > cut else piece
     if base:
-        backup = backups[base.directory]
+        _add_index(found, backups[base.directory])
+    return _apply_findings(found, backups.values())
+
+
+def _add_index(found: Blueprint, backup: store.Backup) -> None:
+    if copying.has_whole_index(backup):
         found.pieces |= {key: _take(backup, key) for key in backup.files if key.startswith(f"{INDEX}/")}
         found.indexed = index.read_reach(backup.path / INDEX)
-    return _apply_findings(found, backups.values())
 
 
 def _apply_findings(found: Blueprint, backups: t.Iterable[store.Backup]) -> Blueprint:

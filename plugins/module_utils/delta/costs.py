@@ -51,18 +51,7 @@ Work = t.Mapping[str, t.Mapping[str, Cost]]
 def format_costs(work: Work) -> list[str]:
     """Describe the work of each node in a line."""
     nodes = [item for host in sorted(work) for item in work[host].items()]
-    return [line for node, cost in nodes for line in (_format_cost(node, cost), *_warn_of_rebuild(node, cost))]
-
-
-def _warn_of_rebuild(node: str, cost: Cost) -> list[str]:
-    index = cost["disks"][-1]
-    total = _sum_by_device([cost])[index["device"]]
-    if not 0 <= total["free"] - total["needed"] < cost["rebuild"]:
-        return []
-    return [
-        f"Warning: on {node}, rebuilding the index needs about {format_byte_size(cost['rebuild'])}, more than is free. "
-        f"Add space, or delete {index['path']}/before-restore-* as soon as the node has started"
-    ]
+    return [_format_cost(node, cost) for node, cost in nodes]
 
 
 def _format_cost(node: str, cost: Cost) -> str:
@@ -78,6 +67,21 @@ def list_full_disks(costs: t.Iterable[Cost]) -> list[DiskUse]:
     return [use for use in disks if use["needed"] and use["needed"] + RESERVE_BYTES > use["free"]]
 
 
+def list_full_index_disks(costs: t.Collection[Cost]) -> list[DiskUse]:
+    """List the disks of one host that rebuilding the indexes would fill. Each one's ``needed`` includes the rebuild.
+
+    Its ``old`` counts only the old indexes, unless the new files do not fit either, so that all old data have to go.
+    """
+    found = []
+    for device, total in _sum_by_device(costs).items():
+        own = [cost for cost in costs if cost["disks"][-1]["device"] == device]
+        total["needed"] += (rebuild := sum(cost["rebuild"] for cost in own))
+        if not list_full_disks(costs):
+            total["old"] = sum(cost["disks"][-1]["old"] for cost in own)
+        found += [total] if rebuild and total["needed"] > total["free"] else []
+    return found
+
+
 def _sum_by_device(costs: t.Iterable[Cost]) -> dict[str, DiskUse]:
     disks: dict[str, DiskUse] = {}
     for use in (use for cost in costs for use in cost["disks"]):
@@ -88,9 +92,17 @@ def _sum_by_device(costs: t.Iterable[Cost]) -> dict[str, DiskUse]:
     return disks
 
 
-def fits_alone(full: t.Iterable[DiskUse]) -> bool:
-    """Tell whether the new files would fit once the old ones are deleted."""
-    return all(use["needed"] + RESERVE_BYTES <= use["free"] + use["old"] for use in full)
+def fits_alone(costs: t.Collection[Cost]) -> bool:
+    """Tell whether the new files and the rebuilt indexes of one host would fit once the old ones are deleted."""
+    fit = all(use["needed"] + RESERVE_BYTES <= use["free"] + use["old"] for use in list_full_disks(costs))
+    return fit and all(use["needed"] <= use["free"] + use["old"] for use in list_full_index_disks(costs))
+
+
+def report_rebuild(host: str, use: DiskUse) -> Problem:
+    """Report a disk that a node would fill after its start."""
+    free, needed = map(format_byte_size, (use["free"], use["needed"]))
+    text = f"{use['path']} has {free} free, but with the rebuild of the index the restore needs about {needed}"
+    return Problem(NO_SPACE, text, "Add space, or remove before-restore directories that you no longer need", host)
 
 
 def report_space(host: str, use: DiskUse) -> Problem:
@@ -113,5 +125,7 @@ __all__ = [
     "fits_alone",
     "format_costs",
     "list_full_disks",
+    "list_full_index_disks",
+    "report_rebuild",
     "report_space",
 ]

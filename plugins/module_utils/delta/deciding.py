@@ -68,6 +68,13 @@ class Steps(t.TypedDict):
     replaces: bool
 
 
+class Discards(t.NamedTuple):
+    """The hosts that make room by deleting all their old ``data``, and those that delete only their old ``indexes``."""
+
+    data: list[str]
+    indexes: list[str]
+
+
 def check_request(request: Request, gossip: ClusterFacts | None) -> None:
     """Refuse what is wrong whichever backup is meant."""
     if request.again not in ("", request.cluster):
@@ -149,26 +156,45 @@ def list_equal_offers(chosen: Offer, survey: Survey, unfinished: str) -> list[Of
 
 def approve(
     request: Request, lines: t.Sequence[str], work: costs.Work, *, is_backed_up: bool, offsite: str = ""
-) -> list[str]:
-    """Refuse a restore that does not fit or is not confirmed. Return the hosts that must delete their old data first.
+) -> Discards:
+    """Refuse a restore that does not fit or is not confirmed. Return the hosts that must make room.
 
     ``lines``: the preview. ``is_backed_up``: no file has to come from the old data of a node. ``offsite``: the
     backup that has to be downloaded for a preview.
     """
-    full = {host: disks for host, of_nodes in work.items() if (disks := costs.list_full_disks(of_nodes.values()))}
-    may_discard = (is_backed_up or bool(request.clone_of)) and all(map(costs.fits_alone, full.values()))
-    if full and not (may_discard and request.discard):
-        problems = [costs.report_space(host, use) for host, disks in full.items() for use in disks]
-        discard = Remedy(
-            "To delete the old data first, and keep the nodes down during the copy",
-            Again({"restore_discard": request.cluster}),
-            discards="the old data for good, so that this restore cannot be undone",
-        )
-        heading = f"{request.refused} The new files do not fit beside the old ones."
-        raise Refusal(heading, *([discard] if may_discard else []), problems=problems)
+    discards = _require_space(request, work, is_backed_up=is_backed_up or bool(request.clone_of))
     if not (request.others or request.is_dry_run or request.is_confirmed):
-        raise _ask_to_confirm(request, [*lines, *format_discards(full)], offsite)
-    return list(full)
+        raise _ask_to_confirm(request, [*lines, *format_discards(discards)], offsite)
+    return discards
+
+
+def _require_space(request: Request, work: costs.Work, *, is_backed_up: bool) -> Discards:
+    discards, problems = Discards([], []), list[Problem]()
+    for host, of_nodes in work.items():
+        full = {use["device"]: costs.report_space(host, use) for use in costs.list_full_disks(of_nodes.values())}
+        rebuilds = costs.list_full_index_disks(of_nodes.values())
+        if full or rebuilds:
+            (discards.data if full else discards.indexes).append(host)
+            problems += (full | {use["device"]: costs.report_rebuild(host, use) for use in rebuilds}).values()
+    would_fit = all(costs.fits_alone(of_nodes.values()) for of_nodes in work.values())
+    may_discard = would_fit and (is_backed_up or not discards.data)
+    if not problems or (may_discard and request.discard):
+        return discards
+    heading = f"{request.refused} The new files do not fit beside the old ones."
+    if would_fit and not may_discard:
+        heading += " With the backup_name of a backup from after the point, restore_discard can make room."
+    raise Refusal(heading, *([_offer_discard(request, discards)] if may_discard else []), problems=problems)
+
+
+def _offer_discard(request: Request, discards: Discards) -> Remedy:
+    again = Again({"restore_discard": request.cluster})
+    if not discards.data:
+        return Remedy("To delete the old index", again, discards="that index, so that going forward again rebuilds it")
+    return Remedy(
+        "To delete the old data first, and keep the nodes down during the copy",
+        again,
+        discards="the old data for good, so that this restore cannot be undone",
+    )
 
 
 def _ask_to_confirm(request: Request, lines: t.Sequence[str], offsite: str) -> Refusal:
@@ -181,12 +207,17 @@ def _ask_to_confirm(request: Request, lines: t.Sequence[str], offsite: str) -> R
     return Refusal("\n".join([heading, *lines]), confirm, *preview)
 
 
-def format_discards(hosts: t.Collection[str]) -> list[str]:
-    """Warn of the hosts that delete their old data."""
-    return [f"The old data on {', '.join(hosts)} are DELETED to make room. This cannot be undone"] if hosts else []
+def format_discards(discards: Discards) -> list[str]:
+    """Warn of the hosts that delete their old data or index."""
+    data, indexes = map(", ".join, discards)
+    return [
+        *([f"The old data on {data} are DELETED to make room. This cannot be undone"] if data else []),
+        *([f"The old index on {indexes} is DELETED to make room. The old log stays"] if indexes else []),
+    ]
 
 
 __all__ = [
+    "Discards",
     "Refusal",
     "Request",
     "Steps",

@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta import checking, index, matching
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.delta.costs import Cost, DiskUse
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta.costs import NO_SPACE, Cost, DiskUse
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import NO_CRC, Piece, sample
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, directories, gate
@@ -166,12 +166,7 @@ class Stager:
         if found.is_sealed:
             return
         move_aside.clear(found.data_dirs, found.aside[DB].name, lambda _part, _name: False, LOCAL)
-        with LOCAL.open_directories(found.aside) as aside:
-            for directory in aside.values():  # which stay, as the sign of an unfinished restore
-                # The next epoch may have to outrank the old proposal.
-                names = sorted(set(gate.survey(directory).known) - {database.PROPOSAL}, reverse=True)
-                for name in (name for name in names if "/" not in name):
-                    gate.remove_file(directory / name)
+        delete_old(found, DB, INDEX)
 
     def _keep(self, staging: DataDirectories) -> tuple[matching.Delta, list[str]]:
         """Stage the files that the node has. Return the plan, and the keys of its own index."""
@@ -220,7 +215,8 @@ class Stager:
     def _require_bytes(self, directory: Path, needed: int) -> None:
         try:
             copying.require_space(directory, needed)
-        except ServiceError:
+        except ServiceError as error:
+            error.codes += (NO_SPACE,)
             if self._earlier and not self._earlier.has_begun:
                 self._earlier.drop()
             raise
@@ -266,6 +262,16 @@ class Stager:
             atomic.sync(directory)
         staying = exchange.list_staying_notes(db, blueprint.database)
         found.seal(journal._replace(coming=sorted(coming), staying=staying, shared=delta.shared), blueprint.position)
+
+
+def delete_old(found: exchange.Exchange, *parts: str) -> None:
+    """Delete the files that an exchange has set aside. Their directories stay, as the sign that it has begun."""
+    with LOCAL.open_directories(found.aside) as aside:
+        for part in parts:
+            # The next epoch may have to outrank the old proposal.
+            names = sorted(set(gate.survey(aside[part]).known) - {database.PROPOSAL}, reverse=True)
+            for name in (name for name in names if "/" not in name):
+                gate.remove_file(aside[part] / name)
 
 
 def keep_filter(found: exchange.Exchange) -> None:
@@ -370,4 +376,4 @@ def _sum_sizes(pieces: t.Mapping[str, Piece], part: str) -> int:
     return sum(piece.size for key, piece in pieces.items() if key.startswith(part))
 
 
-__all__ = ["Staged", "Stager", "keep_filter"]
+__all__ = ["Staged", "Stager", "delete_old", "keep_filter"]

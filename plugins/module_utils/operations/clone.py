@@ -62,7 +62,7 @@ def make(
             remedies=[Remedy("To deploy the cluster first", Playbook("site"), Again())],
         )
     backups.create()
-    copying.require_whole(source)
+    copying.require_whole(source, needs_index=False)
     copying.require_sound(source, needs_index=False)
     backups.clear()
     for entry in backups.all():

@@ -191,6 +191,8 @@ def _run_delta(target: Target, *, check: bool) -> dict[str, t.Any]:
         return {"changed": False}
     if params["state"] == "restored":
         return {"changed": True, **({} if check else _put_staged(target))}
+    if delta.get("abandon"):
+        return {"changed": _abandon(target)}
     wanted = blueprint.Blueprint.unpack(delta["blueprint"])
     time, _dash, node = wanted.name.partition("-")
     backup = store.Backup(wanted.cluster, node, wanted.version, time, corrupt=wanted.suspects)
@@ -207,6 +209,15 @@ def _run_delta(target: Target, *, check: bool) -> dict[str, t.Any]:
             _note_beginning(params, LOCAL)
             stager.discard_old()
         return {"changed": True, "progress": stager.stage(params["history"] or "", only_kept=delta["only_kept"])}
+
+
+def _abandon(target: Target) -> bool:
+    """Remove the staged files of a refused restore, and return whether there were any."""
+    with LOCAL.lock(Path(target.params["data"]), move_aside.BUSY):
+        unused = [found for found in exchange.find_all(target.data_dirs) if not (found.has_begun or found.has_arrived)]
+        for found in unused:
+            found.drop()
+    return bool(unused)
 
 
 def _put_staged(target: Target) -> dict[str, t.Any]:
@@ -234,7 +245,7 @@ def _restore(target: Target, backup: store.Backup, *, check: bool) -> dict[str, 
     if is_done or (only_copies and _find_sealed(target, backup)):
         return {"changed": False, **({} if only_copies or check else {"previous": ""})}
     if check:
-        copying.require_whole(backup)
+        copying.require_whole(backup, needs_index=disk is not LOCAL)
         return {"changed": True}
     with disk.lock(Path(params["data"]), move_aside.BUSY):
         restoring.look(target.data_dirs, backup, disk)  # another run may have ended just now
@@ -295,6 +306,8 @@ def put(found: exchange.Exchange, params: t.Mapping[str, t.Any], disk: Disk) -> 
     if not found.has_arrived:
         staging.keep_filter(found)
         found.swap()
+    if (params.get("delta") or {}).get("discard_index"):
+        staging.delete_old(found, copying.INDEX)
     if name:
         mark = last_data.make_mark(name, params["version"])
         if params["outvote"]:

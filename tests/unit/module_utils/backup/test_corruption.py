@@ -229,9 +229,10 @@ def test_the_log_is_backed_up_if_the_map_names_a_missing_table(node: Node, name:
     assert ((made.path / CHUNK).read_bytes(), os.listdir(made.path / "index")) == (node.locate(CHUNK).read_bytes(), [])
 
 
-def test_a_download_with_an_intact_log_and_a_corrupt_index_is_kept(node: Node, tmp_path: Path) -> None:
+@pytest.mark.parametrize("fault", [flip, Path.unlink])
+def test_a_download_with_an_intact_log_and_a_corrupt_index_is_kept(node: Node, tmp_path: Path, fault) -> None:
     made = Path(node.back_up()["directory"])
-    flip(made.rename(tmp_path / "sent") / "index" / TABLE)
+    fault(made.rename(tmp_path / "sent") / "index" / TABLE)
     receiving.receive(node.backups, made.name, f'cp -aT {tmp_path}/sent "$BACKUP"')
     assert node.list_damage() == [[f"index/{TABLE}"]]
 

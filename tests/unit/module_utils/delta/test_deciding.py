@@ -20,9 +20,9 @@ def gossip(can_lose: int, *, has_quorum: bool = True) -> t.Any:
     return {"members": [{"host": "es1", "in_sync": True}], "has_quorum": has_quorum, "can_lose": can_lose}
 
 
-def work(free: float, old: float = 0, nodes: str = "a") -> t.Any:
+def work(free: float, old: float = 0, nodes: str = "a", rebuild: int = 0) -> t.Any:
     disk = costs.DiskUse(path="/data", device="1", free=int(free * GIB), needed=GIB, old=int(old * GIB), abandoned=0)
-    return {"es1": {node: {"disks": [disk]} for node in nodes}}
+    return {"es1": {node: {"disks": [disk], "rebuild": rebuild * GIB, "position": 900} for node in nodes}}
 
 
 @pytest.mark.parametrize(
@@ -63,7 +63,7 @@ def test_what_is_left_of_a_restore(nodes: t.Any, staged: t.Any, steps: tuple[str
 
 @pytest.mark.parametrize("typed", ["", "true", "order"])
 def test_only_a_dry_run_needs_no_confirmation(typed: str) -> None:
-    assert deciding.approve(Request("orders", is_dry_run=True), [], work(2), is_backed_up=True) == []
+    assert deciding.approve(Request("orders", is_dry_run=True), [], work(2), is_backed_up=True) == ([], [])
     with pytest.raises(Refusal, match=r"replaces all data of orders.*\nDropped: 3"):
         deciding.approve(Request("orders", confirmed=typed), ["Dropped: 3"], work(2), is_backed_up=True)
 
@@ -76,6 +76,10 @@ def test_only_a_dry_run_needs_no_confirmation(typed: str) -> None:
         (work(2, 0, "ab"), "", True, 0),
         (work(1, 0.2), "orders", True, 0),
         (work(1, 1), "orders", False, 0),
+        (work(2, 2, rebuild=2), "", False, 1),
+        (work(2, 0.5, rebuild=2), "orders", True, 0),
+        (work(1, 1, rebuild=2), "orders", True, 0),
+        (work(3, 0, "ab", rebuild=1), "", True, 0),
     ],
 )
 def test_what_does_not_fit_is_refused(needs, discard: str, is_backed_up: bool, remedies: int, is_dry_run: bool) -> None:
@@ -88,7 +92,7 @@ def test_what_does_not_fit_is_refused(needs, discard: str, is_backed_up: bool, r
 
 @pytest.mark.parametrize(("free", "hosts"), [(1, ["es1"]), (2, [])])
 def test_old_data_are_discarded_only_where_necessary(free: int, hosts: list[str]) -> None:
-    assert deciding.approve(CONFIRMED._replace(discard="orders"), [], work(free, 1), is_backed_up=True) == hosts
+    assert deciding.approve(CONFIRMED._replace(discard="orders"), [], work(free, 1), is_backed_up=True) == (hosts, [])
 
 
 def test_old_servers_open_each_chunk_five_times(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -100,10 +104,20 @@ def test_old_servers_open_each_chunk_five_times(monkeypatch: pytest.MonkeyPatch)
 
 def test_a_clone_to_a_time_may_discard_because_it_needs_no_old_file() -> None:
     request = CONFIRMED._replace(discard="orders", clone_of="shop", until="5")
-    assert deciding.approve(request, [], work(1, 1), is_backed_up=False) == ["es1"]
+    assert deciding.approve(request, [], work(1, 1), is_backed_up=False) == (["es1"], [])
 
 
 def test_an_unconfirmed_run_offers_to_preview_an_offsite_backup() -> None:
     with pytest.raises(Refusal) as raised:
         deciding.approve(Request("orders", until="5"), [], {}, is_backed_up=False, offsite="b")
     assert "backup_name=b" in str(raised.value.remedies[-1])
+
+
+def test_only_the_old_index_is_discarded_if_only_its_rebuild_does_not_fit() -> None:
+    discards = deciding.approve(CONFIRMED._replace(discard="orders"), [], work(2, 2, rebuild=2), is_backed_up=False)
+    assert (discards.data, discards.indexes) == ([], ["es1"])
+
+
+def test_only_a_new_restore_gets_its_position() -> None:
+    new, begun = (deciding.decide(CONFIRMED, "b", {"1": node}, {}, NOW) for node in (OLD, HALF))
+    assert [deciding.add_fork(steps, work(2)) for steps in (new, begun)] == [f"b@900@{NOW}", BEGUN]

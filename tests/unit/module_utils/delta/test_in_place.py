@@ -370,13 +370,48 @@ def test_the_space_of_an_abandoned_copy_counts_as_free(host: Host, monkeypatch: 
     assert costs.list_full_disks([host.run("copied", check=True, blueprint=packed)["cost"]]) == []
 
 
-def test_the_preview_warns_if_a_rebuilt_index_may_not_fit(host: Host) -> None:
+def test_the_old_index_can_make_room_for_a_rebuilt_one(host: Host) -> None:
     host.give(real("26.1.0", "scavenged"))
     host.back_up(real("26.1.0", "after"))
-    cost = host.run("copied", check=True, blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])["cost"]
-    assert len(costs.format_costs({"es1": {"es1/database": cost}})) == 1
+    before, packed = read_log(host.db), host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"]
+    cost = host.run("copied", check=True, blueprint=packed)["cost"]
+    assert not costs.list_full_index_disks([cost])
     cost["disks"][1] |= {"device": "other", "free": 100}
-    assert "rebuilding the index" in costs.format_costs({"es1": {"es1/database": cost}})[1]
+    assert costs.list_full_index_disks([cost])
+    host.run("copied", blueprint=packed)
+    aside = Path(host.run("restored", discard_index=True)["previous"])
+    assert not [path for path in (host.db / "index" / aside.name).iterdir() if path.is_file()]
+    assert read_log(aside) == before
+    host.history = "log~2@20280101T000000Z"
+    last = list(Log(aside).read_events())[-1]
+    host.restore(format_time(last.time))
+    assert read_checkpoint(host.db, "writer") == last.position
+
+
+@pytest.mark.parametrize("has_begun", [False, True])
+def test_staged_files_are_abandoned_unless_the_exchange_has_begun(host: Host, has_begun: bool) -> None:
+    host.give(real("26.1.0", "after"))
+    names = sorted(host.db.rglob("*"))
+    host.run("copied", blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])
+    if has_begun:
+        (found,) = exchange.find_all(move_aside.locate_data_directories(str(host.db), "index"))
+        found.aside["db"].mkdir()
+        (host.db / "writer.chk").rename(found.aside["db"] / "writer.chk")
+        names = sorted(host.db.rglob("*"))
+    host.run("copied", abandon=True)
+    assert sorted(host.db.rglob("*")) == names
+
+
+@pytest.mark.parametrize("until", [None, BEFORE_DELETIONS["26.1.0"]])
+@pytest.mark.parametrize("fault", [Path.unlink, lambda path: os.truncate(path, 9)], ids=["missing", "short"])
+def test_a_backup_with_an_incomplete_index_is_restored_without_it(host: Host, fault: t.Any, until: t.Any) -> None:
+    host.db.mkdir()
+    backup = host.back_up(real("26.1.0", "before"))
+    host.back_up(real("26.1.0", "after"))
+    fault(min(backup.path.glob("index/*-*")))
+    host.restore(until, "" if until else backup.name)
+    assert read_checkpoint(host.db, "writer") >= backup.position
+    assert read_index(host.db) == (-1, [])
 
 
 def test_old_data_do_not_pass_for_restored_ones_after_two_kills(host: Host) -> None:

@@ -1,0 +1,12 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+minor_changes:
+  - restore - ``restore_until`` and the failback of ``promote`` keep the scavenged chunks and the index of servers before 22.10, and need no backup,
+    once ``scavenge`` or its timer has run with this release.
+  - restore - ``restore_discard`` deletes only the old index if that makes enough room.
+bugfixes:
+  - es_config - a file that gets its first secret stays readable for the account that owns the data directory.
+  - promote - the events that only the old site has are also counted after an interrupted failback, after ``start_empty``, and with a wrong clock.
+  - restore - after a clock jump, neither ``restore_until`` nor ``backup_name=latest`` selects a discarded history.
+  - restore - a run is refused before it copies anything if the rebuilt index would fill a disk, or if relayed files do not fit on the controller.
+  - restore - a run that finds corruption or too little space while it stages files removes them from all hosts.
+  - restore, clone - a backup that lacks an index table is restored without its index instead of being refused.
