@@ -17,7 +17,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
     Remedy,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import Action, Result, Spec, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.restoring import (
@@ -355,7 +354,7 @@ class ActionModule(Action):
         for node in restore.nodes:
             restore.run_on(node, "copied", delta={"abandon": True})
         if self._is_first:
-            gate.remove_scratch(restore.relay_directory)
+            restore.remove_relayed()
         return {**refusal, "failed": True}
 
     def _relay(self) -> None:
@@ -398,7 +397,7 @@ class ActionModule(Action):
                     "es_cut", {**self._cut_options, "step": "remove", "cluster": source, "fetch": restore.fetch}
                 )
         if self._is_first:
-            gate.remove_scratch(restore.relay_directory)
+            restore.remove_relayed()
             if self._request.again and not restore.decision["replaces"]:
                 raise TaskFailure(
                     "restore_again was given, but this run has only finished the interrupted restore "

@@ -207,11 +207,17 @@ class Restore:
     def relay_directory(self) -> Path:
         return Path(self.fetch, self.asked["source"], f"{store.UNFINISHED}restore")
 
+    def remove_relayed(self) -> None:
+        if os.path.isdir(self.relay_directory):  # a run that relays nothing needs no access to it
+            gate.remove_scratch(self.relay_directory)
+
     def require_relay_space(self, needed: int) -> None:
         """Raise ServiceError if so many bytes have to pass through the controller's disk, and do not fit there."""
+        if not needed or any(not origin or transfer.reach(self.action, origin) for origin in self.sources):
+            return
         relayed = sum(path.stat().st_size for path in self.relay_directory.rglob("*"))
         free = LOCAL.measure_space(self.relay_directory).free + relayed
-        if needed > free and all(origin and not transfer.reach(self.action, origin) for origin in self.sources):
+        if needed > free:
             raise ServiceError(
                 f"{format_byte_size(free)} are free, but without OpenSSH the files need {format_byte_size(needed)}",
                 where=f"{self.fetch} on the controller",

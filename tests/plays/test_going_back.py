@@ -89,7 +89,8 @@ def test_a_cluster_goes_back_to_a_time_and_forward_again(cluster: Site, where: t
     assert not list(cluster.folder.glob("going-back/*/cluster1/*-cut-*"))
     later = added(cluster)
     assert "restore_until can be any time from" in cluster.done("playbooks/backups.yml", *where)
-    assert "Comes back" in cluster.done(RESTORE, *where, "-e", f"restore_until={times[events[2]]}", *CONFIRMED)
+    forward = ("-e", f"restore_until={times[events[2]]}", "-e", f"eventstore_backup_fetch={cluster.inventory}/unusable")
+    assert "Comes back" in cluster.done(RESTORE, *where, *forward, *CONFIRMED)
     assert list_present(cluster, *events, later) == [True, True, False, False]
 
 
