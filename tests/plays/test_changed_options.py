@@ -100,7 +100,7 @@ def test_an_option_of_the_whole_cluster_waits_in_staged_files_until_all_nodes_st
     assert "deployed on" not in said
     assert {path: content for path, content in site.files().items() if not path.endswith(".staged")} == files
     assert pids(site) == before
-    assert "waits in staged files" in site.refused("playbooks/scale.yml", *changed)
+    assert "Playbook scale does not make this change" in site.refused("playbooks/scale.yml", *changed)
 
     lose_power(site, "node2")  # it must come back with the port of the others
     assert "NOT deployed, because servers still run" in site.done("playbooks/start.yml", *changed)

@@ -9,7 +9,7 @@ import shutil
 import pytest
 
 from tests.lab_site import Site, append, curl, has_full_cluster, stored, wait_for
-from tests.plays.test_restore import added, works
+from tests.plays.test_restore import added, kill_controller
 
 CLONE = "playbooks/clone.yml"
 NEW = "of-staging"
@@ -49,8 +49,7 @@ def test_a_cluster_becomes_a_copy_of_another_one_without_its_passwords(cluster: 
     if interrupted:
         with cluster.start(CLONE, *named, *task) as killed:
             wait_for(lambda: list(cluster.lab.glob("node*/data/before-restore-*")))
-            killed.kill()
-        wait_for(lambda: not works("es_restore"))
+            kill_controller(killed)
     said = cluster.settled(CLONE, *named, *task)
     # The killed run may have put its copy on all machines; then none is made again.
     assert "cluster1: user ops: disabled" in said or (interrupted and "restored by the interrupted run" in said)

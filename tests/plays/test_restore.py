@@ -3,9 +3,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import re
 import shutil
+import subprocess
 import sys
 import uuid
 
@@ -24,9 +26,22 @@ def back_up(cluster: Site) -> tuple[str, ...]:
     return (*where, "-e", f"backup_name={name}", "-e", f"eventstore_backup_fetch={cluster.folder}/fetched")
 
 
-def works(module: str) -> bool:
-    lines = (" ".join(each.info["cmdline"] or []) for each in psutil.process_iter(["cmdline"]))
-    return any(f"AnsiballZ_{module}" in line for line in lines)
+def kill_controller(run: subprocess.Popen[str]) -> None:
+    """Kill ansible-playbook and its workers, and wait for the modules, which outlive them on a host too."""
+    main = psutil.Process(run.pid)
+    main.suspend()
+    workers, descendants = main.children(), main.children(recursive=True)
+    for process in (*workers, main):
+        with contextlib.suppress(psutil.NoSuchProcess):
+            process.kill()
+    wait_for(lambda: not any(map(_is_alive, descendants)))
+
+
+def _is_alive(process: psutil.Process) -> bool:
+    try:
+        return process.status() != psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return False
 
 
 def added(cluster: Site) -> str:
@@ -59,8 +74,7 @@ def test_a_cluster_goes_back_to_a_backup_also_after_a_kill(cluster: Site) -> Non
     assert not list((cluster.folder / "fetched").glob(f"*/{backup[3].partition('=')[2]}"))
     with cluster.start(RESTORE, *named) as killed:
         wait_for(lambda: list(cluster.lab.glob("node*/data/before-restore-*")))
-        killed.kill()
-    wait_for(lambda: not works("es_restore"))  # on a machine the module comes to its end
+        kill_controller(killed)
     assert "3 of 3 nodes in sync" in cluster.settled(RESTORE, *named)
     wait_for(lambda: has_full_cluster(cluster.net))
     assert len(list((cluster.folder / "backups").glob("node?/cluster1/*/backup.json"))) == 1

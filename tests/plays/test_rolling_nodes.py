@@ -46,7 +46,8 @@ def test_a_controller_that_is_killed_within_a_stop_leaves_no_second_node_down_an
         wait_for(lambda: watcher.is_down() or killed.poll() is not None)
         assert killed.poll() is None, killed.communicate()
         for process in [*psutil.Process(killed.pid).children(recursive=True), killed]:
-            process.kill()
+            with contextlib.suppress(psutil.NoSuchProcess):
+                process.kill()
         killed.communicate()
         wait_for(lambda: len(cluster.node_processes()) == 2)  # a node takes some time to end
         done = cluster.play("playbooks/rolling_restart.yml", "-e", "rolling_all=cluster1")

@@ -12,7 +12,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import lock_directory
 from tests.advice import read_advice
 from tests.lab_site import Site, has_full_cluster, lose_power, stored, wait_for
-from tests.plays.test_restore import RESTORE, added, back_up, works
+from tests.plays.test_restore import RESTORE, added, back_up, kill_controller
 
 pytestmark = pytest.mark.slow  # unit/module_utils/service/test_lost_log.py, starting/test_unfinished.py
 STATUS, START = "playbooks/status.yml", "playbooks/start.yml"
@@ -51,8 +51,7 @@ def test_a_restore_that_was_killed_after_one_machine_is_abandoned_by_one_command
             for host in ("node2", "node3"):  # so that they keep their data even if the kill comes late
                 locks.enter_context(lock_directory(cluster.lab / host / "data", "is still staging"))
             wait_for(lambda: before not in note.read_text())
-            killed.kill()
-        wait_for(lambda: not works("es_restore"))  # the module outlives its controller
+            kill_controller(killed)
         said = cluster.refused(STATUS)
     finish, abandon = (
         advice.commands[0]
