@@ -64,7 +64,9 @@ def test_the_way_back_and_the_way_on(site: Site) -> None:
     assert "Next: fix the cause, and run the same command again" in said, said
     assert "set eventstore_tls to insecure again, and run `ansible-playbook eventstore.cluster.site" in said
 
-    site.done("site.yml")
+    release = f"release_hold={','.join(HOSTS)}"
+    assert release in said
+    site.done("site.yml", "-e", release)
     wait_for(lambda: has_full_cluster(NET))
     assert event in stored(NODES[0])
 
