@@ -32,7 +32,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.integrity impor
 BLOCK_BYTES = 256 * 1024  # stays in the processor's cache between its reading, its checksum and its writing
 RING_BLOCKS = 32  # enough to keep the MD5 thread busy while the copy waits for the disk
 MIB = 1024 * 1024
-# Writeback starts after each slice, and is awaited after each batch. A larger backlog would delay the node.
+# Writeback starts after each slice, and is awaited after each batch. A backup to the node's own disk awaits each
+# slice instead, because every commit of the node has to wait for the backlog.
 SLICE_BYTES, BATCH_BYTES = MIB, 16 * MIB
 # Of the files that a node gets. Those of a backup on an SMB share have the mode of the mount.
 NODE_MODE = 0o640
@@ -286,6 +287,7 @@ def copy_file(
     checksum = done = 0
     with contents.open_without_links(source) as reader, open(target, "xb") as writer:
         status = os.fstat(reader.fileno())
+        shares_disk = not like and status.st_dev == os.fstat(writer.fileno()).st_dev
         for block in _read_blocks(reader, source, used, is_checked=is_checked):
             keep()
             checksum = zlib.crc32(block, checksum)
@@ -294,7 +296,7 @@ def copy_file(
             if done % SLICE_BYTES < len(block):
                 os.posix_fadvise(reader.fileno(), done, SLICE_BYTES, os.POSIX_FADV_WILLNEED)  # read meanwhile
                 os.posix_fadvise(writer.fileno(), done - SLICE_BYTES, 0, os.POSIX_FADV_DONTNEED)  # starts writeback
-            if done % BATCH_BYTES < len(block):
+            if done % (SLICE_BYTES if shares_disk else BATCH_BYTES) < len(block):
                 os.fdatasync(writer.fileno())
         writer.flush()
         os.ftruncate(writer.fileno(), status.st_size)
