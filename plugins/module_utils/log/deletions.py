@@ -22,7 +22,10 @@ _LENIENT = re.compile(
     rb"|,(?=\s*[}\]])|/\*.*?\*/|//[^\n]*",
     re.DOTALL,
 )
-_LINK_STREAMS = (b"$ce-", b"$et-", b"$bc-", b"$category-", b"$streams")
+_HOUSEKEEPING = re.compile(
+    rb"\$(?:stats-|scavenge|auto-scavenge|epoch-information|connectors|users-password-|persistentSubscriptionConfig"
+    rb"|projections-\$|(?:projections|persistentsubscription)-.*-(?:checkpoint|order|partitions|emittedstreams)$|et$)"
+)
 
 
 def read_limits(record: Record) -> dict[str, int]:
@@ -34,7 +37,10 @@ def read_limits(record: Record) -> dict[str, int]:
     except FormatError:
         content = _parse_leniently(record.data)
     given = content if isinstance(content, dict) else {}
-    return {name: given[name] for name in (TRUNCATE_BEFORE, "$maxCount", "$maxAge") if isinstance(given.get(name), int)}
+    limits = {name: given.get(name) for name in (TRUNCATE_BEFORE, "$maxCount", "$maxAge")}
+    numbers = {name: value for name, value in limits.items() if isinstance(value, int)}
+    # The server takes a maximum of 0 or less for no limit.
+    return {name: value for name, value in numbers.items() if value > 0 or name == TRUNCATE_BEFORE}
 
 
 def _parse_leniently(data: bytes) -> object:
@@ -52,7 +58,7 @@ def _parse_leniently(data: bytes) -> object:
 
 def is_housekeeping(stream: bytes) -> bool:
     """Tell whether the server sets the limits of this stream itself, as it does for checkpoints and statistics."""
-    return stream.startswith(b"$") and not stream.startswith(_LINK_STREAMS)
+    return bool(_HOUSEKEEPING.match(stream))
 
 
 def is_soft_delete(limits: t.Mapping[str, int]) -> bool:

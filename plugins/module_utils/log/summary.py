@@ -115,8 +115,9 @@ def summarize_selection(
 
     last = counter.count(itertools.chain(describe_first(), events))
     elections = [epoch for epoch in log.epochs if start <= epoch.position < end][-LISTED:]
+    # A time in the erased end of a chunk is found at the start of the next one.
     scavenged = [
-        min(chunk.end, end) for chunk in log.chunks if chunk.is_scavenged and start < chunk.end and chunk.start < end
+        min(chunk.end, end) for chunk in log.chunks if chunk.is_scavenged and start <= chunk.end and chunk.start < end
     ]
     reversible = [each["position"] for each in counter.deletions if each["how"] != deletions.HARD]
     point = log.find_scavenge_point(reversible[0]) if reversible else None

@@ -13,7 +13,8 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.admin import scavenge
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.log import summary, undeleted, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.log import selecting, summary, undeleted, wording
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import Point
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.operations import scavenge as operation
 from tests.doubles import logs
@@ -27,15 +28,17 @@ def write_point(writer: logs.Writer) -> int:
     return position
 
 
-def write_log(db: Path, then: object, later: list[object], first: int = 0) -> tuple[logs.Writer, int]:
+def write_log(
+    db: Path, then: object, later: list[object], first: int = 0, stream: bytes = b"s"
+) -> tuple[logs.Writer, int]:
     writer = logs.Writer(db, chunk_size=4096)
     writer.elect()
     for number in range(first, 25):
-        writer.write(b"s", number)
-    writer.write(b"$$s", 0, json.dumps(then).encode())
+        writer.write(stream, number)
+    writer.write(b"$$" + stream, 0, json.dumps(then).encode())
     point = write_point(writer)
     for number, metadata in enumerate(later, start=1):
-        writer.write(b"$$s", number, json.dumps(metadata).encode())
+        writer.write(b"$$" + stream, number, json.dumps(metadata).encode())
     writer.close()
     return writer, point
 
@@ -53,12 +56,36 @@ def write_log(db: Path, then: object, later: list[object], first: int = 0) -> tu
         ({"$maxCount": 24}, [{}], True),
         ({"$maxCount": 25}, [{}], False),
         ({"$maxAge": 10}, [{"$maxAge": 1000}], True),
+        ({"$maxCount": 2}, [{"$maxCount": 0}], True),
+        ({"$maxAge": 10}, [{"$maxAge": -1}], True),
         ({"$maxAge": 100}, [{}], False),
     ],
 )
 def test_only_visible_events_count(tmp_path: Path, then: object, later: list[object], is_lost: bool) -> None:
     write_log(tmp_path, then, later)
     assert bool(undeleted.find_endangered(Log(tmp_path), tmp_path)) == is_lost
+
+
+@pytest.mark.parametrize(
+    ("stream", "is_protected"),
+    [
+        *((name, True) for name in (b"$audit", b"$persistentsubscription-a::b-parked", b"$projections-p-result")),
+        *((name, False) for name in (b"$stats-10.0.0.1:2113", b"$scavenges-1", b"$projections-p-checkpoint")),
+        (b"$ce-order", True),
+    ],
+)
+def test_only_the_servers_housekeeping_is_exempt(tmp_path: Path, stream: bytes, is_protected: bool) -> None:
+    _writer, point = write_log(tmp_path, {"$tb": 5}, [{}], stream=stream)
+    assert bool(undeleted.find_endangered(Log(tmp_path), tmp_path)) == is_protected
+    assert summary.summarize(Log(tmp_path), 0, point)["deletion_count"] == is_protected
+
+
+def test_inspect_warns_if_a_scavenge_has_erased_the_whole_span() -> None:
+    before, after = (Log(logs.unpack("4.1.4") / copy / "db") for copy in ("after", "scavenged"))
+    left = {event.position for event in after.read_events()}
+    time = max(event.time for event in before.read_events() if event.position not in left)
+    selection = selecting.select(after, Point(time, is_time=True), Point(time + 1, is_time=True))
+    assert summary.summarize_selection(selection, selection.read())["scavenged_until"]
 
 
 def test_events_that_are_already_gone_do_not_count(tmp_path: Path) -> None:
