@@ -9,6 +9,7 @@ import os
 import pwd
 import stat
 import typing as t
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, journal
@@ -157,7 +158,7 @@ def _choose_secret_group(module: AnsibleModule, file: Desired, *, is_new: bool) 
     group = _choose_reader_group(file.path)
     loses_readers = is_new or (not file.had_secret and os.stat(file.path).st_mode & stat.S_IROTH)
     if group in _ROOT and loses_readers and not module.params.get("mode"):
-        return _find_server_group(file.data_directory)
+        return _find_server_group(Path(file.data_directory), file.usual_user)
     return group
 
 
@@ -169,11 +170,14 @@ def _choose_reader_group(path: str) -> str | None:
     return str(os.stat(directory).st_gid)
 
 
-def _find_server_group(data_directory: str) -> str:
-    """Return a group of the account that owns the server's data; that of root if there are no data."""
-    if not (os.path.isabs(data_directory) and os.path.isdir(data_directory)):
+def _find_server_group(data: Path, usual_user: str) -> str:
+    """Return a group of the account that owns the server's data or can create them; that of root if none is known."""
+    nearest = next(filter(os.path.isdir, (data, *data.parents))) if data.is_absolute() else Path("/")
+    status = nearest.stat()
+    if nearest != data and not status.st_uid:
+        with contextlib.suppress(KeyError):
+            return str(pwd.getpwnam(usual_user).pw_gid)
         return "0"
-    status = os.stat(data_directory)
     with contextlib.suppress(KeyError):  # the account may exist only in a container
         account = pwd.getpwuid(status.st_uid)
         if status.st_uid and status.st_gid not in os.getgrouplist(account.pw_name, account.pw_gid):

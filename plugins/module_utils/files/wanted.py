@@ -45,7 +45,9 @@ class Desired:
     warnings: list[str] = field(default_factory=list)
     instead_of: str = ""
     had_secret: bool = False
-    data_directory: str = ""  # belongs to the account that has to read the file
+    # These show which account has to read the file.
+    data_directory: str = ""
+    usual_user: str = ""
 
     @property
     def diff(self) -> dict[str, str]:
@@ -179,6 +181,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         result=result,
         has_secret=document.has_secret(text),
         data_directory=_locate_data(params, shown),
+        usual_user=traits(params["version"]).user,
         had_secret=document.has_secret(before or ""),
         before=DAMAGED if damaged else document.mask(before or ""),
         after=document.mask(text),

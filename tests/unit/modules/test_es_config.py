@@ -686,13 +686,13 @@ def test_a_file_that_the_server_reads_as_another_user_stays_readable(es_config, 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as another account")
 @pytest.mark.parametrize("is_new", [False, True])
-@pytest.mark.parametrize("data_group", [0, 65534])
-def test_the_owner_of_the_data_can_read_a_file_that_gets_its_first_secret(es_config, path, is_new, data_group):
+@pytest.mark.parametrize(("data_group", "below"), [(0, ""), (65534, ""), (0, "not/yet")])
+def test_the_owner_of_the_data_can_read_a_file_that_gets_its_first_secret(es_config, path, is_new, data_group, below):
     (db := path.with_name("data")).mkdir()
     os.chown(db, 65534, data_group)
     if not is_new:
         path.write_text(f"Db: {db}\n")
-    options = {"Db": str(db), "CertificatePassword": SECRET}
+    options = {"Db": str(db / below), "CertificatePassword": SECRET}
     assert "no longer read" not in str(es_config(options=options))
     path.parent.chmod(0o755)
     for account, code in ((65534, 0), (65533, 1)):
