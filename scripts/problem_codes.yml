@@ -103,6 +103,12 @@ codes:
     remedy: >-
       Set `eventstore_role: archiver` for one machine only.
 
+  authority-changes:
+    severity: [certificate-warning]
+    meaning: >-
+      A fence replaces your certificates with ones signed by `ca/ca.key`, which is not the CA that issued them.
+    remedy: >-
+      Let clients trust `ca/ca.crt`, or supply certificates of their CA with the common name of the fence.
   authority-unused:
     severity: [certificate-warning]
     meaning: >-

@@ -4,6 +4,12 @@ minor_changes:
     once ``scavenge`` or its timer has run with this release.
   - restore - ``restore_discard`` deletes only the old index if that makes enough room.
 bugfixes:
+  - scavenge - undone deletions are also protected if the undo set ``$maxCount`` or ``$maxAge`` to 0, and in streams such as parked messages and
+    projection results. These events could be lost.
+  - backup - a backup to the node's own disk delays its writes less.
+  - inspect - the warning about a scavenge also appears if the whole time range was erased.
+  - promote - a fence keeps a host name that was only the common name of a certificate, and warns if it changes the CA. Firewall chains with ``log``
+    or ``counter`` in their names are read correctly.
   - es_config - a file that gets its first secret stays readable for the account that owns the data directory.
   - promote - the events that only the old site has are also counted after an interrupted failback, after ``start_empty``, and with a wrong clock.
   - restore - after a clock jump, neither ``restore_until`` nor ``backup_name=latest`` selects a discarded history.

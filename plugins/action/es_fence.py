@@ -87,13 +87,15 @@ class ActionModule(HostAction):
         """Fail unless this machine can get the fence: nothing must be found wanting after its nodes have stopped."""
         fence, machine = fences.find_fence(self), self.plan["hosts"][self.host]
         is_outside = record.is_outside(self.variables["preflight_look"], fence)
+        warnings = []
         if machine["certificates"] and is_outside:
             fences.require_success(self.run_step("es_certificates", {}, check=True))
+            warnings = self.run_step("es_certificates", {"state": "checked"}).get("warnings", [])
         elif fence and fence["name"] and self.plan["tls"] and not machine["certificates"]:
             for node in machine["nodes"]:
                 self._require_name(node["options"], fence["name"])
         self._require_rules(fence)
-        return {"fence": fence}
+        return {"fence": fence, "warnings": warnings}
 
     def _require_name(self, options: Result, name: str) -> None:
         """Fail unless the certificate that the operator has put on the machine has the name of the fence."""

@@ -29,7 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.certificates.se
     read_leaf_name,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_name
+from ansible_collections.eventstore.cluster.plugins.module_utils.endpoint import is_ip, is_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.keeping import LOST, apply_to_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.fence.record import NAME_PREFIX, Fence
@@ -126,7 +126,20 @@ class Folder:
                 "CA, to generate them"
             )
             return [Problem(LOST, text, hint, self._root)]
-        return checks.find_certificate_problems(self._describe_cluster())
+        return [*checks.find_certificate_problems(self._describe_cluster()), *self._check_same_authority()]
+
+    def _check_same_authority(self) -> t.Iterator[Problem]:
+        """Warn if the CA that signs the certificates of a fence has not issued those that they replace."""
+        chains = {host: certificates.certificates(raw) for host, raw in self._replaced.items()}
+        hosts = [host for host, chain in chains.items() if all(it.issuer != self._signer.subject for it in chain)]
+        if hosts:
+            yield Problem(
+                checks.OTHER_AUTHORITY,
+                f"behind the fence, {', '.join(hosts)} get certificates of another CA, which clients may not trust",
+                f"Let clients trust {FOLDER}/{AUTHORITY}, or put certificates of their CA with the common name "
+                f"{self._fence_name} here",
+                self._root,
+            )
 
     def certificates(self, host: str, own: str = "") -> Certificates:
         """Return the certificates that a machine gets. Its own one is that of the folder, or ``own``.
@@ -222,8 +235,14 @@ class Folder:
 
 def _list_names(*bundles: bytes) -> list[str]:
     """List the DNS names and addresses of the first certificate of each bundle."""
-    leaves = (Certificates({}, certificates.format_pem(certificates.certificates(raw))).leaf for raw in bundles)
-    return [name for leaf in leaves if leaf for name in leaf.names]
+    names: list[str] = []
+    for raw in bundles:
+        if leaf := Certificates({}, certificates.format_pem(certificates.certificates(raw))).leaf:
+            # Clients match the common name of a certificate that has no DNS name.
+            common = certificates.common_name(raw)
+            is_matched = all(map(is_ip, leaf.names)) and "." in common and is_name(common.removeprefix("*."))
+            names += [*leaf.names, common] if is_matched else leaf.names
+    return names
 
 
 def find_folder(plan: Plan, find_needle: t.Callable[[str, str], str]) -> str:

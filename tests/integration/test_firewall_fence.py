@@ -53,6 +53,8 @@ CLOSED = [
     nft(f"iif lo accept; tcp dport 22 accept; udp dport 53 accept; ip saddr 10.9.0.0/16 accept; {DROP}"),
     nft("ct state vmap { established : accept, invalid : drop }; ip saddr 10.0.0.0-10.0.0.6 reject"),
     nft(f"ip saddr {OLD} jump old", more="chain old { drop; };"),
+    nft(f"ip saddr {OLD} jump log-drop", more="chain log-drop { log; drop; };"),
+    nft(f"ip saddr {OLD} counter name old drop", more="counter old { };"),
     iptables("-N user", "-A INPUT -i lo -j ACCEPT", "-A INPUT -j user", f"-A user {DENY}", f"-A user {ALLOW}"),
     f"iptables -A INPUT {ALLOW}; {firewall.build_commands([OLD], add=True)}; iptables-save",
 ]
@@ -67,6 +69,7 @@ OPEN = [
     nft(f"udp dport 53 jump {{ {DROP}; }}"),
     nft("tcp dport 80 jump old", more=f"chain old {{ {DROP}; }};"),
     nft(f"ip saddr @known accept; {DROP}", more=f"set known {{ type ipv4_addr; elements = {{ {OLD} }}; }};"),
+    nft(f"jump a-log; {DROP}", more="chain a-log { accept; }; chain a- { counter; };"),
     nft(DROP, hooked=False),
     nft(DROP, more="flags dormant;"),
     nft(f"ct state established accept; {DROP}", f"tcp dport 2113 accept; ip daddr {OLD} drop"),

@@ -23,11 +23,12 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.http.certificate import Certificate
 
 REFUSED, DENIED = "certificate-refused", "certificate-denied"
-ADVICE = ENDS_SOON, USAGES, UNUSED, CLIENTS = (
+ADVICE = ENDS_SOON, USAGES, UNUSED, CLIENTS, OTHER_AUTHORITY = (
     "certificate-ends-soon",
     "certificate-usages",
     "authority-unused",
     "certificate-name-for-clients",
+    "authority-changes",
 )
 
 COMMON_NAME = "eventstoredb-node"
@@ -404,6 +405,7 @@ __all__ = [
     "DENIED",
     "ENDS_SOON",
     "MIN_BITS",
+    "OTHER_AUTHORITY",
     "REFUSED",
     "SERVER_ONLY",
     "WEAK_DIGESTS",

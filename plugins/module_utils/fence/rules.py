@@ -19,8 +19,8 @@ _DEEPEST = 32  # nftables allows 16 nested jumps
 
 _QUOTED = re.compile(r'"(?:\\.|[^"\\])*"')
 _NO_CONDITION = re.compile(
-    r"(?:-m comment --)?comment \S+|counter(?: packets \d+ bytes \d+)?|\blog\b(?: (?:prefix|level|group|flags) \S+)*"
-    r"|(?<!! )-p tcp|(?:meta l4proto|ip protocol) tcp"
+    r"(?<!\S)(?<!jump )(?<!goto )(?:(?:-m comment --)?comment \S+|counter(?: packets \d+ bytes \d+| name \S+)?"
+    r"|log(?: (?:prefix|level|group|flags) \S+)*|(?<!! )-p tcp|(?:meta l4proto|ip protocol) tcp)(?!\S)"
 )
 # Loopback, other protocols, ssh, and packets that cannot open a connection.
 _STATE = "(?:established|related|invalid)"

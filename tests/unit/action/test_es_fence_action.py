@@ -144,6 +144,24 @@ def test_the_certificate_of_a_fence_keeps_the_names_that_clients_use(folder: Pat
     assert {str(name.value) for name in found} == {*names, "es4"}
 
 
+def test_a_host_name_that_is_only_the_common_name_is_kept_too(folder: Path) -> None:
+    (folder / "ca/ca.key").write_bytes(authority().key_pem())
+    (folder / "es4/node.crt").write_bytes(leaf("10.0.0.4", common_name="orders.example.org").certificate_pem)
+    plan, _fence, looks = promote({"certificates": str(folder)}, {"certificates": str(folder)})
+    signed = run(es_certificates, {}, "es4", plan, looks, NOTHING_THERE)[-1][1]["certificate"]
+    extensions = x509.load_pem_x509_certificate(signed.encode()).extensions
+    assert x509.DNSName("orders.example.org") in extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+
+
+@pytest.mark.parametrize("issuer", [authority(), authority("corporate")], ids=["same", "other"])
+def test_a_fence_warns_if_it_changes_the_ca(folder: Path, issuer: t.Any) -> None:
+    (folder / "ca/ca.key").write_bytes(authority().key_pem())
+    (folder / "es4/node.crt").write_bytes(leaf("10.0.0.4", signer=issuer).certificate_pem)
+    plan, fence, _looks = promote({"certificates": str(folder)}, {"certificates": str(folder)})
+    problems = es_certificates.Folder(str(folder), plan, lambda path: Path(path).read_bytes(), fence).problems()
+    assert ("authority-changes" in [problem.code for problem in problems]) == (issuer != authority())
+
+
 def test_no_common_name_changes_while_a_second_site_is_not_seen(folder):
     plan = plan_sites(FIRST, certificates=str(folder))
     assert "outside-fence" in refuse(es_certificates, {}, "es1", plan, look_at(plan, FIRST, common_name="old"))
