@@ -360,7 +360,10 @@ def _find_unplanned_voters(gossip: GossipFacts) -> dict[str, bool]:
     return {
         member["internal"].rpartition(":")[0]: member["is_alive"]
         for member in gossip["members"]
-        if not member["asked"] and "ReadOnly" not in member["state"]
+        if not member["asked"]
+        and "ReadOnly" not in member["state"]
+        # A replica can have been seen last while it stopped. A seed that was never seen is listed as a manager.
+        and not (member.get("is_replica") and member["state"] != "Manager")
     }
 
 

@@ -330,3 +330,10 @@ def test_a_new_node_joins_a_half_done_upgrade(versions, sizes, outdated):
     for member, version in zip(facts["members"], versions):
         member["es_version"] = version
     assert scaling.list_outdated_machines(planned(**INSECURE), facts, seen(*sizes)) == outdated
+
+
+def test_a_removed_replica_that_was_last_seen_stopping_is_no_voter():
+    machines = {host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **MODERN} for host in HOSTS[:3]}
+    facts = gossip(away="es3")
+    facts["members"][3:] = [{**DEAD, "in_sync": False, "answers": False, "state": "ShuttingDown", "is_replica": True}]
+    assert not list(scaling.check_scaling(plan(machines), facts, seen(3, 3, 0)))
