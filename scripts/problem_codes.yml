@@ -1776,6 +1776,12 @@ codes:
       The inventory lists voters that do not have the cluster's current log. It probably predates a failover.
     remedy: >-
       Rejoin these machines as replicas before you fail back. `start_empty` discards the other site's data instead.
+  promote-space:
+    severity: [refusal]
+    meaning: >-
+      A returning node cannot keep its log, and a full copy does not fit beside its old data. It was not started.
+    remedy: >-
+      Add space, or export the events that only the old site has, and delete `before-restore-TIME` on that host.
   promote-unconfirmed:
     severity: [refusal]
     meaning: >-

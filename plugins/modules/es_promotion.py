@@ -27,6 +27,7 @@ options:
       told: Once for all machines. Prints how many events only the old site has.
       aside: Moves the data of the stopped node aside.
       rewound: After V(aside), gives the node the part of its old log that O(kept) has too, with O(history).
+      measured: Fails if the node is empty, and a log of O(size) does not fit on its disk.
       marked: Gives the log of the stopped node a new history.
       released: Removes the hold of a node that stays stopped.
       awaited: Once for all machines. Waits until the nodes in O(follow) have the log of the leader.
@@ -47,6 +48,10 @@ options:
   history:
     description: The name of the history that the node begins or joins.
     type: str
+  size:
+    description: With V(measured), the bytes of the leader's log.
+    type: int
+    version_added: 2.5.0
   proposal:
     description: With V(marked), the number above which the next epoch begins.
     type: int
@@ -173,11 +178,23 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {
         "type": "str",
         "required": True,
-        "choices": ["seen", "decided", "compared", "told", "aside", "rewound", "marked", "released", "awaited"],
+        "choices": [
+            "seen",
+            "decided",
+            "compared",
+            "told",
+            "aside",
+            "rewound",
+            "measured",
+            "marked",
+            "released",
+            "awaited",
+        ],
     },
     "kept": {"type": "dict"},
     "is_aside": {"type": "bool", "default": False},
     "history": {"type": "str"},
+    "size": {"type": "int"},
     "proposal": {"type": "int"},
     "config": {"type": "path"},
     "data": {"type": "path"},

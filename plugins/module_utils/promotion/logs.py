@@ -12,22 +12,30 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database, identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import losses
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import Kept, describe_kept
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import EventStoreError, FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
+    Again,
+    EventStoreError,
+    FormatError,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.record import read_faults
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log, read_checkpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import rewinding
 from ansible_collections.eventstore.cluster.plugins.module_utils.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis
+from ansible_collections.eventstore.cluster.plugins.module_utils.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.starting import last_data, unfinished
 
 Params = t.Mapping[str, t.Any]
 
 
 class LogFacts(t.TypedDict):
-    """The log of a node. ``end`` is 0 if it has none. ``epoch``: where its last one begins.
+    """The log of a node. ``end`` is 0 if it has none. ``size``: of its files. ``epoch``: where its last one begins.
 
     ``epoch_number`` and ``kept`` are None if the chunks cannot be read, as when they are encrypted. ``aside``: the
     newest directory to which data were moved, with ``aside_history``. ``is_half_aside``: that move was interrupted.
@@ -35,6 +43,7 @@ class LogFacts(t.TypedDict):
     """
 
     end: int
+    size: int
     epoch: int
     epoch_number: int | None
     proposal: int
@@ -67,6 +76,7 @@ def survey(config: str, db: str) -> LogFacts:
     disk = os.statvfs(next(path for path in (Path(db), *Path(db).parents) if path.exists()))
     facts = LogFacts(
         end=0,
+        size=_measure_chunks(db),
         epoch=-1,
         epoch_number=None,
         proposal=-1,
@@ -96,6 +106,28 @@ def survey(config: str, db: str) -> LogFacts:
         facts["aside_history"] = last_data.read(config, os.path.join(db, aside)).history
         facts["aside_is_older"] = _is_older(Path(db, aside), facts["kept"])
     return facts
+
+
+def _measure_chunks(db: str) -> int:
+    size = 0
+    for path in Path(db).glob("chunk-*"):
+        with contextlib.suppress(FileNotFoundError):  # a scavenge has replaced it
+            size += min(path.stat().st_size, path.stat().st_blocks * 512)
+    return size
+
+
+def require_space(db: str, size: int) -> None:
+    """Raise ServiceError if a node is empty, and the leader's log of this size does not fit on its disk."""
+    free = LOCAL.measure_space(Path(db)).free
+    if free < size and not database.find(db):
+        raise ServiceError(
+            f"the node has to copy the whole log of {format_byte_size(size)}, but {format_byte_size(free)} are free",
+            where=db,
+            hint="The returning nodes stay stopped. Add space, or export the events that only the old site has and "
+            f"then delete {database.ASIDE}* there. With --check, this playbook prints the command for the export",
+            codes=["promote-space"],
+            remedies=[Remedy("Then", Again())],
+        )
 
 
 def _skip_copies(db: str, newest: str, kept: Kept) -> str:
@@ -169,6 +201,9 @@ def run(params: Params, *, check: bool) -> dict[str, t.Any]:
         return {"changed": False, "log": survey(config, db), "time": time.time()}
     if state == "compared":
         return {"changed": False, "own": compare(db, params["kept"], is_aside=params["is_aside"])}
+    if state == "measured":
+        require_space(db, params["size"])
+        return {"changed": False}
     if check:
         return {"changed": True}
     unfinished.require_own(config, params["hold_owner"] or "")

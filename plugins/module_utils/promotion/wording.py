@@ -51,7 +51,7 @@ def format_steps(sites: Sites, steps: t.Sequence[Step], *, is_full_stop: bool, f
             f"begin a new history at position {sites.best.log['end']}: later events of the old site are not in it"
         )
     numbered = [f"{number}. {line}" for number, line in enumerate([*lines, *(step["line"] for step in steps)], start=1)]
-    needed = sites.best.log["end"] if sites.best else 0
+    needed = sites.best.log["size"] if sites.best else 0
     tight = join_hosts(node for node in sites.returning if node.log["free_bytes"] < needed)
     room = f"The disk of {tight} may be too small: beside the old data, a full copy of the log takes "
     room += f"{format_byte_size(needed)}. That is needed with start_empty, or if the old log cannot be rewound"

@@ -25,6 +25,7 @@ def make(host: str, *, end: int = 500, epoch: int = 1, log: t.Any = None, **give
     """Make a node of a healthy cluster that es2 leads, whose inventory has the roles exchanged."""
     facts: t.Any = {
         "end": end,
+        "size": end,
         "epoch": epoch * 100,
         "epoch_number": epoch,
         "proposal": -1,

@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.surveying import describe_kept
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta import checking
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.promotion import logs, rewinding
@@ -106,3 +107,12 @@ def test_only_the_hold_of_promote_is_released(params: dict[str, t.Any], operatio
     changes = [logs.run({**params, "state": "released", "hold_owner": ""}, check=False)["changed"] for _run in (1, 2)]
     assert changes == [is_released, False]
     assert Path(f"{params['config']}.hold").exists() != is_released
+
+
+def test_a_node_does_not_start_empty_if_the_log_would_fill_its_disk(params: dict[str, t.Any]) -> None:
+    asked = {**params, "state": "measured", "size": 2**60}
+    with pytest.raises(ServiceError, match="has to copy the whole log"):
+        logs.run(asked, check=False)
+    assert logs.run({**asked, "size": 1}, check=False) == {"changed": False}
+    logs.run(params, check=False)
+    assert logs.run(asked, check=False) == {"changed": False}
