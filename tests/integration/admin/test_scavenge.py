@@ -129,7 +129,7 @@ def test_a_restart_cuts_it_off_and_it_is_begun_again(start, run_module, version:
     single.kill()
     single.start()
     thread.join(120)
-    assert results[0]["outcome"] == scavenge.SUCCESS, results
+    assert results[0].get("outcome") == scavenge.SUCCESS, results
     assert "a restart of the node interrupted the scavenge" in results[0]["notes"][0]
     assert single.said().count("started scavenging") == 2
 

@@ -102,7 +102,7 @@ def test_all_that_is_in_the_way_is_named_before_any_change(site: Site) -> None:
 
 
 def test_a_node_that_fails_goes_back_and_the_next_run_takes_over_all(site: Site) -> None:
-    set_variables(site, eventstore_user="LocalService", **site.bring_nssm())
+    set_variables(site, eventstore_user="LocalService", eventstore_firewall_clients=["any"], **site.bring_nssm())
     with site.written_to():
         for machine in site.machines.values():
             machine.set(fails_in=NEW)
