@@ -11,6 +11,7 @@ import stat
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ConfigError, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import atomic, journal
 from ansible_collections.eventstore.cluster.plugins.module_utils.files.links import refuse_planted_links
@@ -174,7 +175,7 @@ def _find_server_group(data: Path, usual_user: str) -> str:
     """Return a group of the account that owns the server's data or can create them; that of root if none is known."""
     nearest = next(filter(os.path.isdir, (data, *data.parents))) if data.is_absolute() else Path("/")
     status = nearest.stat()
-    if nearest != data and not status.st_uid:
+    if not status.st_uid and not (nearest == data and (status.st_gid or (data / WRITER).exists())):
         with contextlib.suppress(KeyError):
             return str(pwd.getpwnam(usual_user).pw_gid)
         return "0"
