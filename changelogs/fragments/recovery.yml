@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 minor_changes:
   - restore - ``restore_until`` and the failback of ``promote`` keep the scavenged chunks and the index of servers before 22.10, and need no backup,
-    once ``scavenge`` or its timer has run with this release.
-  - restore - ``restore_discard`` deletes only the old index if that makes enough room.
+    for points after a scavenge by this release.
+  - restore - ``restore_discard`` deletes only the old index if only the rebuilt one does not fit.
 bugfixes:
   - scavenge - undone deletions are also protected if the undo set ``$maxCount`` or ``$maxAge`` to 0, and in streams such as parked messages and
     projection results. These events could be lost.
@@ -16,3 +16,6 @@ bugfixes:
   - restore - a run is refused before it copies anything if the rebuilt index would fill a disk, or if relayed files do not fit on the controller.
   - restore - a run that finds corruption or too little space while it stages files removes them from all hosts.
   - restore, clone - a backup that lacks an index table is restored without its index instead of being refused.
+  - promote - a returning node that has to copy the whole log is not started if that would fill its disk.
+  - restore - a node with a corrupt chunk keeps its other scavenged chunks. Downloads and long index rewinds show their progress.
+  - scale - a removed read-only replica is not mistaken for a voter that may return.

@@ -8,3 +8,5 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.action import H
 
 class ActionModule(HostAction):
     """Runs the module es_backup_receive on a POSIX host."""
+
+    shows_progress = True

@@ -336,6 +336,7 @@ class ActionModule(Action):
     def _stage_delta(self, *, is_relayed: bool) -> bool:
         """Return whether all files are staged. A refusal is left to the step abandon, so that all hosts clean up."""
         restore = self._restore
+        restore.discards_index = self.target in self._discards.indexes
         try:
             return restore.stage(only_kept=self.target in self._discards.data, is_relayed=is_relayed)
         except (ServiceError, StepFailed) as error:
@@ -377,10 +378,6 @@ class ActionModule(Action):
 
     def _replace(self) -> Result:
         how: Result = {"outvote": bool(self._request.lost), "delta": self._own_step}
-        # A run that only finishes the exchange has not measured the disks.
-        is_unmeasured = self._request.discard and not self._restore.decision["stages"]
-        if how["delta"] and (is_unmeasured or self.target in self._discards.indexes):
-            how["delta"]["discard_index"] = True
         results = [self._restore.run_on(node, "restored", **how) for node in self._restore.nodes]
         return {"changed": any(result["changed"] for result in results)}
 

@@ -14,8 +14,8 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import INDEX
+from ansible_collections.eventstore.cluster.plugins.module_utils.delta import costs
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.delta.costs import NO_SPACE
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import NO_CRC, Piece
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Playbook, Remedy, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.files import gate
@@ -52,6 +52,7 @@ class Restore:
         self.nodes: list[Result] = self.plan["hosts"][self.host]["nodes"]
         self.fetch = os.path.abspath(os.path.expanduser(asked["fetch"]))
         self.warnings: list[t.Any] = []
+        self.discards_index = False
 
     def note(self, what: str, value: object, host: str | None = None) -> None:
         notes.write(f"restore {what} {self.host if host is None else host}", value)
@@ -124,6 +125,7 @@ class Restore:
         manager = self.plan["hosts"][self.host]["manager"]
         delta = {"blueprint": packed, "is_local": origin == self.host, "verify": bool(self.decision["backup"])}
         delta |= {"service": (manager or node)["service"], "only_kept": False, "discard": False, **how}
+        delta["discard_index"] = self.discards_index
         return self.run_on(node, "copied", check=check, delta=delta)
 
     def stage(self, *, only_kept: bool = False, discard: bool = False, is_relayed: bool = False) -> bool:
@@ -147,7 +149,7 @@ class Restore:
             if not (progress and progress["missing"]):
                 return {}
             pieces, bad = Blueprint.unpack(packed).pieces, progress["corrupt"]
-            missing = {key: pieces[key] for key in progress["missing"] if key not in verified}
+            missing = {key: pieces[key] for key in progress["missing"] if key in pieces and key not in verified}
             if origin != self.host:
                 bad = self._receive(
                     node, origin, missing, None if how["only_kept"] else progress["staging"], is_relayed
@@ -156,7 +158,7 @@ class Restore:
                 waiting = waiting or {origin: list(missing)}
                 continue
             bad = [key for key in bad if key not in verified]
-            corrupt += self._report_corrupt(node, origin, [pieces[key] for key in bad])
+            corrupt += self._report_corrupt(node, origin, [pieces[key] for key in bad if key in pieces])
             verified |= missing.keys() - set(bad) if how["only_kept"] else set()
             if not bad and (how["only_kept"] or not self.run_delta(node, origin, packed)["progress"]["missing"]):
                 return {}
@@ -168,7 +170,9 @@ class Restore:
         """Return the sources without their index, if only its files are ``bad``; otherwise raise ServiceError."""
         if bad and all(key.startswith(INDEX) for key in bad):
             self.warnings.append(f"{self.name(node)} rebuilds its index, because that of the backup is corrupt")
-            return {origin: Blueprint.unpack(packed).without_index().pack() for origin, packed in sources.items()}
+            sources = {origin: Blueprint.unpack(packed).without_index().pack() for origin, packed in sources.items()}
+            self._require_rebuild_space(self.run_delta(node, *next(iter(sources.items())), check=True)["cost"])
+            return sources
         raise ServiceError(
             f"no intact copy was found of {gate.list_names(corrupt) or 'a file that changed during the copy'}",
             where=self.name(node),
@@ -176,6 +180,18 @@ class Restore:
             codes=[CORRUPT],
             remedies=[Remedy("To list the backups", Playbook("backups"))],
         )
+
+    def _require_rebuild_space(self, cost: costs.Cost) -> None:
+        """Check the space for a rebuild that the plan did not foresee."""
+        for use in costs.list_full_index_disks([cost]):
+            would_fit = costs.fits_alone([cost])
+            if not (would_fit and self.asked["discard"]):
+                problem = costs.report_rebuild(self.host, use)
+                remedies = [costs.offer_old_index(self.plan["cluster_name"])] if would_fit else []
+                text = f"the index of the backup is corrupt, and {problem.text}"
+                raise ServiceError(text, where=self.host, hint=problem.hint, codes=[problem.code], remedies=remedies)
+            show(f"{self.host}: the old index is DELETED to make room for the rebuild")
+            self.discards_index = True
 
     def _report_corrupt(self, node: Result, origin: str, pieces: t.Iterable[Piece]) -> list[str]:
         places = [f"{piece.path} on {origin or 'the controller'}" for piece in pieces]
@@ -222,7 +238,7 @@ class Restore:
                 f"{format_byte_size(free)} are free, but without OpenSSH the files need {format_byte_size(needed)}",
                 where=f"{self.fetch} on the controller",
                 hint="Nothing was restored. Add space, or set eventstore_backup_fetch to another disk",
-                codes=[NO_SPACE],
+                codes=[costs.NO_SPACE],
             )
 
     def _locate_relayed(self, origin: str, pieces: t.Mapping[str, Piece]) -> dict[str, Piece]:

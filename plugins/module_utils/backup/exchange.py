@@ -32,6 +32,7 @@ class Journal(t.NamedTuple):
 
     The files ``coming`` replace those of the same names. ``leaving`` lists what else moves aside; None means all files
     of the node except those in ``staying``. ``shared``: the position up to which the old and the new log are equal.
+    ``discards_index``: a restore deletes the old index afterwards.
     """
 
     purpose: str
@@ -40,6 +41,7 @@ class Journal(t.NamedTuple):
     staying: t.Sequence[str] = ()
     history: str = ""
     shared: int = 0
+    discards_index: bool = False
 
 
 class Exchange:
@@ -100,8 +102,11 @@ class Exchange:
 
     def record(self, journal: Journal) -> None:
         """Write the journal."""
+        content = {"format": FORMAT, **journal._asdict()}
+        if not journal.discards_index:  # so that 2.4.0 can still finish the exchange
+            del content["discards_index"]
         with self.open() as staging:
-            self._disk.write(staging[DB] / JOURNAL, json.dumps({"format": FORMAT, **journal._asdict()}).encode())
+            self._disk.write(staging[DB] / JOURNAL, json.dumps(content).encode())
 
     def seal(self, journal: Journal, writer: int) -> None:
         """Mark the staged files, which must be on disk, as complete. ``writer``: the value of the new writer.chk."""

@@ -86,7 +86,7 @@ def needs_base(donor: Log, cut: int) -> bool:
     if not is_whole(None, donor, cut):
         return True
     safe = find_safe_start(donor) if donor.scavenged else None
-    if not safe or cut < safe:
+    if not safe or cut < safe or safe == read_position(donor):  # a note is written after its scavenge
         return False
     # Just after its point, a scavenge has removed nothing yet. It reports each chunk that it completes.
     reports = donor.find_streams(b"$scavenges", safe, safe + REPORT_BYTES)

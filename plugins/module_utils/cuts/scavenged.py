@@ -3,7 +3,7 @@
 """Records how far the log had grown when its chunks were scavenged, which servers before 22.10 do not.
 
 No record after that position has caused an event to be removed, so a restore to a later point can keep these chunks.
-The note identifies them by a digest, and is void as soon as another scavenge or a repair replaces one.
+The note has a digest of their sizes, so it is void as soon as another scavenge removes a record.
 """
 
 from __future__ import annotations
@@ -15,9 +15,11 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, SCAVENGED_CHUNKS
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import read_ends
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import FOOTER_BYTES, read_ends
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
+
+_MD5_BYTES = 16
 
 
 def note_position(log: Log, ask_leader: t.Callable[[], int | None]) -> None:
@@ -43,7 +45,10 @@ def read_position(log: Log) -> int | None:
 
 
 def _digest(log: Log) -> str:
-    return hashlib.sha256(b"".join(read_ends(chunk) for chunk in log.chunks if chunk.is_scavenged)).hexdigest()
+    """Leave out each file's GUID and MD5, which differ in the equal copy that a repair takes from a peer."""
+    scavenged = (chunk for chunk in log.chunks if chunk.is_scavenged)
+    sizes = (b"%d-%d:%b" % (it.start, it.end, read_ends(it)[-FOOTER_BYTES:-_MD5_BYTES]) for it in scavenged)
+    return hashlib.sha256(b"".join(sizes)).hexdigest()
 
 
 __all__ = ["note_position", "read_position"]

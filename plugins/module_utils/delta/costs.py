@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.copying import RESERVE_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.errors import Again, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.gossip.progress import format_byte_size
 
 NO_SPACE = "restore-space"
@@ -75,7 +75,8 @@ def list_full_index_disks(costs: t.Collection[Cost]) -> list[DiskUse]:
     found = []
     for device, total in _sum_by_device(costs).items():
         own = [cost for cost in costs if cost["disks"][-1]["device"] == device]
-        total["needed"] += (rebuild := sum(cost["rebuild"] for cost in own))
+        rebuild = sum(cost["rebuild"] for cost in own)
+        total["needed"] += rebuild + min(rebuild, RESERVE_BYTES)
         if not list_full_disks(costs):
             total["old"] = sum(cost["disks"][-1]["old"] for cost in own)
         found += [total] if rebuild and total["needed"] > total["free"] else []
@@ -96,6 +97,13 @@ def fits_alone(costs: t.Collection[Cost]) -> bool:
     """Tell whether the new files and the rebuilt indexes of one host would fit once the old ones are deleted."""
     fit = all(use["needed"] + RESERVE_BYTES <= use["free"] + use["old"] for use in list_full_disks(costs))
     return fit and all(use["needed"] <= use["free"] + use["old"] for use in list_full_index_disks(costs))
+
+
+def offer_old_index(cluster: str) -> Remedy:
+    """Return the command that makes room for a rebuild."""
+    again = Again({"restore_discard": cluster})
+    lost = "that index, and with backup_name all old data if even the new files no longer fit"
+    return Remedy("To delete the old index", again, discards=lost)
 
 
 def report_rebuild(host: str, use: DiskUse) -> Problem:
@@ -126,6 +134,7 @@ __all__ = [
     "format_costs",
     "list_full_disks",
     "list_full_index_disks",
+    "offer_old_index",
     "report_rebuild",
     "report_space",
 ]

@@ -187,12 +187,11 @@ def _require_space(request: Request, work: costs.Work, *, is_backed_up: bool) ->
 
 
 def _offer_discard(request: Request, discards: Discards) -> Remedy:
-    again = Again({"restore_discard": request.cluster})
     if not discards.data:
-        return Remedy("To delete the old index", again, discards="that index, so that going forward again rebuilds it")
+        return costs.offer_old_index(request.cluster)
     return Remedy(
         "To delete the old data first, and keep the nodes down during the copy",
-        again,
+        Again({"restore_discard": request.cluster}),
         discards="the old data for good, so that this restore cannot be undone",
     )
 

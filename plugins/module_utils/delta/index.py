@@ -9,6 +9,7 @@ and all older ones stay. The node then indexes the rest of the log at its start 
 from __future__ import annotations
 
 import contextlib
+import functools
 import hashlib
 import os
 import struct
@@ -21,10 +22,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joi
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity.checksums import is_valid_map
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import open_file
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import WINDOW_BYTES, Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.records import COMMIT, COMMITTED, SCAVENGE_POINTS
-
-if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
 BLOOM = ".bloomfilter"
 _HEADER_BYTES, _FOOTER_BYTES, _MD5_BYTES = 128, 128, 16
@@ -60,14 +59,16 @@ class IndexMap(t.NamedTuple):
 class Rewind(t.NamedTuple):
     """How the index in ``directory`` becomes ``map``. ``trimmed``: the table from which its newest one is made, if any.
 
-    That table loses the entries from ``limit`` on, and the ``uncommitted`` ones, whose commit is cut off.
+    That table loses the entries from ``limit`` on, and the ``uncommitted`` ones, whose commit is cut off. Finding
+    these reads the ``dropped`` bytes of the log, so it is put off until they are needed.
     """
 
     directory: Path
     map: IndexMap
     limit: int
     trimmed: str = ""
-    uncommitted: frozenset[int] = frozenset()
+    uncommitted: t.Callable[[], frozenset[int]] = frozenset
+    dropped: int = 0
 
     def list_kept(self) -> dict[str, Path]:
         """Map the new names of unchanged files to their paths. A Bloom filter also fits a part of its table."""
@@ -123,23 +124,34 @@ def plan_rewind(directory: Path, found: IndexMap, log: Log, limit: int) -> Rewin
     if found.commit < limit:
         return Rewind(directory, found, limit)
     last = next((it for it in log.walk_back(limit) if it.kind == COMMIT or it.flags & COMMITTED), None)
-    uncommitted, tables = _list_uncommitted(log, limit, found.commit), list(found.tables)
+    uncommitted, tables = functools.cache(lambda: _list_uncommitted(log, limit, found.commit)), list(found.tables)
+
+    def stays(position: int) -> bool:
+        record = log.find_next(position)
+        return (
+            bool(record and record.position == position and record.flags & COMMITTED) or position not in uncommitted()
+        )
+
     while last and tables:
         table = tables.pop()
         with _open_table(directory / table.name) as reader:
-            if not any(reader.select(block, limit, uncommitted) for block in reader.read_blocks()):
+            if not any(position < limit and stays(position) for position in reader.read_positions()):
                 continue
         # Backups take tables of one name for the same file.
         tables.append(table._replace(name=str(uuid.uuid5(uuid.UUID(table.name), str(limit)))))
         new = found._replace(prepare=last.position, commit=last.position, tables=tables)
-        return Rewind(directory, new, limit, table.name, uncommitted)
+        return Rewind(directory, new, limit, table.name, uncommitted, found.commit - limit)
     return None
 
 
 def _list_uncommitted(log: Log, limit: int, indexed: int) -> frozenset[int]:
     """List the prepares before the limit that were committed after it. A table has the positions of prepares only."""
-    commits = (record for record in log.walk(limit, indexed + 1) if record.kind == COMMIT)
-    begun = {commit.transaction for commit in commits if commit.transaction < limit}
+    begun: set[int] = set()
+    with meter.step("looking for transactions that the restore cuts", indexed + 1 - limit, read_only=True):
+        for low in range(limit, indexed + 1, WINDOW_BYTES):
+            high = min(low + WINDOW_BYTES, indexed + 1)
+            begun.update(it.transaction for it in log.walk(low, high) if it.kind == COMMIT and it.transaction < limit)
+            meter.advance(high - low)
     return frozenset(it.position for it in log.walk(min(begun, default=limit), limit) if it.transaction in begun)
 
 
@@ -154,7 +166,7 @@ def trim(rewind: Rewind, target: t.BinaryIO) -> None:
     with _open_table(rewind.directory / rewind.trimmed) as reader:
         write(reader.header)
         for block in reader.read_blocks():
-            write(reader.select(block, rewind.limit, rewind.uncommitted))
+            write(reader.select(block, rewind.limit, rewind.uncommitted()))
         write(reader.footer[:2].ljust(len(reader.footer), b"\0"))
     target.write(md5.digest())
 
@@ -191,6 +203,9 @@ class _TableReader:
             yield block[: max(0, self._end - start)]
         if md5.digest() != os.pread(self._descriptor, _MD5_BYTES, self._md5_at):
             raise self._error
+
+    def read_positions(self) -> t.Iterator[int]:
+        return (position for block in self.read_blocks() for (position,) in self._entry.iter_unpack(block))
 
     def select(self, block: bytes, limit: int, uncommitted: frozenset[int]) -> bytes:
         """Return the entries of a block that stay."""

@@ -7,17 +7,18 @@ from __future__ import annotations
 import contextlib
 import os
 import typing as t
+from dataclasses import replace
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
-from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import losses
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import joining, losses
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta import checking, index
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta.pieces import END_BYTES, NO_CRC, Piece, sample
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import read_chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import Chunk, read_chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 
 _EMPTY_CHUNK_BYTES = 4096
@@ -63,6 +64,9 @@ def compare(data_dirs: DataDirectories, blueprint: Blueprint, *, verify: bool, k
         # Older data can have links to the same tables.
         keeps_index = keeps_index and not any(name.startswith(INDEX) for name in faults)
         indexed += [found] if keeps_index else []
+    if corrupt and not verify:
+        with contextlib.suppress(FormatError, OSError):
+            blueprint = _prefer_own_chunks(databases[0], blueprint, corrupt)
     rewind = _choose_index(indexed, blueprint, verify=verify)
     pieces = {key: piece for key, piece in blueprint.pieces.items() if not (rewind and key.startswith(INDEX))}
     matches: dict[str, Match] = {}
@@ -78,6 +82,39 @@ def list_places(data_dirs: DataDirectories) -> list[DataDirectories]:
     """List the directories of the live data, then those of set-aside data, newest first."""
     asides = [path.name for path in data_dirs[DB].glob(f"{database.ASIDE}*") if not path.is_symlink()]
     return [data_dirs, *(move_aside.locate_subdirectories(data_dirs, name) for name in sorted(asides, reverse=True))]
+
+
+def _prefer_own_chunks(live: _Database, blueprint: Blueprint, corrupt: t.Container[int]) -> Blueprint:
+    """Let a node that needs a peer only for its corrupt chunks keep the others as it has scavenged them itself."""
+    log, cut = live.log, blueprint.position
+    if log is None or log.faults or live.shared < cut or joining.needs_base(log, cut):
+        return blueprint
+    pieces, theirs = dict(blueprint.pieces), _locate_chunks(blueprint, log)
+    own: list[Chunk] = []
+    for chunk in (chunk for chunk in log.chunks if chunk.end < cut):
+        own.append(chunk)
+        if chunk.end in theirs:  # each node merges its chunks itself, and here a file ends on both
+            is_rewritten = any(it.is_scavenged for it in own)
+            if is_rewritten and all(it.path.lstat().st_ino not in corrupt for it in own):
+                for start in range(own[0].start, chunk.end, chunk.size):
+                    pieces.pop(theirs.get(start, ""), None)
+                pieces |= {f"{DB}/{it.path.name}": sample(it.path)._replace(is_final=True) for it in own}
+            own = []
+    return replace(blueprint, pieces=pieces)
+
+
+def _locate_chunks(blueprint: Blueprint, log: Log) -> dict[int, str]:
+    """Map the position at which each chunk of a blueprint begins to its key."""
+    found = filter(None, map(database.CHUNK.search, blueprint.pieces))
+    return {int(name[1]) * log.chunks[0].size: name.string for name in found}
+
+
+def _hides_scavenge(log: Log, blueprint: Blueprint) -> bool:
+    """Tell whether the target would not show that this log was scavenged. A later restore would trust its index."""
+    if not log.scavenged or log.scavenged[0] >= blueprint.position:
+        return False
+    rewritten = (start for start, key in _locate_chunks(blueprint, log).items() if not key.endswith(".000000"))
+    return min(rewritten, default=log.end) > log.scavenged[0] and not log.find_scavenge_point()
 
 
 def _find_filter_limit(live: _Database) -> int:
@@ -111,6 +148,8 @@ def _choose_index(databases: t.Iterable[_Database], blueprint: Blueprint, *, ver
     for found in sorted(databases, key=reach, reverse=True):
         if found.map and found.log and reach(found) >= max(1, blueprint.indexed):
             with contextlib.suppress(FormatError, OSError):
+                if _hides_scavenge(found.log, blueprint):
+                    continue
                 rewind = index.plan_rewind(found.directories[INDEX], found.map, found.log, found.shared)
                 if rewind and all(path.is_file() for path in rewind.list_kept().values()):
                     return rewind

@@ -78,9 +78,10 @@ class Stager:
         tables = list(delta.rewind.list_kept().values()) if delta.rewind else []
         kept_paths = {*map(str, tables), *(match.own.path for match in delta.matches.values())}
         trimmed, copied = self._measure_trim(delta.rewind), _sum_used(copies.values())
+        dropped = delta.rewind.dropped if delta.rewind and trimmed else 0
         return Cost(
             keep=_sum_used(delta.pieces.values()) - copied + sum(path.stat().st_size for path in tables),
-            read=_sum_used(checks) + trimmed + (copied if self._is_local else 0),
+            read=_sum_used(checks) + trimmed + dropped + (copied if self._is_local else 0),
             transfer=0 if self._is_local else copied,
             position=self._blueprint.position,
             indexed=delta.indexed,
@@ -128,7 +129,7 @@ class Stager:
         there = sample(path, piece.used)
         return there.likeness == piece.likeness and (piece.is_final or there.tail == piece.tail)
 
-    def stage(self, history: str, *, only_kept: bool = False) -> Staged:
+    def stage(self, history: str, *, only_kept: bool = False, discards_index: bool = False) -> Staged:
         """Stage what this host can, and seal the exchange if that is all.
 
         ``only_kept``: the other files do not fit yet. Their sources are verified, and nothing is copied.
@@ -138,7 +139,7 @@ class Stager:
         found = self._earlier = self._earlier or exchange.begin(self._data_dirs, self._blueprint.name)
         result = Staged(staging={part: str(path) for part, path in found.staging.items()}, missing=[], corrupt=[])
         if is_staged:
-            found.record(found.journal._replace(history=history))
+            found.record(found.journal._replace(history=history, discards_index=discards_index))
             return result
         with found.open() as staging:
             LOCAL.remove_notes(staging[DB], [database.WRITER])
@@ -153,7 +154,8 @@ class Stager:
                 result["corrupt"] = self._copy_all(missing, None if only_kept else staging)
             result["missing"] = list(self._list_missing(delta))
             if not result["missing"]:
-                self._seal(found, staging, delta, exchange.Journal(self._blueprint.name, coming, history=history))
+                journal = exchange.Journal(self._blueprint.name, coming, history=history, discards_index=discards_index)
+                self._seal(found, staging, delta, journal)
         return result
 
     def discard_old(self) -> None:

@@ -208,7 +208,8 @@ def _run_delta(target: Target, *, check: bool) -> dict[str, t.Any]:
             require_stopped(target, wanted.position)
             _note_beginning(params, LOCAL)
             stager.discard_old()
-        return {"changed": True, "progress": stager.stage(params["history"] or "", only_kept=delta["only_kept"])}
+        how = {"only_kept": delta["only_kept"], "discards_index": bool(delta.get("discard_index"))}
+        return {"changed": True, "progress": stager.stage(params["history"] or "", **how)}
 
 
 def _abandon(target: Target) -> bool:
@@ -306,7 +307,7 @@ def put(found: exchange.Exchange, params: t.Mapping[str, t.Any], disk: Disk) -> 
     if not found.has_arrived:
         staging.keep_filter(found)
         found.swap()
-    if (params.get("delta") or {}).get("discard_index"):
+    if disk.is_local and found.journal.discards_index:
         staging.delete_old(found, copying.INDEX)
     if name:
         mark = last_data.make_mark(name, params["version"])

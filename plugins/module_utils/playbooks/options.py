@@ -104,7 +104,7 @@ OPTIONS = {
     ),
     "restore_again": Option(CLUSTER, "Confirms that you want to repeat a restore that has finished."),
     "restore_discard": Option(
-        CLUSTER, "Deletes the replaced data, or only its index if that is enough, on a disk without room for both."
+        CLUSTER, "Deletes the replaced data if the new files do not fit, or only its index if a rebuilt one does not."
     ),
     "restore_until": Option(
         EXACT_POINT,

@@ -258,6 +258,7 @@ def open_exchange_journal(path: Path) -> None:
         (path.parent / name).write_text("new")
     journal = exchange.find_all(data_dirs)[0].journal
     assert (journal.history, journal.shared) == ("log~2026-12-27T16:32:46Z@20261227T163340Z", 3157645)
+    assert journal.discards_index == ("2.5.0" in path.parts)
     assert exchange.settle(data_dirs) == str(aside)
     assert [file.read_text() for file in (db / chunk, aside / chunk, db / "last-backup")] == ["new", "old", "old"]
 

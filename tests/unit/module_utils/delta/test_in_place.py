@@ -307,6 +307,24 @@ def test_a_node_keeps_the_chunks_that_it_has_scavenged_like_its_peer(host: Host)
     assert list_transfers(host, real("26.1.0", "later")) == [max(host.db.glob("chunk-*")).name]
 
 
+def test_a_node_with_one_corrupt_chunk_keeps_the_others_however_it_has_scavenged_them(host: Host) -> None:
+    host.give(real("26.1.0", "later"))
+    give_own_headers(host.db)
+    own = [it.path.rename(it.path.with_suffix(".000007")) for it in Log(host.db).chunks if it.is_scavenged]
+    name = "chunk-000002.000000"
+    record.write(host.db, record.Record(1, {name: record.make_fault(host.db, host.db / "index", name, "is corrupt")}))
+    assert list_transfers(host, real("26.1.0", "later")) == [name, max(host.db.glob("chunk-*")).name]
+    (staged,) = host.db.glob(".restore-*")
+    assert {(staged / path.name).samefile(path) for path in own} == {True}
+
+
+def test_a_dry_run_does_not_read_the_dropped_log_for_the_index(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    host.give(real("3.4.0", "after"))
+    packed = host.describe(list(Log(host.db).read_events())[20].position)["blueprint"]
+    monkeypatch.setattr(blueprint.index, "_list_uncommitted", lambda *_given: pytest.fail("it was read"))
+    assert host.run("copied", check=True, blueprint=packed)["cost"]["read"] > 300_000
+
+
 def test_a_scavenged_chunk_that_the_source_has_rewritten_is_not_kept(host: Host, tmp_path: Path) -> None:
     """A redaction raises the version in the file name, and changes no size in the footer."""
     source = Path(shutil.copytree(real("26.1.0", "later"), tmp_path / "redacted"))
@@ -378,8 +396,8 @@ def test_the_old_index_can_make_room_for_a_rebuilt_one(host: Host) -> None:
     assert not costs.list_full_index_disks([cost])
     cost["disks"][1] |= {"device": "other", "free": 100}
     assert costs.list_full_index_disks([cost])
-    host.run("copied", blueprint=packed)
-    aside = Path(host.run("restored", discard_index=True)["previous"])
+    host.run("copied", blueprint=packed, discard_index=True)
+    aside = Path(host.run("restored")["previous"])
     assert not [path for path in (host.db / "index" / aside.name).iterdir() if path.is_file()]
     assert read_log(aside) == before
     host.history = "log~2@20280101T000000Z"

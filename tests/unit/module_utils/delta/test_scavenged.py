@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.operations impo
 from tests.doubles import logs
 from tests.unit.module_utils.cuts.test_cuts import BEFORE_DELETIONS, real
 from tests.unit.module_utils.delta import test_in_place
-from tests.unit.module_utils.delta.test_in_place import Host, give_own_headers, read_index
+from tests.unit.module_utils.delta.test_in_place import Host, flip, give_own_headers, read_index
 
 host = test_in_place.host
 pytestmark = pytest.mark.parametrize("server", logs.SERVERS[:2])
@@ -58,8 +58,33 @@ def test_a_note_that_proves_nothing_is_not_trusted(host: Host, server: str, doub
     ends = {"no leader": None, "catching up": 10**9}
     positions = scavenge_and_write(host, server, ends.get(doubt, 0))
     if doubt == "another scavenge":
-        give_own_headers(host.db)
+        flip(next(chunk.path for chunk in Log(host.db).chunks if chunk.is_scavenged), -123)  # a size in the footer
     elif doubt not in ends:
         (host.db / "last-scavenge-chunks").write_text(doubt)
     with pytest.raises(ServiceError, match="a scavenge may have removed"):
         host.choose(positions[-1])
+
+
+def test_a_repair_with_an_equal_chunk_of_a_peer_keeps_the_note_valid(host: Host, server: str) -> None:
+    positions = scavenge_and_write(host, server)
+    give_own_headers(host.db)
+    assert host.choose(positions[-2])["offer"]["is_whole"]
+
+
+def test_a_later_scavenge_of_a_peer_brings_no_erased_event_back(host: Host, server: str) -> None:
+    host.back_up(real(server, "after"))
+    positions = scavenge_and_write(host, server)
+    report = mock.Mock(position=positions[-1], type=b"$scavengeCompleted")
+    with mock.patch.object(Log, "find_streams", return_value=[report]):
+        assert not host.choose(positions[-2])["offer"]["may_revive"]
+
+
+def test_a_scavenged_index_is_not_kept_for_chunks_that_show_no_scavenge(host: Host, server: str) -> None:
+    """A second restore, to before the deletions, would keep it too, and their events would not be found."""
+    positions = scavenge_and_write(host, server)
+    peer = Host(host.db.parent / "peer")
+    peer.give(real(server, "after"))
+    for path in (*host.db.glob("*.chk"), max(host.db.glob("chunk-*"))):
+        shutil.copy(path, peer.db)
+    packed = peer.describe(positions[-2])["blueprint"]
+    assert host.run("copied", check=True, blueprint=packed, is_local=False)["cost"]["indexed"] == 0
