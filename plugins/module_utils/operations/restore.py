@@ -272,7 +272,14 @@ def _is_restored(target: Target, backup: store.Backup) -> bool:
 
 
 def _find_sealed(target: Target, backup: store.Backup) -> exchange.Exchange | None:
-    return next((each for each in _list_ready(target) if each.is_sealed and each.journal.purpose == backup.name), None)
+    """Find the staged files of a backup, also if a run was killed after it had moved them and before it marked them."""
+    db = target.params["data"]
+    for found in _list_ready(target):
+        is_unmarked = found.has_arrived and not last_data.read_mark(db) and bool(target.params["history"])
+        is_untouched = is_unmarked and read_checkpoint(Path(db), database.WRITER) == backup.position
+        if found.journal.purpose == backup.name and (found.is_sealed or is_untouched):
+            return found
+    return None
 
 
 def _stage(target: Target, backup: store.Backup) -> exchange.Exchange:
