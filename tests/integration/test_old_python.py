@@ -26,7 +26,9 @@ def test_a_real_python_3_8_is_named(tmp_path: Path) -> None:
 
     if tuple(map(int, __version__.split(".")[:2])) >= (2, 20):
         pytest.skip("this ansible-core refuses Python 3.8 itself")
-    python = shutil.which("python3.8") or installed_python(tmp_path / "python")
+    python = shutil.which("python3.8")
+    if not python or subprocess.call([python, "-c", ""]):  # a shim of pyenv can lead nowhere
+        python = installed_python(tmp_path / "python")
     variables = {"eventstore_version": "24.10.4", "eventstore_tls": "insecure", "eventstore_discovery": "seeds"}
     machine = {"ansible_connection": "local", "ansible_python_interpreter": python}
     group = {"hosts": {"127.0.0.11": machine}, "vars": variables}

@@ -127,7 +127,8 @@ def test_a_node_is_a_service_itself_from_the_version_that_can_be_one(tmp_path) -
         "remove": node_service("absent"),
     }
     with Windows(tmp_path / "one", "winrm", ip) as one:
-        one.machine.make_directory("c:\\es\\24.10.6")
+        for name in ("24.10.6", "data", "log"):
+            one.machine.make_directory(f"c:\\es\\{name}")
         one.machine.put(NODE, b"24.10.6")
         one.machine.put(NODE_CONFIG, "".join(f"{name}: {value}\r\n" for name, value in options.items()).encode())
         done = dict(zip(steps, Ansible(tmp_path / "ansible").tasks({"one": one}, [*steps.values()])["one"]))
