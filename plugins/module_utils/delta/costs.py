@@ -76,7 +76,8 @@ def list_full_index_disks(costs: t.Collection[Cost]) -> list[DiskUse]:
     for device, total in _sum_by_device(costs).items():
         own = [cost for cost in costs if cost["disks"][-1]["device"] == device]
         rebuild = sum(cost["rebuild"] for cost in own)
-        total["needed"] += rebuild + min(rebuild, RESERVE_BYTES)
+        has_log = any(cost["disks"][0]["device"] == device for cost in costs)
+        total["needed"] += rebuild + (min(rebuild, RESERVE_BYTES) if has_log else 0)
         if not list_full_disks(costs):
             total["old"] = sum(cost["disks"][-1]["old"] for cost in own)
         found += [total] if rebuild and total["needed"] > total["free"] else []
