@@ -62,12 +62,6 @@
     history: "{{ promotion.history }}"
   when: inventory_hostname in promotion.rewound
 
-- name: Check that an empty node has room for the log
-  eventstore.cluster.es_promotion:
-    state: measured
-    size: "{{ hostvars[promotion.current[0]].promotion_seen.log.size }}"
-  when: inventory_hostname in promotion.returning and not promotion.is_full_stop # which would prolong an outage
-
 # A start compares the data of all nodes, as they were seen last.
 - name: Collect the state of each machine again
   ansible.builtin.import_role:

@@ -5,6 +5,14 @@
   ansible.builtin.include_tasks: promote_prepare.yml
   when: (promotion.stops + promotion.new) | length > 0
 
+- name: Check that an empty node has room for the log
+  eventstore.cluster.es_promotion:
+    state: measured
+    size: "{{ hostvars[promotion.current[0]].promotion_seen.log.size }}"
+  when:
+    - not promotion.is_full_stop # a refusal would prolong the outage
+    - inventory_hostname in promotion.returning or (inventory_hostname in promotion.current and not promotion_seen.log.end)
+
 - name: Leave out the lost machines
   ansible.builtin.set_fact:
     promotion_plan: "{{ preflight_plan | combine({'lost': [], 'hosts': promotion_hosts, 'cluster': promotion.cluster,

@@ -3,7 +3,8 @@
 """Records how far the log had grown when its chunks were scavenged, which servers before 22.10 do not.
 
 No record after that position has caused an event to be removed, so a restore to a later point can keep these chunks.
-The note has a digest of their sizes, so it is void as soon as another scavenge removes a record.
+The note has a digest of their GUIDs and checksums, so it is void as soon as another scavenge replaces one. Sizes would
+not do: after a restore, a later scavenge can remove the same events again.
 """
 
 from __future__ import annotations
@@ -11,15 +12,14 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import typing as t
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import ASIDE, SCAVENGED_CHUNKS
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.integrity import record
-from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import FOOTER_BYTES, read_ends
+from ansible_collections.eventstore.cluster.plugins.module_utils.log.chunks import read_ends
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.untrusted_input import parse_json
-
-_MD5_BYTES = 16
 
 
 def note_position(log: Log, ask_leader: t.Callable[[], int | None]) -> None:
@@ -44,11 +44,20 @@ def read_position(log: Log) -> int | None:
     return None
 
 
+@contextlib.contextmanager
+def keep_note(db: Path) -> t.Iterator[None]:
+    """Keep a valid note valid while the block replaces chunks by copies that are proven to have the same records."""
+    position = None
+    with contextlib.suppress(FormatError, OSError):
+        position = read_position(Log(db))
+    yield
+    if position is not None:
+        with contextlib.suppress(FormatError, OSError):  # without the note, restore_until uses a backup
+            record.write_note(db, SCAVENGED_CHUNKS, {"position": position, "digest": _digest(Log(db))})
+
+
 def _digest(log: Log) -> str:
-    """Leave out each file's GUID and MD5, which differ in the equal copy that a repair takes from a peer."""
-    scavenged = (chunk for chunk in log.chunks if chunk.is_scavenged)
-    sizes = (b"%d-%d:%b" % (it.start, it.end, read_ends(it)[-FOOTER_BYTES:-_MD5_BYTES]) for it in scavenged)
-    return hashlib.sha256(b"".join(sizes)).hexdigest()
+    return hashlib.sha256(b"".join(read_ends(chunk) for chunk in log.chunks if chunk.is_scavenged)).hexdigest()
 
 
-__all__ = ["note_position", "read_position"]
+__all__ = ["keep_note", "note_position", "read_position"]

@@ -57,19 +57,10 @@ class _Database(t.NamedTuple):
 def compare(data_dirs: DataDirectories, blueprint: Blueprint, *, verify: bool, keeps_index: bool = True) -> Delta:
     """Plan the restore of a node. ``verify``: no chunk is kept unread. Files of backups are never matched."""
     databases = [_open(place, blueprint) for place in list_places(data_dirs)]
-    corrupt, indexed = set[int](), []
-    for found in databases:
-        faults = {name: it for name, it in checking.list_findings(found.directories).items() if not it.is_difference}
-        corrupt |= {fault.inode for fault in faults.values()}
-        # Older data can have links to the same tables.
-        keeps_index = keeps_index and not any(name.startswith(INDEX) for name in faults)
-        indexed += [found] if keeps_index else []
-    if corrupt and not verify:
-        with contextlib.suppress(FormatError, OSError):
-            blueprint = _prefer_own_chunks(databases[0], blueprint, corrupt)
+    corrupt, indexed = _read_findings(databases, keeps_index=keeps_index)
+    blueprint, matches = _prefer_own_chunks(databases[0], blueprint, set() if verify else corrupt)
     rewind = _choose_index(indexed, blueprint, verify=verify)
     pieces = {key: piece for key, piece in blueprint.pieces.items() if not (rewind and key.startswith(INDEX))}
-    matches: dict[str, Match] = {}
     for found in databases:
         wanted = {key: piece for key, piece in pieces.items() if piece.is_final and key not in matches}
         is_live = found is databases[0]
@@ -78,29 +69,57 @@ def compare(data_dirs: DataDirectories, blueprint: Blueprint, *, verify: bool, k
     return Delta(pieces, matches, rewind, rewind.map.commit if rewind else blueprint.indexed, shared)
 
 
+def _read_findings(databases: t.Iterable[_Database], *, keeps_index: bool) -> tuple[set[int], list[_Database]]:
+    """Return the inodes of the files known to be corrupt, and the databases whose index may be kept."""
+    corrupt, indexed = set[int](), []
+    for found in databases:
+        faults = {name: it for name, it in checking.list_findings(found.directories).items() if not it.is_difference}
+        corrupt |= {fault.inode for fault in faults.values()}
+        # Older data can have links to the same tables.
+        keeps_index = keeps_index and not any(name.startswith(INDEX) for name in faults)
+        indexed += [found] if keeps_index else []
+    return corrupt, indexed
+
+
 def list_places(data_dirs: DataDirectories) -> list[DataDirectories]:
     """List the directories of the live data, then those of set-aside data, newest first."""
     asides = [path.name for path in data_dirs[DB].glob(f"{database.ASIDE}*") if not path.is_symlink()]
     return [data_dirs, *(move_aside.locate_subdirectories(data_dirs, name) for name in sorted(asides, reverse=True))]
 
 
-def _prefer_own_chunks(live: _Database, blueprint: Blueprint, corrupt: t.Container[int]) -> Blueprint:
-    """Let a node that needs a peer only for its corrupt chunks keep the others as it has scavenged them itself."""
+def _prefer_own_chunks(live: _Database, blueprint: Blueprint, corrupt: set[int]) -> tuple[Blueprint, dict[str, Match]]:
+    """Let a node that needs a peer only for its corrupt chunks keep the others as it has scavenged them itself.
+
+    The peer's files must be scavenged like those that they replace. A mix could have a deleted stream's events from one
+    log, and lack its tombstone as the other does.
+    """
     log, cut = live.log, blueprint.position
-    if log is None or log.faults or live.shared < cut or joining.needs_base(log, cut):
-        return blueprint
-    pieces, theirs = dict(blueprint.pieces), _locate_chunks(blueprint, log)
-    own: list[Chunk] = []
-    for chunk in (chunk for chunk in log.chunks if chunk.end < cut):
+    with contextlib.suppress(FormatError, OSError):
+        if corrupt and log and not log.faults and live.shared >= cut and not joining.needs_base(log, cut):
+            pieces, matches = dict(blueprint.pieces), dict[str, Match]()
+            for own, keys in _pair_files(log, blueprint):
+                samples = {f"{DB}/{it.path.name}": sample(it.path)._replace(is_final=True) for it in own}
+                if all(key.endswith(".000000") for key in (*samples, *keys)):
+                    continue
+                if all(it.end <= cut and it.path.lstat().st_ino not in corrupt for it in own):
+                    for key in keys:
+                        del pieces[key]
+                    pieces |= samples
+                    matches |= {key: Match(piece, needs_check=False) for key, piece in samples.items()}
+                elif [it.tail[:-32] for it in samples.values()] != [pieces[key].tail[:-32] for key in keys]:
+                    return blueprint, {}
+            return replace(blueprint, pieces=pieces), matches
+    return blueprint, {}
+
+
+def _pair_files(log: Log, blueprint: Blueprint) -> t.Iterator[tuple[list[Chunk], list[str]]]:
+    """Yield the files of a log with the keys that cover the same range: each node merges its chunks itself."""
+    theirs, own = _locate_chunks(blueprint, log), []
+    for chunk in (chunk for chunk in log.chunks if chunk.start < blueprint.position):
         own.append(chunk)
-        if chunk.end in theirs:  # each node merges its chunks itself, and here a file ends on both
-            is_rewritten = any(it.is_scavenged for it in own)
-            if is_rewritten and all(it.path.lstat().st_ino not in corrupt for it in own):
-                for start in range(own[0].start, chunk.end, chunk.size):
-                    pieces.pop(theirs.get(start, ""), None)
-                pieces |= {f"{DB}/{it.path.name}": sample(it.path)._replace(is_final=True) for it in own}
+        if chunk.end in theirs or chunk.end >= blueprint.position:
+            yield own, [theirs[start] for start in range(own[0].start, chunk.end, chunk.size) if start in theirs]
             own = []
-    return replace(blueprint, pieces=pieces)
 
 
 def _locate_chunks(blueprint: Blueprint, log: Log) -> dict[int, str]:

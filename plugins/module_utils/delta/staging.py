@@ -66,7 +66,11 @@ class Stager:
     def measure(self) -> Cost:
         """Work out the cost, assuming that kept files pass their check. Changes nothing."""
         delta = self._compare()
-        return self._measure(delta, {} if self.is_staged else self._list_missing(delta))
+        if self._earlier and self.is_staged:  # which may have found the index corrupt
+            if f"{INDEX}/{database.INDEX_MAP}" not in self._earlier.journal.coming:
+                delta = delta._replace(indexed=0, rewind=None)
+            return self._measure(delta, {})
+        return self._measure(delta, self._list_missing(delta))
 
     def _compare(self, *, keeps_index: bool = True) -> matching.Delta:
         with meter.step("comparing the files", read_only=True):

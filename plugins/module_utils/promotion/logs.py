@@ -76,7 +76,7 @@ def survey(config: str, db: str) -> LogFacts:
     disk = os.statvfs(next(path for path in (Path(db), *Path(db).parents) if path.exists()))
     facts = LogFacts(
         end=0,
-        size=_measure_chunks(db),
+        size=_measure_files(db),
         epoch=-1,
         epoch_number=None,
         proposal=-1,
@@ -108,9 +108,9 @@ def survey(config: str, db: str) -> LogFacts:
     return facts
 
 
-def _measure_chunks(db: str) -> int:
+def _measure_files(db: str) -> int:
     size = 0
-    for path in Path(db).glob("chunk-*"):
+    for path in (*Path(db).glob("chunk-*"), *Path(db).glob("index/*")):
         with contextlib.suppress(FileNotFoundError):  # a scavenge has replaced it
             size += min(path.stat().st_size, path.stat().st_blocks * 512)
     return size
@@ -123,8 +123,8 @@ def require_space(db: str, size: int) -> None:
         raise ServiceError(
             f"the node has to copy the whole log of {format_byte_size(size)}, but {format_byte_size(free)} are free",
             where=db,
-            hint="The returning nodes stay stopped. Add space, or export the events that only the old site has and "
-            f"then delete {database.ASIDE}* there. With --check, this playbook prints the command for the export",
+            hint="No node was started. Add space, or export the events that only the old site has and "
+            f"then delete {database.ASIDE}* in Db and Index. With --check, this playbook shows how to export",
             codes=["promote-space"],
             remedies=[Remedy("Then", Again())],
         )

@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils import database
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup import copying, disk, exchange
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.disk import LOCAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.backup.move_aside import DB, INDEX, DataDirectories
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts import scavenged
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import CHASER, EPOCH, TRUNCATE
 from ansible_collections.eventstore.cluster.plugins.module_utils.delta import index as rewinding
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import (
@@ -150,7 +151,8 @@ def apply(staged: exchange.Exchange, plan: Plan, *, has_archive: bool) -> str:
         made = {f"{part}/{name}" for part, path in staging.items() for name in os.listdir(path)}
     coming = {*made, *(transfer.key for transfer in plan.transfers)} - {f"{DB}/{database.JOURNAL}"}
     staged.seal(exchange.Journal(PURPOSE, sorted(coming), sorted(leaving)), end)
-    return staged.finish()
+    with contextlib.nullcontext() if plan.unproven else scavenged.keep_note(db):
+        return staged.finish()
 
 
 def _stage_findings(db: Path, plan: Plan, staging: DataDirectories) -> None:

@@ -318,6 +318,24 @@ def test_a_node_with_one_corrupt_chunk_keeps_the_others_however_it_has_scavenged
     assert {(staged / path.name).samefile(path) for path in own} == {True}
 
 
+def test_chunks_are_not_mixed_if_the_peer_has_scavenged_the_corrupt_one_differently(host: Host) -> None:
+    host.give(real("26.1.0", "later"))
+    give_own_headers(host.db)
+    own = [it.path.rename(it.path.with_suffix(".000007")) for it in Log(host.db).chunks if it.is_scavenged]
+    flip(own[1], -123)  # a size in the footer
+    name = own[1].name
+    record.write(host.db, record.Record(1, {name: record.make_fault(host.db, host.db / "index", name, "is corrupt")}))
+    theirs = {it.path.name for it in Log(real("26.1.0", "later")).chunks if it.is_scavenged}
+    assert theirs <= set(list_transfers(host, real("26.1.0", "later")))
+
+
+def test_a_second_run_knows_that_the_staged_files_have_no_index(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    packed = host.describe(backup=host.back_up(host.db).name)["blueprint"]
+    host.run("copied", blueprint=blueprint.Blueprint.unpack(packed).without_index().pack(), verify=True)
+    assert host.run("copied", check=True, blueprint=packed, verify=True)["cost"]["indexed"] == 0
+
+
 def test_a_dry_run_does_not_read_the_dropped_log_for_the_index(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     host.give(real("3.4.0", "after"))
     packed = host.describe(list(Log(host.db).read_events())[20].position)["blueprint"]

@@ -8,6 +8,7 @@ from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cuts.scavenged import keep_note
 from ansible_collections.eventstore.cluster.plugins.module_utils.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.log.reading import Log
@@ -15,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.operations impo
 from tests.doubles import logs
 from tests.unit.module_utils.cuts.test_cuts import BEFORE_DELETIONS, real
 from tests.unit.module_utils.delta import test_in_place
-from tests.unit.module_utils.delta.test_in_place import Host, flip, give_own_headers, read_index
+from tests.unit.module_utils.delta.test_in_place import Host, give_own_headers, read_index
 
 host = test_in_place.host
 pytestmark = pytest.mark.parametrize("server", logs.SERVERS[:2])
@@ -58,7 +59,7 @@ def test_a_note_that_proves_nothing_is_not_trusted(host: Host, server: str, doub
     ends = {"no leader": None, "catching up": 10**9}
     positions = scavenge_and_write(host, server, ends.get(doubt, 0))
     if doubt == "another scavenge":
-        flip(next(chunk.path for chunk in Log(host.db).chunks if chunk.is_scavenged), -123)  # a size in the footer
+        give_own_headers(host.db)  # even if it has removed the same events
     elif doubt not in ends:
         (host.db / "last-scavenge-chunks").write_text(doubt)
     with pytest.raises(ServiceError, match="a scavenge may have removed"):
@@ -67,7 +68,8 @@ def test_a_note_that_proves_nothing_is_not_trusted(host: Host, server: str, doub
 
 def test_a_repair_with_an_equal_chunk_of_a_peer_keeps_the_note_valid(host: Host, server: str) -> None:
     positions = scavenge_and_write(host, server)
-    give_own_headers(host.db)
+    with keep_note(host.db):
+        give_own_headers(host.db)
     assert host.choose(positions[-2])["offer"]["is_whole"]
 
 
