@@ -19,3 +19,4 @@ bugfixes:
   - promote - a returning node that has to copy the whole log is not started if that would fill its disk.
   - restore - a node with a corrupt chunk keeps its other scavenged chunks. Downloads and long index rewinds show their progress.
   - scale - a removed read-only replica is not mistaken for a voter that may return.
+  - status - a frozen first host no longer delays the result by another 20 s.

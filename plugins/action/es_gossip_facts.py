@@ -34,6 +34,7 @@ class ActionModule(HostAction):
     """The controller half of es_gossip_facts."""
 
     _supports_async = False  # there is no process on the host to come back to
+    limits_time = True  # a query from the controller must not wait for a host that hangs
 
     on_windows_hint = (
         "It needs Python there. Remove 'from' to query from the controller, or delegate the task to a Linux host that "
@@ -46,6 +47,7 @@ class ActionModule(HostAction):
     def act(self) -> Result:
         params = query.expand_cluster_option(self.validate_argument_spec(ARGUMENT_SPEC, **query.RULES)[1])
         if params["from"] != "controller":
+            self.retire_dead_connection()
             return super().act()
         if params["tls"]:
             with contextlib.suppress(AnsibleError):  # the error of the query says more

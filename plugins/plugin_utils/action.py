@@ -114,13 +114,8 @@ class Action(internals.Base):
         self._task.args = decrypt(self._task.args)
         result: Result = super().run(tmp, task_vars)
         keepalive.enable(self.connection)
-        if (
-            self._requires_connection
-            and not self.limits_time
-            and internals.is_openssh(self.connection)
-            and not self.is_on_windows
-        ):
-            keepalive.retire_dead_connection(self.connection, self.target)
+        if self._requires_connection and not self.limits_time:
+            self.retire_dead_connection()
         empty_options = [option for option in self.spec if not self._task.args.get(option)]
         for warning in warn_of_undefined(empty_options, self.variables, self._templar):
             Display().warning(warning)  # not in the result: it explains the error that may follow
@@ -136,6 +131,11 @@ class Action(internals.Base):
         if not self._task.diff:  # with --diff, Ansible shows one also where the task has diff: false
             result.pop("diff", None)
         return result
+
+    def retire_dead_connection(self) -> None:
+        """Keep the task from hanging on a shared SSH connection to a host that is gone."""
+        if internals.is_openssh(self.connection) and not self.is_on_windows:
+            keepalive.retire_dead_connection(self.connection, self.target)
 
     def act(self) -> Result:
         """Do the task and return its result; ``run`` turns errors of the collection into failures of the task."""
