@@ -1781,7 +1781,7 @@ codes:
     meaning: >-
       A returning node cannot keep its log, and a full copy does not fit beside its old data. It was not started.
     remedy: >-
-      Add space, or export the events that only the old site has, and delete `before-restore-TIME` on that host.
+      Add space, or move `before-restore-TIME` to another disk. It may hold the only copy of some events.
   promote-unconfirmed:
     severity: [refusal]
     meaning: >-

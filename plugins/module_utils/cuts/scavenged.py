@@ -37,7 +37,7 @@ def note_position(log: Log, ask_leader: t.Callable[[], int | None]) -> None:
 def read_position(log: Log) -> int | None:
     """Return the position in the note if it describes this log. The note stays in place when data are set aside."""
     directory = log.directory.parent if log.directory.name.startswith(ASIDE) else log.directory
-    with contextlib.suppress(FormatError, OSError, KeyError, TypeError):
+    with contextlib.suppress(FormatError, OSError, KeyError, TypeError):  # an unreadable note proves nothing
         note = parse_json(record.read_note(directory, SCAVENGED_CHUNKS))
         if note["format"] == record.FORMAT and isinstance(note["position"], int) and note["digest"] == _digest(log):
             return note["position"]
@@ -48,7 +48,7 @@ def read_position(log: Log) -> int | None:
 def keep_note(db: Path) -> t.Iterator[None]:
     """Keep a valid note valid while the block replaces chunks by copies that are proven to have the same records."""
     position = None
-    with contextlib.suppress(FormatError, OSError):
+    with contextlib.suppress(FormatError, OSError):  # an unreadable log must still be repaired
         position = read_position(Log(db))
     yield
     if position is not None:

@@ -94,7 +94,7 @@ def _prefer_own_chunks(live: _Database, blueprint: Blueprint, corrupt: set[int])
     log, and lack its tombstone as the other does.
     """
     log, cut = live.log, blueprint.position
-    with contextlib.suppress(FormatError, OSError):
+    with contextlib.suppress(FormatError, OSError):  # the node then takes the peer's files
         if corrupt and log and not log.faults and live.shared >= cut and not joining.needs_base(log, cut):
             pieces, matches = dict(blueprint.pieces), dict[str, Match]()
             for own, keys in _pair_files(log, blueprint):

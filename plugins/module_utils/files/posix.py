@@ -176,7 +176,7 @@ def _find_server_group(data: Path, usual_user: str) -> str:
     nearest = next(filter(os.path.isdir, (data, *data.parents))) if data.is_absolute() else Path("/")
     status = nearest.stat()
     if not status.st_uid and not (nearest == data and (status.st_gid or (data / WRITER).exists())):
-        with contextlib.suppress(KeyError):
+        with contextlib.suppress(KeyError):  # there is no such account
             return str(pwd.getpwnam(usual_user).pw_gid)
         return "0"
     with contextlib.suppress(KeyError):  # the account may exist only in a container

@@ -112,7 +112,9 @@ def _measure_files(db: str) -> int:
     size = 0
     for path in (*Path(db).glob("chunk-*"), *Path(db).glob("index/*")):
         with contextlib.suppress(FileNotFoundError):  # a scavenge has replaced it
-            size += min(path.stat().st_size, path.stat().st_blocks * 512)
+            status = path.stat()
+            if path.parent.stat().st_dev == os.stat(db).st_dev:  # the index can have a disk of its own
+                size += min(status.st_size, status.st_blocks * 512)
     return size
 
 
@@ -123,8 +125,8 @@ def require_space(db: str, size: int) -> None:
         raise ServiceError(
             f"the node has to copy the whole log of {format_byte_size(size)}, but {format_byte_size(free)} are free",
             where=db,
-            hint="No node was started. Add space, or export the events that only the old site has and "
-            f"then delete {database.ASIDE}* in Db and Index. With --check, this playbook shows how to export",
+            hint=f"No node was started. Add space, or move {database.ASIDE}* in Db and Index to another disk. Do not "
+            "just delete them: they may hold the only copy of events that the old site acknowledged",
             codes=["promote-space"],
             remedies=[Remedy("Then", Again())],
         )
@@ -140,7 +142,7 @@ def _skip_copies(db: str, newest: str, kept: Kept) -> str:
 
 def _is_copy(directory: Path, kept: Kept) -> bool:
     """Tell whether a log has followed the leader's beyond the promotion, and has no history of its own."""
-    with contextlib.suppress(FormatError, OSError):
+    with contextlib.suppress(FormatError, OSError):  # an unreadable log may be the old site's
         if kept["fork"] is not None:
             last = Log(directory, salvage=True).epochs[-1:]
             return any(kept["epochs"].get(epoch.id, -1) >= kept["fork"] for epoch in last)
