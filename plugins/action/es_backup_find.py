@@ -109,6 +109,7 @@ class ActionModule(ControllerAction):
                 raise ServiceError.of(doubt)
             return unfinished
         unknown = lookup.check_repository(name, places) or lookup.check_latest(places)
+        unknown = unknown or lookup.check_latest_has_events(name, places)
         if unknown or not name:
             text = f"there is no backup of {params['source']} that has events and has not failed a check"
             raise ServiceError.of(unknown or Problem("backup-missing", text, "Nothing was changed"))
@@ -135,8 +136,15 @@ def _parse_stored(listed: Result | None, wanted: str, unfinished: t.Iterable[str
     names = [backup["name"] for backup in listed["backups"]]
     logs = {name for name in (listed["latest"], wanted, *unfinished) if LogName.find_backup(name) in names}
     error, doubt = (read_problem(listed[key]) if listed[key] else None for key in ("error", "doubt"))
-    newest = _describe_latest(listed)
-    return lookup.Stored(sorted({*names, *logs}), listed["latest"], error, doubt, listed.get("doubt_until", ""), newest)
+    return lookup.Stored(
+        names=sorted({*names, *logs}),
+        latest=listed["latest"],
+        error=error,
+        doubt=doubt,
+        doubt_until=listed.get("doubt_until", ""),
+        newest=_describe_latest(listed),
+        backups=list(map(catalog.parse_described, listed["backups"])),
+    )
 
 
 def _describe_latest(listed: Result) -> store.ListedBackup | None:

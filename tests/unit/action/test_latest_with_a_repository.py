@@ -51,3 +51,27 @@ def test_a_local_backup_from_before_the_last_upload_does_not_hide_a_gap() -> Non
     assert f"backup_name={LOCAL}" in str(problem.remedies[0])
     places = make_places(describe(LOCAL, 250), doubt=gap, doubt_until="20261217T000000Z")
     assert lookup.check_repository(LOCAL, places) is None
+
+
+@pytest.mark.parametrize(
+    ("earlier", "newest", "is_refused"),
+    [
+        ({}, {}, True),
+        ({"position": 50, "history": "20261201T000000Z-es1-database@20261202T000000Z"}, {}, True),
+        ({"database": "plain"}, {}, True),
+        ({"position": 100}, {}, False),
+        ({"is_empty": True}, {}, False),
+        ({}, {"database": "readable"}, False),
+        ({}, {"history": "20261201T000000Z-es1-database@20261217T000000Z"}, False),
+        ({"position": 2**40}, {"position": 2**30}, False),
+    ],
+)
+@pytest.mark.parametrize("is_uploaded", [False, True])
+def test_an_encrypted_backup_that_may_be_of_a_new_cluster_is_not_the_latest(
+    earlier: dict[str, object], newest: dict[str, object], is_refused: bool, is_uploaded: bool
+) -> None:
+    old, new = {**describe(UPLOADED, 900, ""), **earlier}, {**describe(LOCAL, 100, ""), **newest}
+    places = make_places(backups=[old, new], latest=LOCAL) if is_uploaded else make_places(new, backups=[old])
+    problem = lookup.check_latest_has_events(LOCAL, places)
+    assert bool(problem) == is_refused
+    assert not problem or f"backup_name={UPLOADED}" in str(problem.remedies[0])

@@ -228,6 +228,17 @@ def test_a_damaged_segment_is_refused_with_the_log_before_it(cluster: Cluster, o
         cluster.plan(backup="latest")
 
 
+def test_a_clone_tells_an_unmounted_share_from_an_original_without_a_repository(
+    cluster: Cluster, original: Original
+) -> None:
+    params = {"repository": str(cluster.folder / "es1/repository.json"), "cluster": "production", "target": "orders"}
+    assert stored_task.list_stored(params)["stored"]["error"] is None
+    shutil.rmtree(original.root)
+    assert "there is no repository" in stored_task.list_stored(params)["stored"]["error"]["text"]
+    with pytest.raises(StorageError):
+        stored_task.find_stored_point({**params, "until": "100", "backup": ""})
+
+
 def test_an_unreadable_newest_manifest_is_not_passed_over(cluster: Cluster, original: Original) -> None:
     older = original.back_up()
     original.write(7)

@@ -8,8 +8,10 @@ import itertools
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
+    ORIGINAL_HISTORY,
     UNKNOWN_HISTORY,
     History,
     find_last_promotion,
@@ -33,6 +35,7 @@ class Stored(t.NamedTuple):
 
     ``error``: why it cannot be read. ``doubt``: why ``latest`` may lack events that were uploaded, which can be as
     late as ``doubt_until``. ``newest``: the database, the history, the end and the date of ``latest``.
+    ``backups``: the same of each backup.
     """
 
     names: t.Sequence[str] = ()
@@ -41,6 +44,7 @@ class Stored(t.NamedTuple):
     doubt: Problem | None = None
     doubt_until: str = ""
     newest: ListedBackup | None = None
+    backups: t.Sequence[ListedBackup] = ()
 
 
 class Places:
@@ -150,6 +154,34 @@ def check_latest(places: Places) -> Problem | None:
     else:
         return None
     return Problem("backup-unknown", f"the latest backup is not known: {finding}", _advise_on_names(places))
+
+
+def check_latest_has_events(latest: str, places: Places) -> Problem | None:
+    """Report that the latest backup is encrypted, and may be that of a new cluster which waits for its restore.
+
+    An encrypted log shows neither its events nor its database. The sign of a new one is a short log that was never
+    restored, and that cannot be the continuation of an earlier backup.
+    """
+    known = [*places.backups, *(places.stored.backups if places.stored else ())]
+    new = next((backup for backup in known if backup.name == latest), None)
+    if not new or new.database or new.position > emptiness.LONGEST_BYTES or new.history != ORIGINAL_HISTORY.name:
+        return None
+    replaced = []
+    for backup in known:
+        is_earlier = backup.time < new.time and backup.is_usable_copy and not backup.is_imported
+        if is_earlier and (backup.position > new.position or History.parse(backup.history).began):
+            replaced.append(backup.name)
+    if not replaced:
+        return None
+    text = (
+        f"the newest backup, {latest}, does not continue {max(replaced)}, so it may be that of a new, empty cluster. "
+        "It is encrypted, and does not show whether it has events"
+    )
+    remedies = [
+        Remedy("To restore the earlier database", Again({"backup_name": max(replaced)}), discards=_SINCE),
+        Remedy("To restore the new one", Again({"backup_name": latest}), discards=_SINCE),
+    ]
+    return Problem("backup-unknown", text, "Nothing was changed", remedies=remedies)
 
 
 def check_latest_is_own(latest: str, places: Places, nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> Problem | None:
@@ -283,6 +315,7 @@ __all__ = [
     "Stored",
     "check_exists",
     "check_latest",
+    "check_latest_has_events",
     "check_latest_is_own",
     "check_repository",
     "find_latest",

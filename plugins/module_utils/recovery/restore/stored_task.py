@@ -250,6 +250,10 @@ def _is_checkpoint(key: str, file: disk.File) -> bool:
     return key.endswith(".chk") and file.size == len(checkpoints.encode(0))
 
 
+class _NoOriginal(Exception):
+    """The storage works, and has no repository of the original of a clone, which need not have one."""
+
+
 def _open_repository(params: Params) -> storage.Repository:
     """Open the repository with this host's settings; raise StorageError if the inventory names another one."""
     stored = settings.load(params["repository"])
@@ -260,7 +264,13 @@ def _open_repository(params: Params) -> storage.Repository:
             codes=[STORAGE],
             remedies=[Remedy("To store the new settings", Playbook("site"))],
         )
-    return storage.open_repository(stored, params["cluster"])
+    try:
+        return storage.open_repository(stored, params["cluster"])
+    except storage.NoRepository:
+        if params["target"] in ("", params["cluster"]):
+            raise
+    storage.open_repository(stored, params["target"])  # site has begun this one, so it is missing only in an outage
+    raise _NoOriginal
 
 
 def _open_log(repository: storage.Repository, name: str) -> _Reader:
@@ -290,9 +300,7 @@ def list_stored(params: Params) -> Result:
         listing = repository.list_backups()
         found["backups"] = [_describe_listed(manifest) for manifest in listing.backups]
         latest = _find_latest(repository, listing.backups, segments.list_segments(repository))
-    except storage.NoRepository as error:
-        if params["target"] in ("", params["cluster"]):  # the original of a clone need not have one
-            found["error"] = error.as_problem(STORAGE).facts()
+    except _NoOriginal:
         return {"changed": False, "stored": found}
     except EventStoreError as error:
         return {"changed": False, "stored": {**found, "error": error.as_problem(STORAGE).facts()}}
@@ -349,10 +357,8 @@ def find_stored_point(params: Params) -> Result:
     point = parse_point(params["until"], where="restore_until")
     try:
         repository = _open_repository(params)
-    except storage.NoRepository:
-        if params["target"] == params["cluster"]:
-            raise
-        return {"changed": False, "found": {}}  # the original of a clone need not have one
+    except _NoOriginal:
+        return {"changed": False, "found": {}}
     backups, listed = repository.list_backups().backups, segments.list_segments(repository)
     found = FoundPoint(backups=[manifest.backup.name for manifest in backups if not manifest.backup.is_empty])
     for log in stored_logs.list_logs_through(point, backups, listed):
