@@ -38,6 +38,8 @@ _OPTIONS = {
     # Otherwise S3 needs a request for the time of each object.
     "RCLONE_USE_SERVER_MODTIME": "true",
     "RCLONE_LOCAL_NO_PREALLOCATE": "true",
+    # Otherwise each upload asks to create the bucket, which a key that is limited to one bucket may not do.
+    "RCLONE_S3_NO_CHECK_BUCKET": "true",
 }
 _SECRET_OPTION = re.compile(r"pass|secret|key|token|credential|sas_url|header")
 _URL_SECRETS = re.compile(r"(?<=://)[^/\s]+@|\?[^\s\"]+")
@@ -62,8 +64,17 @@ class Rclone:
         self.keep_alive: t.Callable[[], None] = lambda: None
 
     def remote(self, path: str = "") -> str:
-        """Return the argument by which rclone reaches a path, through the encryption if there is any."""
-        return f"{CRYPT_REMOTE}:{path}" if self.settings.passphrase else f"{self.location}/{path}"
+        """Return the argument by which rclone reaches a path, through the encryption if there is any.
+
+        A directory must end with a slash. In a versioned bucket of SeaweedFS, rclone would else take it for a file and
+        list nothing. The encryption passes that slash on only if the directory is its root.
+        """
+        if not self.settings.passphrase:
+            return f"{self.location}/{path}"
+        if not path.endswith("/"):
+            return f"{CRYPT_REMOTE}:{path}"
+        quoted = f"{self.location}/{path}".replace('"', '""')
+        return f'{CRYPT_REMOTE},remote="{quoted}":'
 
     @functools.cached_property
     def environment(self) -> dict[str, str]:
@@ -77,7 +88,7 @@ class Rclone:
         if self.settings.passphrase:
             remotes[CRYPT_REMOTE] = {
                 "type": "crypt",
-                "remote": self.location,
+                "remote": f"{self.location}/",
                 "filename_encryption": "off",
                 "password": self._obscure_passphrase(found),
             }
@@ -108,7 +119,9 @@ class Rclone:
     def start(self, *arguments: str, **options: t.Any) -> programs.Program:
         """Start rclone, whose files only this account can read. ``options`` are those of Popen."""
         options = {"stdin": subprocess.DEVNULL, "env": self.environment, "umask": 0o077, **options}
-        return programs.Program([self._require_program(), *arguments], **options)
+        # rclone then refuses to write. One that lacks the option fails, whereas it would ignore a variable.
+        past = [f"--s3-version-at={self.settings.as_of}"] if self.settings.as_of else []
+        return programs.Program([self._require_program(), *arguments, *past], **options)
 
     def run(self, *arguments: str, accepts_missing: bool = False) -> bytes:
         """Run rclone and return its output. With ``accepts_missing``, a directory that does not exist gives none."""

@@ -7,7 +7,7 @@ from __future__ import annotations
 import json
 import re
 import typing as t
-from dataclasses import asdict, dataclass, field, fields
+from dataclasses import asdict, dataclass, field, fields, replace
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second, read_time
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan
@@ -30,6 +31,10 @@ ENCRYPTION = "eventstore_backup_encryption"
 BANDWIDTH = "eventstore_backup_bandwidth"
 KEEP_DAYS = "eventstore_backup_keep_days"
 VARIABLES = (LOCATION, REMOTES, PASSPHRASE, ENCRYPTION, BANDWIDTH, KEEP_DAYS)
+# The option of the playbooks that read a versioned bucket as it was at a time.
+AS_OF = "repository_as_of"
+# The option of playbook site by which the hosts forget the repository that they have used.
+NEW_REPOSITORY = "new_repository"
 # The code of every error of the repository's storage, as of a backup disk.
 STORAGE = "backup-storage"
 # The remote that this collection adds for encryption.
@@ -46,6 +51,8 @@ class Settings:
 
     ``location``: ``REMOTE:PATH`` or a directory. ``remotes``: rclone's options by remote. ``passphrase``: empty for
     unencrypted storage. ``bandwidth``: the limit of uploads, such as 20M. ``keep_days``: None to keep everything.
+    ``ids``: by cluster, the ID of the repository that this host has found there. ``as_of``: the time at which a
+    versioned bucket is read, for one run only; empty for the present.
     """
 
     location: str
@@ -53,6 +60,8 @@ class Settings:
     passphrase: str = field(default="", repr=False)
     bandwidth: str = ""
     keep_days: int | None = None
+    ids: t.Mapping[str, str] = field(default_factory=dict, compare=False)
+    as_of: str = ""
 
     @property
     def is_directory(self) -> bool:
@@ -65,8 +74,8 @@ class Settings:
         return cls(**{each.name: content[each.name] for each in fields(cls) if each.name in content})
 
     def to_dict(self) -> dict[str, t.Any]:
-        """Return the settings, with their secrets, as plain data."""
-        return asdict(self)
+        """Return the settings that a host keeps, with their secrets, as plain data."""
+        return {name: value for name, value in asdict(self).items() if name != "as_of"}
 
     def to_text(self) -> str:
         """Return the content of the file in which a host keeps the settings."""
@@ -154,13 +163,26 @@ def _read_passphrase(variables: t.Mapping[str, t.Any]) -> str:
     return str(passphrase)
 
 
+def read_as_of(value: str) -> str:
+    """Return the option repository_as_of as a second in UTC. A duration would mean another time in each task."""
+    if not value:
+        return ""
+    ticks = read_time(value.strip())
+    if ticks is None:
+        raise ConfigError("expected a time with a zone, such as 2026-12-18T14:05:00Z", where=AS_OF)
+    return format_second(ticks)
+
+
 def locate(machine: MachinePlan) -> str:
     """Return the path of the file in which a host keeps the settings."""
     return join(machine["config_dir"], "repository.json")
 
 
-def load(path: str) -> Settings:
-    """Read the settings that playbook site has stored on this host; StorageError if they are missing or damaged."""
+def load(path: str, as_of: str | None = None) -> Settings:
+    """Read the settings that playbook site has stored on this host; StorageError if they are missing or damaged.
+
+    ``as_of``: the option repository_as_of.
+    """
     try:
         content = parse_json(Path(path).read_bytes())
     except (FileNotFoundError, FormatError):
@@ -172,7 +194,19 @@ def load(path: str) -> Settings:
             codes=[STORAGE],
             remedies=[Remedy("To store them", Playbook("site"))],
         )
-    return Settings.from_dict(content)
+    return replace(Settings.from_dict(content), as_of=read_as_of(as_of or ""))
 
 
-__all__ = ["CRYPT_REMOTE", "LOCATION", "STORAGE", "VARIABLES", "Settings", "load", "locate", "read_variables"]
+__all__ = [
+    "AS_OF",
+    "CRYPT_REMOTE",
+    "LOCATION",
+    "NEW_REPOSITORY",
+    "STORAGE",
+    "VARIABLES",
+    "Settings",
+    "load",
+    "locate",
+    "read_as_of",
+    "read_variables",
+]
