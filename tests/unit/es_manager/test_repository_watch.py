@@ -45,6 +45,28 @@ def test_the_job_is_repeated_after_an_outage_but_not_for_damage(tmp_path, monkey
     assert "RestartPreventExitStatus=2" in texts["es-proof.service"]
 
 
+def test_the_job_fails_when_every_manifest_is_gone(tmp_path, monkeypatch, capsys):
+    files = {}
+    monkeypatch.setattr(node_upload, "open_stored", lambda _path, _cluster: connect(files))
+    stored, sent = tmp_path / "repository.json", tmp_path / results.LAST_SENT
+    config = {"repository": str(stored), "cluster": {"name": "orders"}, "nodes": [{"data": str(tmp_path)}]}
+    (tmp_path / "jobs.json").write_text(json.dumps(config))
+    arguments = ["proof", "--config", str(tmp_path / "jobs.json")]
+    files.update({locate(b"chunk"): b"chunk", "uploads/es1-database.0123456789abcdef": b"{}"})
+    assert jobs.main(arguments) == 0  # the first upload runs
+    del files["uploads/es1-database.0123456789abcdef"]
+    assert jobs.main(arguments) == 2
+    assert "every manifest in backups is gone" in capsys.readouterr().err
+    files.clear()
+    stored.touch()
+    sent.write_text("20261201T023000Z-es1-database\n")
+    os.utime(sent, (0, 0))
+    assert jobs.main(arguments) == 0  # that backup went elsewhere
+    os.utime(stored, (0, -1))
+    assert jobs.main(arguments) == 2
+    assert "this host has uploaded 20261201T023000Z-es1-database" in capsys.readouterr().err
+
+
 def test_the_schedule_needs_a_repository():
     plan = {"hosts": {"es1": {}}}
     with pytest.raises(ConfigError, match="eventstore_backup_repository is not"):

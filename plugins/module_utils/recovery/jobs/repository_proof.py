@@ -9,6 +9,7 @@ import socket
 import time
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
@@ -21,7 +22,12 @@ def run(settings_path: str, cluster: str, data: str = "", backup: str = "") -> v
     ``data``: the directory of a node, next to which a success is recorded for status and the metrics.
     """
     repository = node_upload.open_stored(settings_path, cluster)
+    sent = state_files.read(Path(data, results.LAST_SENT), results.MAX_TEXT) if data else None
     report = verification.verify(repository, socket.gethostname(), backup)
+    # A backup from before these settings can have gone to other storage.
+    if sent and not (backup or report.backup or report.faults) and sent.modified_at > os.stat(settings_path).st_mtime:
+        name = make_printable(sent.content.decode("utf-8", "replace").strip())
+        report.faults.append(f"every backup is gone, although this host has uploaded {name}")
     report.raise_faults(repository.rclone.location)
     if report.backup and os.path.isdir(data):
         try:

@@ -90,6 +90,8 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
         inventory = _read_selection(repository, backup)
     report.backup = inventory.backups[-1].name if inventory.backups else ""
     report.faults = _list_backup_faults(inventory)
+    if not backup and _has_lost_manifests(repository, inventory):
+        report.faults.append(f"the repository has files of backups, but every manifest in {layout.BACKUPS} is gone")
     report.faults += _list_log_faults(inventory, [each for each in listed if each not in damaged], listed)
     report.warnings += [f"{each.path} is damaged" for each in damaged if each not in damaged_copies]
     if report.read_bytes < report.stored_bytes:
@@ -121,6 +123,14 @@ def _list_backup_faults(inventory: Inventory) -> list[str]:
         elif stored.backup.corrupt:
             faults.append(f"{stored.name} was made of corrupt files, such as {stored.backup.corrupt[0]}")
     return faults + [f"{each.name} is unreadable: {each.reason}" for each in inventory.unreadable]
+
+
+def _has_lost_manifests(repository: Repository, inventory: Inventory) -> bool:
+    """Tell whether there are copies, but neither a manifest nor an upload that has yet to write the first one."""
+    if inventory.backups or not inventory.copies:
+        return False
+    # In this order, because an upload writes its manifest before it deletes its note.
+    return not (repository.rclone.list_files(layout.UPLOADS) or repository.list_names())
 
 
 def _list_log_faults(
