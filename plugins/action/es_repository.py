@@ -3,13 +3,14 @@
 
 from __future__ import annotations
 
-import fcntl
-from pathlib import Path
+import hashlib
+import json
 
-from ansible import constants
-
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import host_setup, settings
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.notes import open_run_state
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
 
 
@@ -19,25 +20,35 @@ class ActionModule(HostAction):
     on_windows_hint = "Nothing was changed. A backup repository needs Linux"
 
     def run_on_posix(self) -> Result:
-        given = {name: self.variables[name] for name in settings.VARIABLES if name in self.variables}
-        wanted = settings.read_variables(decrypt(self._templar.template(given)))
-        arguments = {
-            "cluster": self.plan["cluster_name"],
-            "config": settings.locate(self.plan["hosts"][self.host]),
-            "settings": wanted.to_text() if wanted else "",
-            **self._task.args,
-        }
+        place = {"cluster": self.plan["cluster_name"], "config": settings.locate(self.plan["hosts"][self.host])}
+        wanted = None if self._task.args.get("state") == "absent" else self._read_settings()
+        if wanted is None:
+            return self.run_module({**place, **self._task.args})
+        arguments = {**place, "settings": wanted.to_text(), "forget": self._is_given_up(), **self._task.args}
         result, has_installed = self.run_module(arguments), False
         if result.get("needs") == "rclone":
             installed = self._install_rclone()
             if installed.get("failed"):
                 return installed
             result, has_installed = self.run_module(arguments), True
-        if result.get("needs") == "repository":
-            result = self._create_repository(arguments)
-        if result.get("needs"):
+        if result.get("needs") == "rclone":
             return {"failed": True, "changed": has_installed, "msg": "rclone was installed, but is not on the PATH"}
+        result = self._agree_with_other_hosts(wanted, arguments, result)
         return {**result, "changed": has_installed or bool(result.get("changed"))}
+
+    def _read_settings(self) -> settings.Settings | None:
+        """Return the inventory's settings for this host; None without a repository."""
+        given = {name: self.variables[name] for name in settings.VARIABLES if name in self.variables}
+        return settings.read_variables(decrypt(self._templar.template(given)))
+
+    def _is_given_up(self) -> bool:
+        """Tell whether the operator has confirmed with new_repository that a lost repository will not come back."""
+        typed, cluster = str(self.resolve(self.variables.get(settings.NEW_REPOSITORY)) or ""), self.plan["cluster_name"]
+        if typed not in ("", cluster):
+            raise ConfigError(
+                f"expected the name of the cluster, {cluster}, got {typed}", where=settings.NEW_REPOSITORY
+            )
+        return bool(typed)
 
     def _install_rclone(self) -> Result:
         """Install the distribution's rclone. A new Debian host may have no package lists yet."""
@@ -49,8 +60,23 @@ class ActionModule(HostAction):
             return {"failed": True, "msg": f"rclone could not be installed: {result.get('msg')}. {hint}"}
         return result
 
-    def _create_repository(self, arguments: Result) -> Result:
-        """Begin the repository, on one host at a time: two writes of one file could mix."""
-        with open(Path(constants.DEFAULT_LOCAL_TMP, "repository.lock"), "wb") as lock:  # type: ignore[attr-defined] # set at import
-            fcntl.flock(lock, fcntl.LOCK_EX)
-            return self.run_module({**arguments, "create": True})
+    def _agree_with_other_hosts(self, wanted: settings.Settings, arguments: Result, result: Result) -> Result:
+        """Begin the repository unless another host of this play has one, and require that all hosts find the same."""
+        play = [ansible_internals.identify_play(), bool(self._task.check_mode)]
+        key = json.dumps([*play, arguments["cluster"], wanted.location, wanted.remotes], sort_keys=True)
+        state, name = open_run_state(), f"repository {hashlib.sha256(key.encode()).hexdigest()}"
+        with state.lock(name):
+            first = state.load(name)
+            if result.get("needs"):
+                result = self.run_module({**arguments, **({"seen_by": first["host"]} if first else {"create": True})})
+            if "id" in result and not first:
+                state.store(name, {"host": self.host, "id": result["id"]})
+        if first and result.get("id", first["id"]) != first["id"]:
+            theirs, own = (_name_repository(each["id"]) for each in (first, result))
+            raise host_setup.report_unshared(wanted, f"{first['host']} has {theirs} there, and {self.host} has {own}")
+        return result
+
+
+def _name_repository(found_id: str | None) -> str:
+    """Say which repository a host has found. In a dry run there can be none yet."""
+    return "no repository" if found_id is None else f"the repository {found_id or 'without an ID'}"

@@ -14,7 +14,8 @@ description:
   - Reads the plan from the variable C(preflight_plan), and the settings from C(eventstore_backup_repository) and the
     variables that belong to it. A task therefore needs no option.
   - Fails and changes nothing if the passphrase is wrong. If the machine has these settings already, an outage of the
-    storage only causes a warning.
+    storage only causes a warning, and so does a repository that is gone or was replaced.
+  - Fails if two machines with the same settings find different repositories.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
@@ -37,6 +38,20 @@ options:
     description: Whether a missing repository is begun. The action plugin sets this for one machine at a time.
     type: bool
     default: false
+  forget:
+    description: Whether the machine gives up the repository that it has used, if that is gone or was replaced. By
+      default true if the variable C(new_repository) is the name of the cluster.
+    type: bool
+    default: false
+  seen_by:
+    description: A machine that has found the repository in this play, set by the action plugin.
+    type: str
+    default: ""
+  state:
+    description: With V(absent), the settings are deleted from the machine. The repository stays.
+    type: str
+    choices: [present, absent]
+    default: present
 """
 
 EXAMPLES = r"""
@@ -45,6 +60,10 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+id:
+  description: The ID of the repository. It is null in check mode if there is no repository yet.
+  returned: if the storage has answered
+  type: str
 needs:
   description: What the action plugin has to provide before it runs the module again, V(rclone) or V(repository).
   returned: to the action plugin
@@ -65,15 +84,21 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "config": {"type": "path", "required": True},
     "settings": {"type": "str", "default": "", "no_log": True},
     "create": {"type": "bool", "default": False},
+    "forget": {"type": "bool", "default": False},
+    "seen_by": {"type": "str", "default": ""},
+    "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
 }
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """Return the result of the module."""
+    if params["state"] == "absent":
+        return host_setup.remove(Path(params["config"]), check=check)
     if not params["settings"]:
         return {"changed": False}
     wanted = settings.Settings.from_dict(json.loads(params["settings"]))
-    return host_setup.set_up(wanted, params["cluster"], Path(params["config"]), creates=params["create"], check=check)
+    leave = host_setup.Leave(params["create"], params["forget"], params["seen_by"])
+    return host_setup.set_up(wanted, params["cluster"], Path(params["config"]), leave, check=check)
 
 
 def main() -> None:

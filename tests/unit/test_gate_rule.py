@@ -23,6 +23,8 @@ ALLOWED = {
     f"{UTILS}/config/certificates/installed.py": (5, "certificates"),
     f"{UTILS}/deploy/fence/record.py": (1, "the record of a fence"),
     f"{UTILS}/recovery/repository/continuous_note.py": (1, "the note of the last upload"),
+    f"{UTILS}/recovery/repository/host_setup.py": (1, "the settings of the repository"),
+    f"{UTILS}/recovery/jobs/results.py": (1, "the result of a job that has no timer"),
     f"{UTILS}/service/daemon.py": (1, "a pid file"),
     f"{UTILS}/service/replacement.py": (1, "a drop-in"),
     f"{UTILS}/service/restarter.py": (2, "a pid file and its lock"),
@@ -41,7 +43,7 @@ ALLOWED = {
     "roles/services/tasks/data.yml": (1, "the notes next to a configuration"),
     "roles/services/tasks/exporter_absent.yml": (1, "configuration files"),
     "roles/services/tasks/remove.yml": (2, "configuration files, and the built-in manager"),
-    "roles/services/tasks/remove_jobs.yml": (2, "the exceptions of needrestart, and the settings of the repository"),
+    "roles/services/tasks/remove_jobs.yml": (1, "the exceptions of needrestart"),
     "roles/upgrade/tasks/start.yml": (1, "the mark of a full stop"),
 }
 

@@ -7,10 +7,9 @@
   when: __services_has_timers or __services_may_have_timers
 
 - name: Remove the settings of the backup repository, whose backups stay
-  ansible.builtin.file:
-    path: "{{ __services_host.config_dir }}/repository.json"
+  eventstore.cluster.es_repository:
     state: absent
-  when: eventstore_backup_repository | default('', true) | length > 0
+  when: __services_host.platform == 'linux'
 
 - name: Remove the needrestart exceptions
   eventstore.cluster.es_config:

@@ -27,7 +27,9 @@ SETTINGS = settings.Settings("store:backups/all", {"store": {**REMOTE, "secret_a
 
 @pytest.mark.usefixtures("bucket")
 def test_a_backup_is_stored_and_wrong_secrets_never_look_like_an_empty_repository(tmp_path: Path) -> None:
-    assert host_setup.set_up(SETTINGS, "orders", tmp_path / "settings", creates=True, check=False)["changed"]
+    assert host_setup.set_up(SETTINGS, "orders", tmp_path / "settings", host_setup.Leave(creates=True), check=False)[
+        "changed"
+    ]
     repository, database = storage.open_repository(SETTINGS, "orders"), Database(tmp_path / "data")
     database.write(2500)
     stored = upload.upload_backup(repository, back_up(database.path, tmp_path / "backups", "1"))

@@ -88,6 +88,7 @@ OPTIONS = {
         guesses="create_ca",
     ),
     "new_cluster": Option(CLUSTER, "Lets empty hosts form a cluster. Other hosts lose their data when they return."),
+    "new_repository": Option(CLUSTER, "Gives up a backup repository that is gone or was replaced."),
     "patch_reboot_timeout": Option(NUMBER, "Seconds to wait for a host to reboot; by default 600, or 1800 on Windows."),
     "release_hold": Option(HOSTS, "Starts hosts that an interrupted playbook keeps stopped, and abandons its work."),
     "render_directory": Option(PATH, "The directory to write to.", "eventstore-rendered", guesses="render_(dir|to)"),

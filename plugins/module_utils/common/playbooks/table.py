@@ -210,7 +210,7 @@ PLAYBOOKS = {
     "site": Rules(
         "Deploys the cluster and applies inventory changes. Restarts no running node.",
         frozenset({NAME}),  # other changes have their own checks: data-left-behind, changes-together, role-changes
-        (*STARTS, "upgrade_accept", REPORT),
+        (*STARTS, "new_repository", "upgrade_accept", REPORT),
     ),
     "start": Rules(
         "Starts stopped servers and waits for quorum. After a full stop, applies the staged changes.",

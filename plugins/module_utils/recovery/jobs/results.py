@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import sys
 import time
@@ -29,7 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_a
     LAST_SENT,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.units import JOBS
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import continuous_note
@@ -66,6 +67,13 @@ def note_cancellation(data: str, job: str) -> None:
     if last.get("code", "") in ("", INTERRUPTED):
         last = {"code": "", "text": "stopped by a playbook"}
     _store_result(data, {"job": job, "code": last["code"], "text": last.get("text", ""), "stopped": True})
+
+
+def forget(data: str, job: str) -> None:
+    """Delete the result of a job that has no timer any more: no later run would end the alert of its failure."""
+    path = Path(data, RESULT + job)
+    if os.path.lexists(path):
+        atomic.remove(path)
 
 
 def _store_result(data: str, result: t.Mapping[str, t.Any]) -> None:
@@ -146,6 +154,7 @@ __all__ = [
     "LAST_SENT",
     "describe_jobs",
     "find_failed_jobs",
+    "forget",
     "is_of_database",
     "is_of_earlier_boot",
     "note",

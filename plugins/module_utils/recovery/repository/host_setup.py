@@ -4,8 +4,11 @@
 
 from __future__ import annotations
 
+import contextlib
+import os
 import re
 import typing as t
+from dataclasses import replace
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
@@ -13,56 +16,113 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout, rclone, storage
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE, Settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
+    STORAGE,
+    Settings,
+    load,
+)
 
 OLDEST_RCLONE = (1, 60)
 _MODE = 0o600
 
 
-def set_up(wanted: Settings, cluster: str, path: Path, *, creates: bool, check: bool) -> dict[str, t.Any]:
+class Leave(t.NamedTuple):
+    """What the action plugin permits, and what it knows of the other hosts.
+
+    ``creates``: begin a repository if there is none. ``forgets``: give up the one that this host has used if it is not
+    there. ``seen_by``: a host that has found the repository in this run.
+    """
+
+    creates: bool = False
+    forgets: bool = False
+    seen_by: str = ""
+
+
+def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: bool) -> dict[str, t.Any]:
     """Return the result of es_repository. Its ``needs`` asks the caller for rclone, or for leave to begin a repository.
 
     An outage only causes a warning if the host has these settings already, so that it cannot block other work.
     """
-    is_stored = atomic.read_text(str(path)) == wanted.to_text()
+    stored = _load_if_usable(path)
     program = rclone.find_program()
     if not program:
-        return _ask_for("rclone", check=check)
+        return {"changed": True} if check else {"changed": False, "needs": "rclone"}
     _require_version(program)
-    warnings = []
+    if stored and not leave.forgets and (stored.location, stored.remotes) == (wanted.location, wanted.remotes):
+        wanted = replace(wanted, ids=stored.ids)
+    found = _try_repository(wanted, cluster, leave, is_stored=stored == wanted, check=check)
+    if found is None:
+        return {"changed": True, "id": None} if check else {"changed": False, "needs": "repository"}
+    if "id" in found:
+        wanted = replace(wanted, ids={cluster: found["id"] or wanted.ids.get(cluster, "")})
+    if stored and stored.to_text() == wanted.to_text() and path.stat().st_mode & 0o777 == _MODE:
+        return {"changed": False, **found}
+    return {"changed": True, "diff": _store(wanted, path, check=check), **found}
+
+
+def _try_repository(
+    wanted: Settings, cluster: str, leave: Leave, *, is_stored: bool, check: bool
+) -> dict[str, t.Any] | None:
+    """Return the repository's ID and any warning, or in an outage only a warning; None if it has yet to be begun."""
     try:
-        _prove_usable(wanted, cluster, creates=creates, check=check)
-        if creates and is_stored:
-            warnings.append(f"{wanted.location} had no repository of {cluster} any more, so a new one was begun")
+        return _prove_usable(wanted, cluster, creates=leave.creates, check=check)
     except storage.NoRepository:
-        return _ask_for("repository", check=check)
+        if leave.seen_by:
+            raise report_unshared(wanted, f"{leave.seen_by} has a repository there, but this host has none") from None
+        return None
     except storage.WrongPassphrase:
-        if creates or check or is_stored:
+        if leave.creates or leave.seen_by or check or is_stored:
             raise
-        return _ask_for("repository", check=check)  # another host may be writing the marker just now
+        return None  # another host may be writing the marker just now
     except StorageError as error:
-        if not is_stored:
+        if not is_stored or leave.forgets:
             raise
-        warnings.append(f"Backups cannot be uploaded now. {error}")
-    result: dict[str, t.Any] = {"changed": creates}
-    if not is_stored or path.stat().st_mode & 0o777 != _MODE:
-        result.update(changed=True, diff=_store(wanted, path, check=check))
-    return {**result, "warnings": warnings} if warnings else result
+        return {"warnings": [f"Backups cannot be uploaded now. {error}"]}
 
 
-def _ask_for(missing: str, *, check: bool) -> dict[str, t.Any]:
-    """Return the result that asks the action plugin for something. A dry run only reports that it would change."""
-    return {"changed": True} if check else {"changed": False, "needs": missing}
+def remove(path: Path, *, check: bool) -> dict[str, t.Any]:
+    """Delete the host's settings, which have the passphrase, and return the result. The repository stays."""
+    exists = os.path.lexists(path)
+    if not check and path.parent.is_dir():
+        atomic.clear(path)  # a killed run can have left a copy
+        atomic.remove(path)
+    return {"changed": exists}
 
 
-def _prove_usable(wanted: Settings, cluster: str, *, creates: bool, check: bool) -> None:
-    """Open the repository, and except in a dry run, prove that this host can write and read it."""
+def report_unshared(wanted: Settings, finding: str) -> StorageError:
+    """Return the error for hosts that do not reach the same repository."""
+    return StorageError(
+        f"expected storage that all hosts share, but {finding}",
+        where=wanted.location,
+        hint="Mount the same share on each host, or set eventstore_backup_repository to a remote",
+        codes=[STORAGE],
+    )
+
+
+def _load_if_usable(path: Path) -> Settings | None:
+    """Return the settings that the host has; None if they are missing or damaged, so that they are written anew."""
+    try:
+        return load(str(path))
+    except StorageError:
+        return None
+
+
+def _prove_usable(wanted: Settings, cluster: str, *, creates: bool, check: bool) -> dict[str, t.Any]:
+    """Open the repository, and except in a dry run, prove that this host can use it. Return its ID and any warning."""
     if wanted.is_directory:  # or a new repository would begin on the disk below the mount point
         mounts.require_mounted(wanted.location)
+        _refresh_directories(Path(wanted.location, cluster))
     storage.require_apart_from_data(wanted, cluster)
     repository = storage.open_repository(wanted, cluster, creates=creates and not check)
-    if not check:
-        _prove_access(repository.rclone)
+    warnings = [] if check else _prove_access(repository.rclone)
+    return {"id": repository.id, "warnings": warnings} if warnings else {"id": repository.id}
+
+
+def _refresh_directories(root: Path) -> None:
+    """Open each directory down to the repository, so that NFS shows what another host has just created there."""
+    for directory in (*reversed(root.parents), root):
+        with contextlib.suppress(OSError):  # it does not exist yet, or rclone reports the reason
+            os.close(os.open(directory, os.O_RDONLY | os.O_DIRECTORY))
 
 
 def _store(wanted: Settings, path: Path, *, check: bool) -> dict[str, str]:
@@ -85,13 +145,17 @@ def _require_version(program: str) -> None:
         )
 
 
-def _prove_access(files: rclone.Rclone) -> None:
-    """Write a small file, read it back and delete it; raise StorageError if any of that fails."""
+def _prove_access(files: rclone.Rclone) -> list[str]:
+    """Write a small file and read it back, or raise StorageError. Return a warning if it cannot be deleted."""
     run_id = layout.make_run_id()
     path = f"{layout.PROBES}/{run_id}"
     files.write(path, run_id.encode())
     content = files.read(path)
-    files.delete([path])
+    warnings = []
+    try:
+        files.delete([path])
+    except StorageError as error:
+        warnings.append(f"{files.location}: backups work, but nothing can expire: {error.problem}")
     if content != run_id.encode():
         raise StorageError(
             "a file that was just written could not be read back",
@@ -99,6 +163,7 @@ def _prove_access(files: rclone.Rclone) -> None:
             hint="The storage must list and deliver a file as soon as it is written",
             codes=[STORAGE],
         )
+    return warnings
 
 
-__all__ = ["set_up"]
+__all__ = ["Leave", "remove", "report_unshared", "set_up"]

@@ -9,7 +9,8 @@ import secrets
 import typing as t
 
 FORMAT = 1
-# States the format. If it cannot be decrypted, the passphrase is wrong.
+# States the format, and the ID that tells this repository from another at the same place.
+# If it cannot be decrypted, the passphrase is wrong.
 MARKER = "repository.json"
 # rclone appends this to the name of each encrypted file, and leaves the names readable otherwise.
 ENCRYPTED_SUFFIX = ".bin"

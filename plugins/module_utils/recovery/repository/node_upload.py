@@ -61,6 +61,8 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, alive: disk.Keep = lambda
         repository = open_stored(params["repository"], params["cluster"]["name"])
         with contextlib.nullcontext() if check else _await_turn(params["repository"], alive):
             return back_up_directly(repository, params, node_backup.open_source(params), check=check, alive=alive)
+    if check:  # a real run makes the local backup even if it cannot be uploaded
+        open_stored(params["repository"], params["cluster"]["name"])
     made = node_backup.run(params, check=check, alive=alive)
     if "position" not in made:
         return made

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import typing as t
 from pathlib import Path
@@ -17,11 +16,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
     StorageError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout, manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout, manifest, marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone, make_scratch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE, Settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
+    AS_OF,
+    NEW_REPOSITORY,
+    STORAGE,
+    Settings,
+)
+
+_SAMPLED_COPIES = 2  # one can be torn
 
 
 class WrongPassphrase(ServiceError):
@@ -30,6 +35,10 @@ class WrongPassphrase(ServiceError):
 
 class NoRepository(StorageError):
     """The storage answers, and has no repository of this cluster."""
+
+
+class LostRepository(StorageError):
+    """The repository that this host has used is gone, or another one is in its place."""
 
 
 class Unreadable(t.NamedTuple):
@@ -47,10 +56,11 @@ class Listing(t.NamedTuple):
 
 
 class Repository:
-    """The repository of one cluster. Use ``open_repository`` to get one."""
+    """The repository of one cluster. Use ``open_repository`` to get one. ``id``: empty if the marker is lost."""
 
     def __init__(self, rclone: Rclone) -> None:
-        self.rclone = rclone
+        """Wrap the files of a repository, without looking at them."""
+        self.rclone, self.id = rclone, ""
 
     def list_names(self) -> list[str]:
         """Return the names of all manifests."""
@@ -168,36 +178,99 @@ def _parse_manifest(name: str, content: bytes, *, with_files: bool) -> manifest.
 def open_repository(settings: Settings, cluster: str, *, creates: bool = False) -> Repository:
     """Return a cluster's repository, once the passphrase and the format are known to be right.
 
-    ``creates``: begin a repository where there is none. Otherwise raise NoRepository.
+    ``creates``: begin a repository where there is none. Otherwise raise NoRepository. Raise LostRepository in either
+    case if the settings remember one that is not there.
     """
     repository = Repository(Rclone(settings, cluster))
-    rclone = repository.rclone
-    names = rclone.list_stored_names()
-    encrypted, plain = layout.MARKER + layout.ENCRYPTED_SUFFIX, layout.MARKER
-    own, other = (encrypted, plain) if settings.passphrase else (plain, encrypted)
-    if own in names and _has_readable_marker(repository):
+    if settings.as_of:
+        _require_past(repository)
         return repository
-    if other in names:
-        state = (
-            "not encrypted, but a passphrase is set" if settings.passphrase else "encrypted, but no passphrase is set"
-        )
-        raise _build_passphrase_error(rclone, f"the repository is {state}")
-    # A lost or damaged marker must not make the backups useless, so a manifest can prove the passphrase too.
-    listing = repository.list_backups() if f"{layout.BACKUPS}/" in names else Listing([], [])
-    is_proven = bool(listing.backups)
-    if not is_proven and (listing.unreadable or own in names):
-        raise _build_passphrase_error(rclone, "the passphrase is wrong: it does not decrypt the repository")
-    if creates:
-        rclone.write(layout.MARKER, json.dumps({"format": layout.FORMAT}).encode() + b"\n")
-    elif not is_proven:
+    exists = _find_repository(repository)
+    if cluster in settings.ids:
+        _require_known(repository, settings.ids[cluster], exists=exists)
+    elif creates and not exists:
+        repository.id = marker.write_new(repository.rclone)
+    elif not exists:
         raise NoRepository(
             f"there is no repository of the cluster {cluster}",
-            where=rclone.location,
+            where=repository.rclone.location,
             hint="Check eventstore_backup_repository, and that its storage is mounted",
             codes=[STORAGE],
             remedies=[Remedy("To begin a new repository", Playbook("site"))],
         )
     return repository
+
+
+def _find_repository(repository: Repository) -> bool:
+    """Tell whether the repository exists, and set its ID. Raise WrongPassphrase if the settings do not decrypt it."""
+    rclone = repository.rclone
+    names, is_encrypted = rclone.list_stored_names(), bool(rclone.settings.passphrase)
+    encrypted, plain = layout.MARKER + layout.ENCRYPTED_SUFFIX, layout.MARKER
+    own, other = (encrypted, plain) if is_encrypted else (plain, encrypted)
+    if own in names and (stated := _read_id(repository)) is not None:
+        repository.id = stated
+        return True
+    if other in names:
+        state = "not encrypted, but a passphrase is set" if is_encrypted else "encrypted, but no passphrase is set"
+        raise _build_passphrase_error(rclone, f"the repository is {state}")
+    # A lost or damaged marker must not make the backups useless, so a manifest can prove the passphrase too.
+    listing = repository.list_backups() if f"{layout.BACKUPS}/" in names else Listing([], [])
+    if listing.backups:
+        return True
+    if listing.unreadable or (is_encrypted and _has_other_passphrase(repository, names)):
+        raise _build_passphrase_error(rclone, "the passphrase is wrong: it does not decrypt the repository")
+    return False
+
+
+def _has_other_passphrase(repository: Repository, names: t.Container[str]) -> bool:
+    """Tell whether a repository without a readable marker or a backup has a whole file that cannot be decrypted.
+
+    An upload relies on the copies that it finds, so none of another passphrase may be in a new repository.
+    """
+    rclone = repository.rclone
+    if layout.MARKER + layout.ENCRYPTED_SUFFIX in names and not marker.is_torn(rclone):
+        return True
+    sizes = rclone.list_files(layout.OBJECTS) if f"{layout.OBJECTS}/" in names else {}
+    copies = [path for path, size in sizes.items() if size > 0 and layout.parse_copy(path, size)]
+    smallest = sorted(copies, key=sizes.__getitem__)[:_SAMPLED_COPIES]
+    with make_scratch() as scratch:
+        return bool(smallest) and repository.download_readable(smallest, scratch) == set(smallest)
+
+
+def _require_known(repository: Repository, known_id: str, *, exists: bool) -> None:
+    """Raise LostRepository unless this is the repository that the host has used. An empty ID fits any other."""
+    if exists and (repository.id == known_id or not (repository.id and known_id)):
+        return
+    found = f"another one, {repository.id}, is in its place" if exists else "it is gone"
+    raise LostRepository(
+        f"this host has used the repository {known_id or 'there'}, but {found}",
+        where=repository.rclone.location,
+        hint=f"Check that its storage is mounted. With {AS_OF}, a restore reads a versioned bucket as it was",
+        codes=[STORAGE],
+        remedies=[Remedy("To give it up", Playbook("site", {NEW_REPOSITORY: repository.rclone.cluster}))],
+    )
+
+
+def _require_past(repository: Repository) -> None:
+    """Raise StorageError unless the storage keeps old versions, and had a repository at the time ``as_of``."""
+    rclone = repository.rclone
+    settings = rclone.settings
+    if settings.is_directory or settings.remotes[settings.location.partition(":")[0]]["type"] != "s3":
+        raise _build_past_error(rclone, f"{AS_OF} needs a remote of type s3, and no other storage is read as it was")
+    try:
+        state = rclone.run("backend", "versioning", f"{rclone.location}/").decode().strip().strip('"')
+    except StorageError as error:
+        raise _build_past_error(rclone, f"the old versions of the bucket cannot be read: {error.problem}") from None
+    if state not in ("Enabled", "Suspended"):
+        raise _build_past_error(rclone, f"{AS_OF} needs an S3 bucket with versioning, but this one is {state.lower()}")
+    if not _find_repository(repository):
+        problem = f"the bucket had no repository of {rclone.cluster} at {settings.as_of}, or has expired its versions"
+        raise _build_past_error(rclone, problem)
+
+
+def _build_past_error(rclone: Rclone, problem: str) -> StorageError:
+    """Return the error for a repository that cannot be read as it was."""
+    return StorageError(problem, where=rclone.location, hint=f"Nothing was changed. Check {AS_OF}", codes=[STORAGE])
 
 
 def require_apart_from_data(settings: Settings, cluster: str) -> None:
@@ -215,21 +288,12 @@ def require_apart_from_data(settings: Settings, cluster: str) -> None:
             )
 
 
-def _has_readable_marker(repository: Repository) -> bool:
-    """Tell whether the marker can be decrypted and parsed; raise FormatError if it states another format."""
+def _read_id(repository: Repository) -> str | None:
+    """Return the ID in the marker; None if that cannot be decrypted or parsed."""
     with make_scratch() as scratch:
         repository.download_readable([layout.MARKER], scratch)
-        try:
-            stated = parse_json((scratch / layout.MARKER).read_bytes())["format"]
-        except (FileNotFoundError, FormatError, LookupError, TypeError):
-            return False
-    if stated != layout.FORMAT:
-        raise FormatError(
-            f"expected a repository of format {layout.FORMAT}, found format {stated}",
-            where=repository.rclone.location,
-            hint="Nothing was changed. Upgrade this collection",
-        )
-    return True
+        local = scratch / layout.MARKER
+        return marker.parse_id(local.read_bytes(), repository.rclone.location) if local.exists() else None
 
 
 def _build_passphrase_error(rclone: Rclone, problem: str) -> WrongPassphrase:
@@ -245,6 +309,7 @@ def _build_passphrase_error(rclone: Rclone, problem: str) -> WrongPassphrase:
 
 __all__ = [
     "Listing",
+    "LostRepository",
     "NoRepository",
     "Repository",
     "Unreadable",

@@ -23,6 +23,7 @@ from tests.doubles.backup_repository import create, make_settings, needs_rclone
 if t.TYPE_CHECKING:
     from pathlib import Path
 
+CREATE = host_setup.Leave(creates=True)
 GOOD = {"repository": "store:backups/", "remotes": {"store": {"type": "s3", "v2_auth": True}}, "passphrase": "hidden"}
 
 
@@ -75,11 +76,11 @@ def test_the_settings_are_stored_only_after_the_proof(tmp_path: Path) -> None:
     path, wanted = tmp_path / "repository.json", make_settings(tmp_path, "")
 
     def set_up(*, creates: bool = False, check: bool = False) -> dict[str, t.Any]:
-        return host_setup.set_up(wanted, "orders", path, creates=creates, check=check)
+        return host_setup.set_up(wanted, "orders", path, host_setup.Leave(creates), check=check)
 
-    assert (set_up(check=True), set_up()["needs"]) == ({"changed": True}, "repository")
+    assert (set_up(check=True), set_up()["needs"]) == ({"changed": True, "id": None}, "repository")
     assert not list(tmp_path.iterdir())
-    assert (set_up(creates=True)["changed"], set_up()) == (True, {"changed": False})
+    assert (set_up(creates=True)["changed"], set_up()["changed"]) == (True, False)
     assert (settings.load(str(path)), path.stat().st_mode & 0o777) == (wanted, 0o600)
     (tmp_path / "repository/orders/probes").rmdir()
     (tmp_path / "repository/orders/probes").touch()  # even root cannot write below a file
@@ -94,7 +95,7 @@ def test_the_settings_are_stored_only_after_the_proof(tmp_path: Path) -> None:
 def test_no_repository_is_begun_on_a_share_that_is_not_mounted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(host_setup.mounts, "_list_declared_mount_points", lambda: [str(tmp_path)])
     with pytest.raises(StorageError, match="none is mounted"):
-        host_setup.set_up(make_settings(tmp_path), "orders", tmp_path / "settings", creates=True, check=False)
+        host_setup.set_up(make_settings(tmp_path), "orders", tmp_path / "settings", CREATE, check=False)
     assert not list(tmp_path.iterdir())
 
 
@@ -102,7 +103,7 @@ def test_no_repository_is_begun_on_a_share_that_is_not_mounted(tmp_path: Path, m
 def test_no_repository_is_begun_among_the_data_of_a_node(tmp_path: Path) -> None:
     (tmp_path / "writer.chk").touch()
     with pytest.raises(StorageError, match="in a directory of a node's data"):
-        host_setup.set_up(make_settings(tmp_path, ""), "orders", tmp_path / "settings", creates=True, check=False)
+        host_setup.set_up(make_settings(tmp_path, ""), "orders", tmp_path / "settings", CREATE, check=False)
     assert [path.name for path in tmp_path.iterdir()] == ["writer.chk"]
 
 
@@ -111,7 +112,7 @@ def test_an_old_rclone_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     (tmp_path / "rclone").chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(StorageError, match=r"1\.60 or later, found 1\.53"):
-        host_setup.set_up(make_settings(tmp_path), "orders", tmp_path / "settings", creates=True, check=False)
+        host_setup.set_up(make_settings(tmp_path), "orders", tmp_path / "settings", CREATE, check=False)
 
 
 @needs_rclone

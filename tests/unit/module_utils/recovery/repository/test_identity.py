@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Hosts notice that their repository is gone, was replaced, or is not the one that the others have."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import typing as t
+from unittest.mock import MagicMock
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.action import es_repository as action_plugin
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    node_upload,
+    settings,
+    storage,
+)
+from ansible_collections.eventstore.cluster.plugins.modules import es_repository
+from tests.doubles.backup_repository import create, make_settings, needs_rclone
+from tests.doubles.memory_storage import locate
+
+if t.TYPE_CHECKING:
+    from pathlib import Path
+
+pytestmark = needs_rclone
+Result = dict[str, t.Any]
+
+
+class Hosts:
+    """Runs the action and the module. ``share`` is a link, which stands for what a host has mounted there."""
+
+    def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.folder, self.share, self.plays = folder, folder / "share", 0
+        monkeypatch.setattr(action_plugin, "open_run_state", lambda: RunState(str(folder)))
+        monkeypatch.setattr(action_plugin.ansible_internals, "identify_play", lambda: str(self.plays))
+
+    def mount(self, disk: str) -> None:
+        (self.folder / disk).mkdir(exist_ok=True)
+        self.share.unlink(missing_ok=True)
+        self.share.symlink_to(disk)
+
+    def site(self, disks: t.Mapping[str, str], *, check: bool = False, **variables: object) -> list[Result]:
+        """Run one play, in which each host sees the named disk."""
+        self.plays += 1
+        given = {"eventstore_backup_repository": str(self.share), "eventstore_backup_encryption": False, **variables}
+        results = []
+        for host, disk in disks.items():
+            self.mount(disk)
+            results.append(self.run(host, given, {}, check=check))
+        return results
+
+    def run(self, host: str, variables: Result, arguments: Result, *, check: bool = False) -> Result:
+        (self.folder / host).mkdir(exist_ok=True)
+        action: t.Any = action_plugin.ActionModule(
+            MagicMock(args=arguments, check_mode=check), *(MagicMock() for _argument in range(5))
+        )
+        plan = {"cluster_name": "orders", "hosts": {host: {"config_dir": str(self.folder / host)}}}
+        action.variables = {**variables, "preflight_plan": plan, "inventory_hostname": host}
+        action._templar = MagicMock(template=lambda value: value)
+        defaults = {name: option.get("default") for name, option in es_repository.ARGUMENTS.items()}
+        action.run_module = lambda given: es_repository.run({**defaults, **given}, check=check)
+        return dict(action.run_on_posix())
+
+    def open(self, host: str) -> storage.Repository:
+        return node_upload.open_stored(str(self.folder / host / "repository.json"), "orders")
+
+
+@pytest.fixture
+def hosts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Hosts:
+    return Hosts(tmp_path, monkeypatch)
+
+
+def test_no_repository_is_begun_below_a_share_that_has_gone_until_the_operator_gives_it_up(hosts: Hosts) -> None:
+    hosts.site({"es1": "nas"})
+    (result,) = hosts.site({"es1": "own"})
+    assert (result["changed"], "but it is gone" in result["warnings"][0]) == (False, True)
+    with pytest.raises(storage.LostRepository, match="new_repository=orders"):
+        hosts.open("es1")
+    with pytest.raises(storage.LostRepository):
+        hosts.site({"es1": "own"}, eventstore_backup_keep_days=3)
+    with pytest.raises(ConfigError, match="the name of the cluster"):
+        hosts.site({"es1": "own"}, new_repository="true")
+    assert not list(hosts.share.iterdir())
+    assert hosts.site({"es1": "own"}, new_repository="orders")[0]["changed"]
+    assert hosts.open("es1").id == json.loads((hosts.share / "orders/repository.json").read_text())["id"]
+    hosts.mount("nas")
+    with pytest.raises(storage.LostRepository, match="another one"):
+        hosts.open("es1")
+
+
+def test_hosts_must_share_the_directory(hosts: Hosts) -> None:
+    with pytest.raises(StorageError, match="es1 has a repository there, but this host has none"):
+        hosts.site({"es1": "nas", "es2": "own"})
+    assert not [*hosts.share.iterdir(), *(hosts.folder / "es2").iterdir()]
+    with pytest.raises(StorageError, match="es2 has no repository there, and es1 has the repository"):
+        hosts.site({"es2": "own", "es1": "nas"}, check=True)
+    with pytest.raises(StorageError, match=r"es2 has the repository \w+ there, and es1 has the repository"):
+        hosts.site({"es2": "own", "es1": "nas"})
+    results = hosts.site({"es1": "nas", "es2": "nas"}, new_repository="orders")
+    assert [result["changed"] for result in results] == [False, True]
+
+
+def test_a_host_forgets_its_repository_when_the_location_changes(hosts: Hosts) -> None:
+    (before,) = hosts.site({"es1": "nas"})
+    (after,) = hosts.site({"es1": "nas"}, eventstore_backup_repository=str(hosts.share / "other"))
+    assert before["id"] != after["id"] == hosts.open("es1").id
+
+
+def test_the_settings_are_removed_without_the_variables(hosts: Hosts) -> None:
+    (hosts.folder / "es1").mkdir()
+    for name in ("repository.json", ".repository.json.123.new"):
+        (hosts.folder / "es1" / name).write_text("passphrase")
+    assert hosts.run("es1", {}, {"state": "absent"}, check=True) == {"changed": True}
+    assert hosts.run("es1", {}, {"state": "absent"}) == {"changed": True}
+    assert not list((hosts.folder / "es1").iterdir())
+    assert hosts.run("es1", {}, {"state": "absent"}) == {"changed": False}
+
+
+@pytest.mark.parametrize("tear", [lambda _whole: b"", lambda whole: whole[:-1], lambda whole: bytes(len(whole))])
+def test_a_torn_marker_is_no_wrong_passphrase(tmp_path: Path, tear: t.Callable[[bytes], bytes]) -> None:
+    create(tmp_path)
+    marker = tmp_path / "repository/orders/repository.json.bin"
+    marker.write_bytes(tear(marker.read_bytes()))
+    assert create(tmp_path).id == storage.open_repository(make_settings(tmp_path), "orders").id != ""
+
+
+def test_no_repository_is_begun_over_copies_of_another_passphrase(tmp_path: Path) -> None:
+    create(tmp_path).rclone.write(locate(b"chunk"), b"chunk")
+    (tmp_path / "repository/orders/repository.json.bin").unlink()
+    with pytest.raises(storage.WrongPassphrase):
+        create(tmp_path, "another")
+    assert create(tmp_path).id
+
+
+def test_a_clone_reads_the_repository_of_another_cluster(tmp_path: Path) -> None:
+    made = create(tmp_path, "")
+    assert (
+        storage.open_repository(settings.Settings(f"{tmp_path}/repository", ids={"test": "1"}), "orders").id == made.id
+    )
+
+
+def test_a_dry_run_of_a_local_backup_needs_the_settings(tmp_path: Path) -> None:
+    task = {"repository": str(tmp_path / "repository.json"), "local": True, "cluster": {"name": "orders"}}
+    with pytest.raises(StorageError, match="no usable settings"):
+        node_upload.run(task, check=True)
+
+
+def test_a_location_can_have_any_character(tmp_path: Path) -> None:
+    files = create(tmp_path / "a, \"b\": 'c'").rclone
+    files.write("objects/file", b"text")
+    assert files.list_files("objects") == {"objects/file": 4}
+    shutil.rmtree(f"{files.location}/objects")
+    assert files.list_files("objects") == {}
