@@ -18,7 +18,7 @@ import pytest
 import yaml
 
 from tests.mutation import targets
-from tests.mutation.mutants import Mutant, list_mutants
+from tests.mutation.mutants import Mutant, list_mutants, name_file
 from tests.mutation.session import MutationRun, State
 from tests.mutation.targets import ROOT
 
@@ -67,6 +67,13 @@ def choose_mutants(files: list[Path], arguments: argparse.Namespace) -> list[Mut
     return [mutants[at] for at in sorted(random.Random(1).sample(range(len(mutants)), arguments.sample))]
 
 
+def format_counts(mutants: list[Mutant], tried: list[Mutant], survivors: list[Mutant]) -> str:
+    names = {mutant.name for mutant in mutants}
+    harmless = len(names - {mutant.name for mutant in tried})
+    survived = len(names & {mutant.name for mutant in survivors})
+    return f"{len(names)} mutants: {len(names) - harmless - survived} killed, {harmless} harmless, {survived} survived"
+
+
 def main() -> int:
     arguments = parse_arguments()
     if _IN_SANDBOX not in os.environ:
@@ -82,12 +89,10 @@ def main() -> int:
     if pytest.main(["-qq", "--no-summary", "-m", "not slow", *ignored, *arguments.tests], plugins=[run]):
         return 2
     run.open_coverage().report(list(map(str, files)), skip_empty=True)
-    for mutant in run.survivors:
-        print(f"{mutant.path.relative_to(ROOT)}:{mutant.original.lineno}: {mutant.name}")
-    killed = len(tried) - len(run.survivors)
-    print(
-        f"{len(mutants)} mutants: {killed} killed, {len(mutants) - len(tried)} harmless, {len(run.survivors)} survived"
-    )
+    for path in files:
+        own = [mutant for mutant in mutants if mutant.path == path]
+        print(f"{name_file(path)}: {format_counts(own, tried, run.survivors)}")
+    print(format_counts(mutants, tried, run.survivors))
     return int(bool(run.survivors))
 
 

@@ -23,6 +23,7 @@ import pytest
 from _pytest.runner import runtestprotocol
 
 from tests.mutation.mutants import Mutant, compile_mutant
+from tests.mutation.targets import ROOT
 
 _SURVIVED, _KILLED, _BROKEN = 0, 1, 2
 
@@ -99,6 +100,7 @@ class MutationRun:
                 self.state.save()
             else:
                 self.survivors.append(mutant)
+                print(f"{mutant.path.relative_to(ROOT)}:{mutant.original.lineno}: {mutant.name}", flush=True)
         return True
 
     def _measure(self, items: list[pytest.Item]) -> int:
@@ -173,6 +175,14 @@ def _read_cpu_seconds() -> float:
     return time.process_time() + times.children_user + times.children_system
 
 
+def _read_queued_seconds(pid: int) -> float:
+    """Return how long a process has waited for a processor, or 0 if the kernel does not say."""
+    try:
+        return int(Path(f"/proc/{pid}/schedstat").read_text().split()[1]) / 1e9
+    except OSError:
+        return 0
+
+
 def _passes(item: pytest.Item, following: pytest.Item | None) -> bool:
     item.config.option.tbstyle = "native"  # pytest's own tracebacks take longer than most tests
     return not any(report.failed for report in runtestprotocol(item, log=False, nextitem=following))
@@ -195,12 +205,18 @@ def _run_forked(work: t.Callable[[], int], config: t.Any, limit_s: float) -> int
         finally:
             os._exit(status)
 
-    def kill_group(*_signal: object) -> None:
+    def kill_group() -> None:
         with contextlib.suppress(ProcessLookupError):  # all its processes have ended
             os.killpg(child, signal.SIGKILL)
 
-    signal.signal(signal.SIGALRM, kill_group)
-    signal.setitimer(signal.ITIMER_REAL, limit_s)
+    def enforce_limit(*_signal: object) -> None:
+        """On a busy computer a slow test would count as a kill, so the wait for a processor is left out."""
+        if time.monotonic() - began - _read_queued_seconds(child) >= limit_s:
+            kill_group()
+
+    began = time.monotonic()
+    signal.signal(signal.SIGALRM, enforce_limit)
+    signal.setitimer(signal.ITIMER_REAL, limit_s, 1)
     status = os.waitstatus_to_exitcode(os.waitpid(child, 0)[1])
     signal.setitimer(signal.ITIMER_REAL, 0)
     kill_group()
