@@ -142,6 +142,7 @@ def _import_file(path: Path) -> types.ModuleType:
 def _find_functions(path: Path) -> list[types.FunctionType]:
     """Return the functions of a file, also those that are hidden behind decorators."""
     names = vars(_import_file(path))
+    gc.unfreeze()  # the action plugins freeze all objects, which hides them from the search
     return [each for each in gc.get_referrers(names) if type(each) is types.FunctionType]
 
 
