@@ -24,7 +24,8 @@ from tests.mutation.targets import ROOT
 
 _WORDING_FUNCTION = re.compile(r"_?(format|describe|explain|advise|summarize|warn)(_\w+)?")
 _WORDING_TYPE = re.compile(r"(list\[)?(str|Problem|Remedy|\w+Error)]?( \| None)?")
-_WORDING_CALLS = ("Problem", "Remedy", "Again", "Playbook", "Shell")
+_WORDING_CALLS = ("Problem", "Remedy", "Again", "Playbook", "Shell", "explain", "explain_files", "show", "_show")
+_NO_OBJECTION = re.compile(r"(return|else) ''")
 _BOUNDARIES: dict[type[ast.cmpop], ast.cmpop] = {
     ast.Lt: ast.LtE(),
     ast.LtE: ast.Lt(),
@@ -77,15 +78,21 @@ def _list_functions(body: list[ast.stmt], prefix: str = "") -> t.Iterator[tuple[
 
 
 def _is_wording(function: ast.FunctionDef) -> bool:
-    """The name is not enough: a function such as ``describe_cut`` decides which files a restore keeps."""
+    """The name is not enough: a function such as ``describe_cut`` decides which files a restore keeps.
+
+    A function that explains an objection decides too, if it can return that there is none.
+    """
     returns = ast.unparse(function.returns) if function.returns else ""
+    if function.name.lstrip("_").startswith("explain") and returns in ("None", "str"):
+        return not _NO_OBJECTION.search(ast.unparse(function))
     return bool(_WORDING_FUNCTION.fullmatch(function.name) and _WORDING_TYPE.fullmatch(returns))
 
 
 def _walk_decisions(nodes: t.Iterable[ast.AST], lines: range) -> t.Iterator[tuple[ast.AST, range]]:
     """Yield each node outside of messages, with the lines of its statement."""
     for node in nodes:
-        is_wording = isinstance(node, ast.Call) and ast.unparse(node.func) in _WORDING_CALLS
+        call = node.value if isinstance(node, ast.Expr) else node
+        is_wording = isinstance(call, ast.Call) and ast.unparse(call.func).rpartition(".")[2] in _WORDING_CALLS
         if is_wording or isinstance(node, (ast.Raise, ast.JoinedStr)):
             continue
         own = range(node.lineno, (node.end_lineno or node.lineno) + 1) if isinstance(node, ast.stmt) else lines

@@ -44,6 +44,8 @@ import pathlib, pytest
 from tests.mutation.mutants import list_mutants
 from tests.mutation.session import MutationRun, State
 
+import gc, toy.guard
+gc.freeze()  # as the import of an action plugin does
 path = pathlib.Path("toy/guard.py").resolve()
 run = MutationRun(State.load(pathlib.Path.cwd()), [path], list_mutants(path), 60)
 assert pytest.main(["-qq", "--no-summary", "test_guard.py"], plugins=[run]) == 0
@@ -82,10 +84,18 @@ def test_only_what_words_a_message_is_not_mutated(tmp_path: Path) -> None:
             return "large" if size else "empty"
 
         def describe_cut(is_whole) -> Blueprint:
+            explanations.explain("whole" if is_whole else "part")
             return ALL if is_whole else PART
+
+        def _explain_choice(is_near) -> None:
+            print("near" if is_near else "far")
+
+        def _explain_distrust(is_corrupt) -> str:
+            return "is corrupt" if is_corrupt else ""
     """
     (tmp_path / "cuts.py").write_text(textwrap.dedent(source))
-    assert {mutant.function.name for mutant in list_mutants(tmp_path / "cuts.py")} == {"describe_cut"}
+    mutated = [mutant.function.name for mutant in list_mutants(tmp_path / "cuts.py")]
+    assert mutated == ["describe_cut"] * 2 + ["_explain_distrust"] * 2
 
 
 def test_nothing_is_mutated_without_a_sandbox(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
