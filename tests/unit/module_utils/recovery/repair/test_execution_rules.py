@@ -1,0 +1,246 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the steps of es_repair check on a node, and which files a cut takes along. The log has three small chunks."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, disk, exchange
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import scanner
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Plan, Safety, Transfer
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from tests.doubles import logs
+from tests.doubles.corruption import flip, point, read_position, renew_checksum, tear
+from tests.simulation import reader
+from tests.unit.module_utils.database.test_gate_refusals import opened_by_another_process
+
+FIRST, SECOND, ACTIVE = (f"chunk-00000{number}.000000" for number in range(3))
+
+
+class Node:
+    """A node with event-0 to event-8, three in each chunk, and an intact ``peer``. ``at``: where each event begins."""
+
+    def __init__(self, folder: Path) -> None:
+        writer = logs.Writer(folder / "db", chunk_size=4096)
+        writer.elect()
+        self.at = [writer.write(f"event-{number}".encode(), data=b"." * 1100) for number in range(9)]
+        self.db, self.end, self.config = writer.close(), writer.position, str(folder / "node.yaml")
+        (self.db / "index").mkdir()
+        self.peer = Path(shutil.copytree(self.db, folder / "peer"))
+        self.tag = ""
+
+    def run(self, step: str, plan: Plan | None = None, *, check: bool = False, **given: object) -> dict[str, t.Any]:
+        request = {"host": "es1", "name": "db", "db": str(self.db), "index": "index", "config": self.config, "log": ""}
+        request |= {"hold_owner": "", "tag": self.tag, "plan": plan.encode() if plan else ""}
+        return task.run(step, {**request, "has_archive": False, "is_urgent": False, **given}, check=check)
+
+    def stage(self, plan: Plan) -> Plan:
+        begun = self.run("plan", plan)
+        self.tag = begun["tag"]
+        for file in plan.transfers:
+            shutil.copy(file.path, Path(begun["staging"]["db"], file.key.name))
+        self.run("stage", plan)
+        return plan
+
+    def plan_cut(self, cut: int, safety: Safety = Safety.CONFIRMED) -> Plan:
+        return Plan(cut=cut, safety=safety, written=self.end)
+
+    def plan_replacement(self, name: str, **fields: t.Any) -> Plan:
+        theirs, own = (scanner.verify_chunk(db, chunk_files.describe(db / name)) for db in (self.peer, self.db))
+        transfer = Transfer(FileKey("db", name), "es2", str(theirs.path), theirs.size, theirs.digest)
+        return Plan(transfers=[transfer], replaced=[own], written=self.end, **fields)
+
+    def read(self) -> dict[str, bytes]:
+        return {path.name: path.read_bytes() for path in self.db.iterdir() if path.is_file()}
+
+    def count_events(self) -> int:
+        """Count the events in the files, which the simulation's reader must accept as a log."""
+        reader.read_database(str(self.db))
+        return sum(path.read_bytes().count(b"event-") for path in self.db.glob("chunk-*"))
+
+    def refuse(self, plan: Plan, reason: str, **given: t.Any) -> None:
+        before = self.read()
+        with pytest.raises(EventStoreError, match=reason):
+            self.run("apply", plan, **given)
+        assert self.read() == before
+
+
+@pytest.fixture
+def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
+    for name in ("fsync", "fdatasync"):
+        monkeypatch.setattr(os, name, lambda _descriptor: None)
+    monkeypatch.setattr(procfs, "all_pids", list)
+    return Node(tmp_path)
+
+
+@pytest.mark.parametrize("events", [1, 3, 4, 6, 8])
+def test_a_cut_keeps_exactly_the_events_before_it_and_sets_the_rest_aside(node: Node, events: int) -> None:
+    before, plan = node.read(), node.stage(node.plan_cut(node.at[events]))
+    (aside,) = node.run("apply", plan)["originals"]
+    assert node.count_events() == events
+    assert read_position(node.db / "chaser.chk") == read_position(node.db / "writer.chk") <= plan.cut
+    assert read_position(node.db / "epoch.chk") == 0
+    assert {
+        name: (Path(aside, name) if Path(aside, name).exists() else node.db / name).read_bytes()
+        for name in (FIRST, SECOND, ACTIVE)
+    }.items() <= before.items()
+
+
+@pytest.mark.parametrize(("safety", "stays"), [(Safety.CONFIRMED, False), (Safety.PEER, True), (Safety.QUORUM, True)])
+def test_what_the_server_knows_of_lost_events_goes_with_them(node: Node, safety: Safety, stays: bool) -> None:
+    derived = [node.db / "kurrent.ddb", node.db / "kurrent.ddb.wal", node.db / "index/scavenging/scavenging.db"]
+    for path in derived:
+        path.parent.mkdir(exist_ok=True)
+        path.touch()
+    node.run("apply", node.stage(node.plan_cut(node.at[8], safety)))
+    assert [path.exists() for path in derived] == [stays] * 3
+
+
+@pytest.mark.parametrize(("beyond", "is_kept"), [(0, True), (1, False)])
+def test_a_pending_truncation_is_kept_unless_it_is_beyond_the_cut(node: Node, beyond: int, is_kept: bool) -> None:
+    point(node.db / "truncate.chk", node.at[7 + beyond])
+    node.run("apply", node.stage(node.plan_cut(node.at[7])))
+    assert read_position(node.db / "truncate.chk") == (node.at[7] if is_kept else -1)
+
+
+def test_an_epoch_that_begins_at_the_cut_is_forgotten(tmp_path: Path, node: Node) -> None:
+    writer = logs.Writer(tmp_path / "elected")
+    writer.elect()
+    writer.write(b"event-0")
+    cut = writer.elect()
+    node.db, node.end = writer.close(), writer.position
+    (node.db / "index").mkdir()
+    node.run("apply", node.stage(node.plan_cut(cut)))
+    assert read_position(node.db / "epoch.chk") == -1
+
+
+def test_a_log_that_has_become_shorter_than_the_cut_needs_a_new_plan(node: Node) -> None:
+    plan = node.stage(node.plan_cut(node.end, Safety.PEER))
+    tear(node.db)
+    node.refuse(plan, "the end of the log has changed")
+    plan.safety = Safety.QUORUM  # the leader has whatever is cut
+    node.run("apply", plan)
+    assert node.count_events() == 8
+
+
+def test_a_log_that_is_torn_after_a_plan_without_a_cut_is_not_cut(node: Node) -> None:
+    flip(node.db / SECOND, 500)
+    plan = node.stage(node.plan_replacement(SECOND))
+    tear(node.db)
+    node.refuse(plan, "the end of the log has changed")
+
+
+def test_a_chunk_that_was_redacted_after_the_plan_is_not_replaced(node: Node) -> None:
+    plan = node.stage(node.plan_replacement(SECOND))
+    flip(node.db / SECOND, 500)
+    renew_checksum(node.db / SECOND)
+    node.refuse(plan, "has changed since the repair was planned")
+
+
+def test_a_corrupt_chunk_is_cut_only_after_its_replacement(node: Node) -> None:
+    flip(node.db / SECOND, 500)
+    node.refuse(node.stage(node.plan_cut(node.at[5])), "cannot be cut inside")
+    node.run("apply", node.stage(node.plan_replacement(SECOND, cut=node.at[5], safety=Safety.QUORUM)))
+    assert node.count_events() == 5
+    assert (node.db / SECOND).read_bytes()[:1000] == (node.peer / SECOND).read_bytes()[:1000]
+
+
+def test_older_versions_of_a_replaced_chunk_go_too(node: Node) -> None:
+    for db in (node.db, node.peer):
+        shutil.copy(db / SECOND, db / "chunk-000001.000001")
+    flip(node.db / "chunk-000001.000001", 500)
+    node.run("apply", node.stage(node.plan_replacement("chunk-000001.000001")))
+    assert sorted(path.name for path in node.db.glob("chunk-*")) == [FIRST, "chunk-000001.000001", ACTIVE]
+
+
+@pytest.mark.parametrize("has_valid_checksum", [False, True])
+def test_a_file_that_has_not_arrived_as_planned_is_dropped(node: Node, has_valid_checksum: bool) -> None:
+    plan = node.plan_replacement(SECOND)
+    flip(node.peer / SECOND, 500 if has_valid_checksum else -1)
+    if has_valid_checksum:
+        renew_checksum(node.peer / SECOND)
+    with pytest.raises(ServiceError, match="did not arrive intact"):
+        node.stage(plan)
+    assert not list(node.db.glob(".restore-*"))
+    node.refuse(plan, "in progress")
+
+
+def test_a_node_that_runs_is_not_changed(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    plan = node.stage(node.plan_cut(node.at[8]))
+    with opened_by_another_process(node.db / "writer.chk", "r+b"):
+        children = Path(f"/proc/self/task/{os.getpid()}/children").read_text().split()
+        monkeypatch.setattr(procfs, "all_pids", lambda: map(int, children))
+        node.refuse(plan, "is used by process")
+    assert not list(node.db.glob(".restore-*/writer.chk"))
+
+
+def test_a_node_that_this_run_does_not_hold_is_not_changed(node: Node) -> None:
+    plan = node.stage(node.plan_cut(node.at[8]))
+    holds.acquire(node.config, "repair", "you")
+    node.refuse(plan, "had stopped and held the node", hold_owner="me")
+    with disk.LOCAL.lock(node.db, "unused"):
+        node.refuse(plan, "in progress", hold_owner="you")
+
+
+def test_the_staged_files_of_a_restore_are_not_used(node: Node) -> None:
+    node.tag = exchange.begin({"db": node.db, "index": node.db / "index"}, "a backup").tag
+    node.refuse(node.plan_cut(node.at[8]), "in progress")
+
+
+def test_a_dry_run_changes_nothing(node: Node) -> None:
+    plan = node.stage(node.plan_cut(node.at[8]))
+    flip(node.db / FIRST, 500)
+    before = sorted(node.db.rglob("*"))
+    for step in ("examine", "plan", "stage", "apply"):
+        node.run(step, plan, check=True)
+    assert sorted(node.db.rglob("*")) == before
+
+
+@pytest.mark.parametrize("lacking", [0, 1])
+@pytest.mark.parametrize("is_cut", [False, True])
+def test_a_repair_leaves_the_node_its_reserve(
+    node: Node, monkeypatch: pytest.MonkeyPatch, lacking: int, is_cut: bool
+) -> None:
+    plan = node.plan_cut(node.at[8]) if is_cut else node.plan_replacement(SECOND)
+    free = RESERVE_BYTES + sum(file.size for file in plan.transfers) - lacking
+    monkeypatch.setattr(disk.LOCAL, "measure_space", lambda _path: disk.Space("1", free))
+    node.run("plan", Plan(), check=True)  # the reset of a checkpoint needs no space
+    if lacking:
+        with pytest.raises(ServiceError, match="Add space"):
+            node.run("plan", plan)
+    else:
+        node.run("plan", plan)
+
+
+@pytest.mark.parametrize(
+    ("purpose", "has_begun", "outcome"),
+    [
+        ("repair", True, "finished"),
+        ("repair", False, "left"),
+        ("a backup", False, "left"),
+        ("a backup", True, "refused"),
+    ],
+)
+def test_only_an_interrupted_repair_is_finished(node: Node, purpose: str, has_begun: bool, outcome: str) -> None:
+    found = exchange.begin({"db": node.db, "index": node.db / "index"}, purpose)
+    found.seal(exchange.Journal(purpose, leaving=[]), node.end)
+    if has_begun:
+        found.aside["db"].mkdir()
+        (node.db / "writer.chk").rename(found.aside["db"] / "writer.chk")
+    for check in (True, False):
+        if outcome == "refused":
+            with pytest.raises(ServiceError, match="a restore of this node was interrupted"):
+                node.run("examine", check=check)
+        else:
+            assert node.run("examine", check=check)["changed"] == (outcome == "finished")
+        assert found.is_sealed == (check or outcome != "finished")

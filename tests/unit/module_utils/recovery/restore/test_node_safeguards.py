@@ -1,0 +1,426 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What es_restore checks before it replaces or deletes data, and what it leaves alone. No server is asked."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import time
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import disk, exchange, history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import blueprint, node_restore
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
+from tests.doubles.corruption import flip, point, read_position
+from tests.doubles.database import TABLE, Database, back_up
+from tests.doubles.gossip import answers
+
+FIRST, SECOND = "chunk-000000.000000", "chunk-000001.000000"
+HISTORY, OTHER = "b@20270101T000000Z", "c@20260101T000000Z"
+BACKED_UP, WRITTEN = 2500, 4200  # where the logs of the backup and of the node end
+Result = dict[str, t.Any]
+
+
+class Node:
+    """A stopped node that has written more since its backup. ``running``: the nodes that answer."""
+
+    def __init__(self, folder: Path) -> None:
+        self.db, self.config = folder / "data", str(folder / "node.yaml")
+        Path(self.config).write_text(f"Db: {self.db}\n")
+        database = Database(self.db)
+        database.write(BACKED_UP)
+        database.add_table()
+        self.backup = back_up(self.db, folder / "backups", "20261218T000000Z", "26.1.0")
+        database.write(WRITTEN - BACKED_UP)
+        self.packed = blueprint.describe_backup(self.backup).pack()
+        self.running: list[int] = []
+        self.writers: list[int] = []
+        self.old = self.read()
+
+    def read(self, directory: Path | None = None) -> dict[str, bytes]:
+        paths = (directory or self.db).iterdir()
+        return {
+            path.name: path.read_bytes() for path in paths if path.name.startswith("chunk") or path.suffix == ".chk"
+        }
+
+    def ask(self, *_targets: object) -> list[t.Any]:
+        alone = answers.cluster_of("Master")
+        return [answers.node(number, alone if number in self.running else answers.REFUSED) for number in (1, 2, 3)]
+
+    def run(self, state: str, *, check: bool = False, **given: t.Any) -> Result:
+        endpoints = [{"address": "127.0.0.1:9", "name": "n1", "host": "host1"}]
+        params = {name: option.get("default") for name, option in ARGUMENTS.items()}
+        params |= {"name": "n1", "state": state, "data": str(self.db), "config": self.config, "history": HISTORY}
+        params |= {"backup": self.backup.name, "path": str(self.backup.path.parents[1]), "version": "26.1.0"}
+        params["cluster"] = {"name": "orders", "endpoints": endpoints, "tls": None, "cluster_size": 3}
+        return node_restore.run(node_restore.open_target(params | given), check=check)
+
+    def stage(self, *, check: bool = False, given: Result | None = None, **how: object) -> Result:
+        delta = {"blueprint": self.packed, "is_local": True, "verify": True, "only_kept": False, "discard": False}
+        return self.run("copied", check=check, delta={**delta, "service": "", **how}, **(given or {}))
+
+    def replace(self, **given: t.Any) -> Result:
+        return self.run("restored", delta={"is_staged": True}, **given)
+
+    def find_exchange(self) -> exchange.Exchange:
+        (found,) = exchange.find_all({"db": self.db, "index": self.db / "index"})
+        return found
+
+    def begin_exchange(self) -> exchange.Exchange:
+        """Leave the files as a run does that is killed after its first rename."""
+        found = self.find_exchange()
+        found.aside["db"].mkdir()
+        (self.db / "writer.chk").rename(found.aside["db"] / "writer.chk")
+        return found
+
+    def list_files(self) -> dict[Path, int]:
+        return {path: path.stat().st_ino for path in self.db.parent.rglob("*")}
+
+    @property
+    def end(self) -> int:
+        return read_position(self.db / "writer.chk")
+
+    @property
+    def history(self) -> str:
+        mark = history_marker.read_mark(str(self.db))
+        return mark.history if mark else ""
+
+
+@pytest.fixture
+def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
+    for name in ("fsync", "fdatasync"):
+        monkeypatch.setattr(os, name, lambda _descriptor: None)
+    monkeypatch.setattr(procfs, "all_pids", list)
+    found = Node(tmp_path)
+    monkeypatch.setattr(procfs, "find_writers", lambda *_where: found.writers)
+    monkeypatch.setattr(query, "ask", found.ask)
+    return found
+
+
+# The three ways to lose the data: the arguments of the step that prepares, and the step itself.
+DESTRUCTIONS: dict[str, tuple[Result | None, t.Callable[[Node, Result], object]]] = {
+    "whole backup": (None, lambda node, given: node.run("restored", **given)),
+    "staged files": ({}, lambda node, given: node.replace(**given)),
+    "discard": ({"only_kept": True}, lambda node, given: node.stage(discard=True, given=given)),
+}
+OBSTACLES: dict[str, tuple[t.Callable[[Node], object], Result, str]] = {
+    "files are open": (lambda node: node.writers.append(1), {}, "has the database in .* open"),
+    "a node runs": (lambda node: node.running.append(1), {}, "restore-running"),
+    "hold is released": (lambda _node: None, {"hold_owner": "me"}, "the hold is gone"),
+    "hold is another's": (lambda node: holds.acquire(node.config, "stop", "you"), {"hold_owner": "me"}, "and now"),
+    "not its directory": (lambda node: Path(node.config).write_text("Db: /elsewhere\n"), {}, "other-directory"),
+    "index has other files": (lambda node: (node.db / "index/notes.txt").touch(), {}, "unsafe-index"),
+    "archive": (
+        lambda node: Path(node.config).write_text(f"Db: {node.db}\nArchive:\n  Enabled: true\n"),
+        {},
+        "restore-archive",
+    ),
+}
+
+
+@pytest.mark.parametrize("obstacle", OBSTACLES)
+@pytest.mark.parametrize("way", DESTRUCTIONS)
+def test_the_data_stay_unless_the_node_is_stopped_and_would_keep_the_new_ones(
+    node: Node, way: str, obstacle: str
+) -> None:
+    (preparation, destroy), (arrange, given, refusal) = DESTRUCTIONS[way], OBSTACLES[obstacle]
+    if preparation is not None:
+        node.stage(**preparation)
+    arrange(node)
+    before = node.list_files()
+    with pytest.raises(EventStoreError, match=refusal):
+        destroy(node, given)
+    assert node.list_files() == before
+
+
+@pytest.mark.parametrize("way", DESTRUCTIONS)
+def test_two_runs_do_not_work_on_one_node(node: Node, way: str) -> None:
+    preparation, destroy = DESTRUCTIONS[way]
+    if preparation is not None:
+        node.stage(**preparation)
+    with disk.LOCAL.lock(node.db, "unused"), pytest.raises(ServiceError, match="in progress"):
+        destroy(node, {})
+    assert node.read() == node.old
+
+
+@pytest.mark.parametrize("way", DESTRUCTIONS)
+def test_a_restore_is_recorded_as_unfinished_once_the_old_data_are_touched(node: Node, way: str) -> None:
+    preparation, destroy = DESTRUCTIONS[way]
+    if preparation is not None:
+        node.stage(**preparation)
+    assert not holds.read_restore(node.config)
+    holds.acquire(node.config, "stop", "me")
+    destroy(node, {"hold_owner": "me"})
+    assert holds.read_restore(node.config) == HISTORY
+    assert node.run("finished", check=True)["changed"]
+    assert [node.run("finished")["changed"] for _run in range(2)] == [True, False]
+
+
+def test_a_node_that_starts_during_the_copy_keeps_its_data(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(procfs, "find_writers", lambda *_where: [1] * len(list(node.db.glob(".restore-*"))))
+    with pytest.raises(ServiceError, match="has the database"):
+        node.run("restored")
+    assert node.read() == node.old
+
+
+@pytest.mark.parametrize(
+    "step",
+    [
+        lambda node: node.run("restored", check=True),
+        lambda node: node.run("copied", check=True),
+        lambda node: node.run("checked"),
+        lambda node: node.replace(check=True),
+        lambda node: node.stage(check=True, discard=True),
+    ],
+)
+def test_a_dry_run_changes_no_file(node: Node, step: t.Callable[[Node], object]) -> None:
+    node.stage()
+    before = node.list_files()
+    step(node)
+    assert node.list_files() == before
+
+
+def test_a_copy_replaces_nothing(node: Node) -> None:
+    node.running.append(1)
+    assert [node.run("copied")["changed"] for _run in range(2)] == [True, False]
+    assert node.read() == node.old
+
+
+@pytest.mark.parametrize("way", DESTRUCTIONS)
+def test_a_repeated_step_keeps_the_events_written_since_the_restore(node: Node, way: str) -> None:
+    node.run("restored")
+    point(node.db / "writer.chk", BACKED_UP + 1)
+    before = node.list_files()
+    assert DESTRUCTIONS[way][1](node, {}) in ({"changed": False}, {**node.run("restored"), "changed": False})
+    assert node.list_files() == before
+    node.run("restored", history=OTHER)
+    assert (node.end, node.history) == (BACKED_UP, OTHER)
+
+
+@pytest.mark.parametrize("way", ["whole backup", "discard"])
+def test_a_backup_of_a_newer_version_replaces_nothing(node: Node, way: str) -> None:
+    node.stage(only_kept=True)
+    with pytest.raises(ServiceError, match="may not start with its data"):
+        DESTRUCTIONS[way][1](node, {"version": "23.10.6"})
+    assert node.read() == node.old
+
+
+def test_an_archive_that_the_inventory_turns_on_is_refused_at_the_first_look(node: Node) -> None:
+    options = {"Archive": {"Enabled": True}}
+    with pytest.raises(ServiceError, match="restore-archive"):
+        node.run("checked", history=None, options=options)
+    assert node.run("copied", history=None, options=options)["changed"]  # a single node gets all events anyway
+
+
+def test_a_history_that_the_marker_cannot_hold_is_refused(node: Node) -> None:
+    with pytest.raises(ServiceError, match="without spaces"):
+        node.run("restored", history="two words")
+
+
+@pytest.mark.parametrize(
+    ("staged_for", "given"), [(OTHER, {}), (None, {"history": None, "backup": "20261219T000000Z-es2-database"})]
+)
+def test_the_staged_files_of_another_restore_replace_nothing(node: Node, staged_for: str, given: Result) -> None:
+    node.stage(given={"history": staged_for})
+    with pytest.raises(ServiceError, match="staged files of this restore are gone"):
+        node.replace(**given)
+    assert node.read() == node.old
+
+
+def test_the_staged_files_of_a_repair_or_of_half_a_copy_replace_nothing(node: Node) -> None:
+    node.stage(only_kept=True)
+    found = node.find_exchange()
+    for leaving in (None, [f"db/{FIRST}"]):
+        if leaving:
+            found.seal(exchange.Journal(node.backup.name, leaving=leaving), 1)
+        assert "staged" not in node.run("checked")
+        with pytest.raises(ServiceError, match="staged files of this restore are gone"):
+            node.replace(history=None)
+    assert node.read() == node.old
+
+
+def test_staged_files_are_taken_over_with_the_choices_of_the_latest_run(node: Node) -> None:
+    node.stage(discard_index=True, given={"history": OTHER})
+    node.stage()
+    aside = Path(node.replace()["previous"])
+    assert (node.end, node.history, node.read(aside)) == (BACKED_UP, HISTORY, node.old)
+    assert (node.db / "index" / aside.name / TABLE).exists()
+
+
+def test_old_data_are_marked_so_that_they_never_pass_for_restored_ones(node: Node) -> None:
+    marks = [history_marker.read_mark(node.run("restored", history=name)["previous"]) for name in (OTHER, HISTORY)]
+    assert [mark and mark.history for mark in marks] == ["original", OTHER]
+    assert [mark.history for mark in history_marker.read_noted(node.config)] == [HISTORY]
+
+
+@pytest.mark.parametrize("has_lost_marker", [False, True])
+def test_a_single_node_keeps_the_history_of_its_cluster(node: Node, has_lost_marker: bool) -> None:
+    history_marker.record(node.config, str(node.db), history_marker.make_mark(OTHER, "26.1.0"))
+    if has_lost_marker:
+        (node.db / "log-history").unlink()
+    node.stage(given={"history": None})
+    node.replace(history=None)
+    assert (node.end, node.history, holds.read_restore(node.config)) == (BACKED_UP, OTHER, "")
+
+
+@pytest.mark.parametrize(("old", "outvote", "new"), [(7, True, 1007), (3, True, 1005), (7, False, 5)])
+def test_a_lost_node_that_returns_is_outvoted(node: Node, old: int, outvote: bool, new: int) -> None:
+    wanted = blueprint.Blueprint.unpack(node.packed)
+    wanted.checkpoints["proposal.chk"] = 5
+    point(node.db / "proposal.chk", old)
+    node.stage(blueprint=wanted.pack(), only_kept=True)
+    node.stage(blueprint=wanted.pack(), discard=True)
+    node.replace(outvote=outvote)
+    assert read_position(node.db / "proposal.chk") == new
+
+
+@pytest.mark.parametrize("progress", ["staged", "begun", "arrived"])
+def test_another_restore_is_finished_first_only_if_it_has_moved_the_old_data(node: Node, progress: str) -> None:
+    node.stage(given={"history": OTHER})
+    if progress != "staged":
+        found = node.begin_exchange()
+    if progress == "arrived":
+        found.swap()
+    node.stage()
+    assert (node.end, node.history) == ((WRITTEN, "") if progress == "staged" else (BACKED_UP, OTHER))
+    node.replace()
+    assert node.read(min(node.db.glob("before-restore-*"))) == node.old
+
+
+def test_old_data_are_not_deleted_once_everything_is_staged_or_if_nothing_is(node: Node) -> None:
+    with pytest.raises(ServiceError, match="staged files are gone"):
+        node.stage(discard=True)
+    node.stage()
+    node.stage(discard=True)
+    assert node.read() == node.old
+
+
+def test_a_discard_deletes_only_the_files_of_the_node(node: Node) -> None:
+    earlier = node.db / "before-restore-20200101T000000Z"
+    earlier.mkdir()
+    others = [earlier / FIRST, node.db / "notes.txt"]
+    for path in others:
+        path.write_text("keep")
+    node.stage(only_kept=True)
+    assert node.read() == node.old
+    node.stage(discard=True)
+    assert not node.replace()["previous"]
+    assert node.read() == node.read(node.backup.path / "db")
+    assert not list(node.db.glob(f"index/before-restore-*/{TABLE}"))
+    assert [path.read_text() for path in others] == ["keep"] * 2
+
+
+def test_a_corrupt_source_is_found_before_the_old_data_are_discarded(node: Node) -> None:
+    flip(node.backup.path / "db/chunk-000002.000000", 200)
+    assert node.stage(only_kept=True)["progress"]["corrupt"] == ["db/chunk-000002.000000"]
+    assert not node.find_exchange().is_sealed
+
+
+@pytest.mark.parametrize("is_sealed", [False, True])
+@pytest.mark.parametrize(("hours", "is_checked_again"), [(23, False), (25, True)])
+def test_kept_files_are_read_again_after_a_day(node: Node, hours: int, is_checked_again: bool, is_sealed: bool) -> None:
+    node.stage(only_kept=not is_sealed)
+    then = time.time() - hours * 3600
+    os.utime(node.find_exchange().staging["db"] / "exchange.json", (then, then))
+    flip(node.db / FIRST, 700)
+    node.stage()
+    node.replace()
+    assert (node.read() == node.read(node.backup.path / "db")) == is_checked_again
+
+
+def test_old_links_stay_once_they_are_all_that_is_left_of_the_data(node: Node) -> None:
+    node.stage(only_kept=True)
+    found, kept = node.begin_exchange(), (node.db / FIRST).stat().st_ino
+    os.utime(found.staging["db"] / "exchange.json", (0, 0))
+    flip(node.backup.path / "db" / FIRST, 700)
+    (node.db / FIRST).rename(node.db.parent / "link of a snapshot")
+    node.stage(discard=True)
+    node.replace()
+    assert (node.db / FIRST).stat().st_ino == kept
+
+
+def test_stray_and_short_files_among_the_staged_ones_do_not_reach_the_node(node: Node) -> None:
+    node.stage(only_kept=True)
+    staging = node.find_exchange().staging["db"]
+    for name in ("chunk-000002.000000", "chunk-000002.000001"):
+        (staging / name).write_bytes(b"half")
+    node.stage()
+    assert not (staging / "chunk-000002.000001").exists()
+    node.replace()
+    assert node.read() == node.read(node.backup.path / "db")
+
+
+def test_a_log_with_a_gap_is_not_sealed(node: Node) -> None:
+    wanted = blueprint.Blueprint.unpack(node.packed)
+    del wanted.pieces[f"db/{SECOND}"]
+    with pytest.raises(EventStoreError, match="chunk 1 is missing"):
+        node.stage(blueprint=wanted.pack())
+    assert not node.find_exchange().is_sealed
+
+
+@pytest.mark.parametrize("has_arrived", [False, True])
+def test_the_end_of_a_restore_deletes_only_staging_directories_that_are_used_up(node: Node, has_arrived: bool) -> None:
+    node.stage()
+    found = node.begin_exchange()
+    if has_arrived:
+        found.swap()
+        assert not node.stage(abandon=True)["changed"]  # it still says whose data these are
+    node.run("finished", check=True)
+    assert found.staging["db"].exists()
+    node.run("finished")
+    assert found.staging["db"].exists() != has_arrived
+
+
+@pytest.mark.parametrize(("written", "is_restored_again"), [(0, False), (1, True)])
+def test_data_that_have_arrived_without_a_marker_count_only_if_unchanged(
+    node: Node, written: int, is_restored_again: bool
+) -> None:
+    node.run("copied")
+    node.find_exchange().swap()
+    point(node.db / "writer.chk", BACKED_UP + written)
+    node.run("restored")
+    assert (node.end, node.history) == (BACKED_UP, HISTORY)
+    assert len(list(node.db.glob("before-restore-*"))) == 1 + is_restored_again
+
+
+NEWEST = "before-restore-20260102T000000Z"
+
+
+@pytest.mark.parametrize(
+    ("files", "is_deleted"),
+    [
+        ([f"{NEWEST}/proposal.chk~", f"index/{NEWEST}/scavenging/scavenging.db", f"{NEWEST}/kontroller/0"], True),
+        ([f"{NEWEST}/proposal.chk", f"{NEWEST}/{FIRST}"], False),
+        ([f"{NEWEST}/writer.chk~"], False),
+        ([f"{NEWEST}/proposal.chk", f"index/{NEWEST}/{TABLE}"], False),
+        ([f"{NEWEST}/proposal.chk", ".restore-20260102T000000Z/exchange.json"], False),
+        ([f"{NEWEST}/proposal.chk", f"before-restore-20260103T000000Z/{FIRST}"], False),
+    ],
+)
+def test_only_the_newest_old_data_are_tidied_away_and_only_without_events(
+    node: Node, files: list[str], is_deleted: bool
+) -> None:
+    others = [f"before-restore-20260101T000000Z/{FIRST}", "before-restore-mine/proposal.chk"]
+    for name in (*files, *others):
+        (node.db / name).parent.mkdir(parents=True, exist_ok=True)
+        (node.db / name).touch()
+    for check in (True, False):
+        assert node.run("finished", check=check, delta={"room_for": 0})["changed"] == is_deleted
+        assert {(node.db / name).exists() for name in files} == {check or not is_deleted}
+    assert all((node.db / name).exists() for name in others)
+
+
+def test_a_node_whose_files_differ_from_the_backup_in_one_way_is_restored(node: Node) -> None:
+    node.run("restored", history=None)
+    assert not node.run("restored", history=None)["changed"]
+    for spoil in (Path.unlink, lambda path: flip(path, 700), lambda path: os.truncate(path, 2000)):
+        spoil(node.db / SECOND)
+        assert node.run("restored", history=None, check=True)["changed"]
+        shutil.copy(node.backup.path / "db" / SECOND, node.db)
