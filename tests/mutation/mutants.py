@@ -9,10 +9,12 @@ that only words a message is not mutated.
 from __future__ import annotations
 
 import ast
+import builtins
 import copy
 import functools
 import gc
 import importlib
+import itertools
 import re
 import types
 import typing as t
@@ -38,6 +40,20 @@ _FUTURE = ast.parse("from __future__ import annotations").body
 Node = t.Union[ast.expr, ast.stmt]
 
 
+class Trigger(t.NamedTuple):
+    """A mutant changes what a test does only if, in that test, the expression ``node`` has this truth value."""
+
+    node: ast.expr
+    value: bool
+
+
+class _Change(t.NamedTuple):
+    original: Node
+    replacement: Node
+    words: str
+    trigger: Trigger | None = None
+
+
 @dataclass(frozen=True)
 class Mutant:
     """One change. ``name`` has no line number, so that it stays the same while other code is edited."""
@@ -49,6 +65,7 @@ class Mutant:
     original: Node
     replacement: Node
     lines: range  # of its statement; a test can notice the mutant only if it runs one of them
+    trigger: Trigger | None
 
 
 def list_mutants(path: Path) -> list[Mutant]:
@@ -56,11 +73,11 @@ def list_mutants(path: Path) -> list[Mutant]:
     for statement in ast.parse(path.read_text("utf-8")).body:
         for function_name, function in _list_functions([statement]):
             for node, lines in _walk_decisions(function.body, range(0)):
-                for original, replacement, change in _mutate(node):
+                for original, replacement, change, trigger in _mutate(node):
                     name = f"{name_file(path)}.{function_name}: {change}"
                     seen[name] += 1
                     name += f" ({seen[name]})" if seen[name] > 1 else ""
-                    mutants.append(Mutant(name, path, statement, function, original, replacement, lines))
+                    mutants.append(Mutant(name, path, statement, function, original, replacement, lines, trigger))
     return mutants
 
 
@@ -100,28 +117,30 @@ def _walk_decisions(nodes: t.Iterable[ast.AST], lines: range) -> t.Iterator[tupl
         yield from _walk_decisions(ast.iter_child_nodes(node), own)
 
 
-def _mutate(node: ast.AST) -> t.Iterator[tuple[Node, Node, str]]:
-    """Yield the part to replace, its replacement, and the change in words."""
+def _mutate(node: ast.AST) -> t.Iterator[_Change]:
     for condition in _list_conditions(node):
         for value, word in ((False, "never"), (True, "always")):
-            yield condition, ast.Constant(value), f"{word} {_quote(condition)}"
+            yield _Change(condition, ast.Constant(value), f"{word} {_quote(condition)}", Trigger(condition, not value))
     if isinstance(node, ast.BoolOp):
         for operand in node.values:
             others = [value for value in node.values if value is not operand]
-            yield node, ast.BoolOp(node.op, others) if others[1:] else others[0], f"without {_quote(operand)}"
+            rest = ast.BoolOp(node.op, others) if others[1:] else others[0]
+            is_default = isinstance(operand, (ast.Constant, ast.Tuple, ast.List, ast.Dict))  # as in `name or ""`
+            trigger = None if is_default else Trigger(operand, isinstance(node.op, ast.Or))
+            yield _Change(node, rest, f"without {_quote(operand)}", trigger)
     elif isinstance(node, ast.Compare):
         for at, operator in enumerate(node.ops):
             if type(operator) in _BOUNDARIES:
                 operators = [*node.ops[:at], _BOUNDARIES[type(operator)], *node.ops[at + 1 :]]
                 changed = ast.Compare(node.left, operators, node.comparators)
-                yield node, changed, f"becomes {_quote(changed)}"
+                yield _Change(node, changed, f"becomes {_quote(changed)}")
     elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
-        yield node, ast.Pass(), f"skips {_quote(node)}"
+        yield _Change(node, ast.Pass(), f"skips {_quote(node)}")
     elif isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id in _OPPOSITES:
         opposite = ast.Call(ast.Name(_OPPOSITES[node.func.id], ast.Load()), node.args, node.keywords)
-        yield node, opposite, f"becomes {_quote(opposite)}"
+        yield _Change(node, opposite, f"becomes {_quote(opposite)}")
     elif isinstance(node, ast.keyword) and isinstance(node.value, ast.Constant) and type(node.value.value) is bool:
-        yield node.value, ast.Constant(not node.value.value), f"reverses {_quote(node)}"
+        yield _Change(node.value, ast.Constant(not node.value.value), f"reverses {_quote(node)}")
 
 
 def _list_conditions(node: ast.AST) -> list[ast.expr]:
@@ -155,22 +174,63 @@ def _find_functions(path: Path) -> list[types.FunctionType]:
 
 def compile_mutant(mutant: Mutant) -> tuple[types.FunctionType, types.CodeType]:
     """Return the function to change, and its new code. Assigning that code changes every reference to the function."""
-    first_line = min(node.lineno for node in (mutant.function, *mutant.function.decorator_list))
     replacement = ast.copy_location(copy.deepcopy(mutant.replacement), mutant.original)
-    # The other functions are left out, which saves most of the time for a long file.
-    tree = ast.Module([*_FUTURE, copy.deepcopy(mutant.statement)], [])
+    return _recompile(mutant, lambda node: replacement if _locate(node) == _locate(mutant.original) else node)
 
-    def get_span(node: t.Any) -> object:
-        return type(node), [getattr(node, name, 0) for name in ("lineno", "col_offset", "end_lineno", "end_col_offset")]
 
-    class Replace(ast.NodeTransformer):
+def name_trigger(mutant: Mutant) -> str:
+    """Return what ``watch_triggers`` reports when the mutant would have made a difference; empty without a trigger."""
+    return f"{_name_place(mutant.path, mutant.trigger.node)}{mutant.trigger.value}" if mutant.trigger else ""
+
+
+def watch_triggers(mutants: t.Iterable[Mutant], seen: set[str]) -> None:
+    """Make the functions of these mutants add the name of each trigger to ``seen`` when it occurs."""
+
+    def watch(place: str, value: object) -> object:
+        seen.add(f"{place}{bool(value)}")
+        return value
+
+    def wrap(path: Path, watched: t.Container[str], node: ast.AST) -> ast.AST:
+        if not isinstance(node, ast.expr) or _locate(node) not in watched:
+            return node
+        call = ast.Call(ast.Name("_watch_trigger", ast.Load()), [ast.Constant(_name_place(path, node)), node], [])
+        return ast.copy_location(call, node)
+
+    vars(builtins)["_watch_trigger"] = watch
+    for _function, group in itertools.groupby(mutants, lambda mutant: mutant.function):
+        own = list(group)
+        watched = {_locate(mutant.trigger.node) for mutant in own if mutant.trigger}
+        if watched:
+            function, code = _recompile(own[0], functools.partial(wrap, own[0].path, watched))
+            function.__code__ = code
+
+
+def _locate(node: ast.AST) -> str:
+    span = [getattr(node, name, 0) for name in ("lineno", "col_offset", "end_lineno", "end_col_offset")]
+    return f"{type(node).__name__}{span}"
+
+
+def _name_place(path: Path, node: ast.AST) -> str:
+    return f"{name_file(path)} {_locate(node)}"
+
+
+def _recompile(mutant: Mutant, change: t.Callable[[ast.AST], ast.AST]) -> tuple[types.FunctionType, types.CodeType]:
+    """Return the function of a mutant, and the code that it has when ``change`` is applied to each of its nodes."""
+    first_line = min(node.lineno for node in (mutant.function, *mutant.function.decorator_list))
+
+    class Change(ast.NodeTransformer):
         def visit(self, node: ast.AST) -> ast.AST:
-            return replacement if get_span(node) == get_span(mutant.original) else self.generic_visit(node)
+            return change(self.generic_visit(node))
 
     def is_wanted(code: types.CodeType) -> bool:
         return (code.co_name, code.co_firstlineno) == (mutant.function.name, first_line)
 
-    tree = ast.fix_missing_locations(Replace().visit(tree))
+    # The other functions are left out, which saves most of the time for a long file.
+    statement = t.cast("ast.stmt", Change().visit(copy.deepcopy(mutant.function)))
+    if isinstance(mutant.statement, ast.ClassDef):  # which gives its methods super() and their private names
+        method, statement = statement, copy.copy(mutant.statement)
+        statement.body = [method]
+    tree = ast.fix_missing_locations(ast.Module([*_FUTURE, statement], []))
     (function,) = [each for each in _find_functions(mutant.path) if is_wanted(each.__code__)]
     (code,) = filter(is_wanted, _walk_code(compile(tree, function.__code__.co_filename, "exec", dont_inherit=True)))
     return function, code.replace(co_freevars=function.__code__.co_freevars)

@@ -22,8 +22,7 @@ import coverage
 import pytest
 from _pytest.runner import runtestprotocol
 
-from tests.mutation.mutants import Mutant, compile_mutant
-from tests.mutation.targets import ROOT
+from tests.mutation.mutants import Mutant, compile_mutant, list_mutants, name_trigger, watch_triggers
 
 _SURVIVED, _KILLED, _BROKEN = 0, 1, 2
 
@@ -33,23 +32,32 @@ class State:
     """What is kept for ``--resume``.
 
     ``files``: those whose coverage was measured. ``seconds``: the CPU time of each passing test, which unlike its
-    ``durations`` does not depend on what else the computer does. ``killed``: names of mutants.
+    ``durations`` does not depend on what else the computer does. ``triggers``: those that each test meets.
+    ``killed``: names of mutants.
     """
 
     directory: Path
     files: list[str] = field(default_factory=list)
     seconds: dict[str, float] = field(default_factory=dict)
     durations: dict[str, float] = field(default_factory=dict)
+    triggers: dict[str, list[str]] = field(default_factory=dict)
     killed: list[str] = field(default_factory=list)
 
     @classmethod
     def load(cls, directory: Path) -> State:
-        path = directory / "state.json"
-        return cls(directory, **json.loads(path.read_bytes())) if path.exists() else cls(directory)
+        path, killed = directory / "state.json", directory / "killed"
+        state = cls(directory, **json.loads(path.read_bytes())) if path.exists() else cls(directory)
+        state.killed = killed.read_text("utf-8").splitlines() if killed.exists() else []
+        return state
 
     def save(self) -> None:
-        content = {"files": self.files, "seconds": self.seconds, "durations": self.durations, "killed": self.killed}
+        content = {"files": self.files, "seconds": self.seconds, "durations": self.durations, "triggers": self.triggers}
         (self.directory / "state.json").write_text(json.dumps(content))
+
+    def record_kill(self, name: str) -> None:
+        self.killed.append(name)
+        with (self.directory / "killed").open("a", encoding="utf-8") as stream:
+            print(name, file=stream)
 
 
 @dataclass
@@ -91,28 +99,37 @@ class MutationRun:
         self.state = State.load(self.state.directory)
         data = self.open_coverage().get_data()
         tests_by_line = {path: data.contexts_by_lineno(str(path)) for path in {each.path for each in self.mutants}}
+        usable, tests_by_trigger = items.keys() & self.state.seconds.keys(), defaultdict[str, set[str]](set)
+        for name in usable:
+            for trigger in self.state.triggers[name]:
+                tests_by_trigger[trigger].add(name)
         for mutant in self.mutants:
             if mutant.name in self.state.killed:
                 continue
-            names = self._sort_tests(mutant, tests_by_line[mutant.path], items.keys() & self.state.seconds.keys())
+            affected = tests_by_trigger[name_trigger(mutant)] if mutant.trigger else usable
+            names = self._sort_tests(mutant, tests_by_line[mutant.path], affected)
             if self._is_killed(mutant, [items[name] for name in self._fit_into_budget(names)]):
-                self.state.killed.append(mutant.name)
-                self.state.save()
+                self.state.record_kill(mutant.name)
             else:
                 self.survivors.append(mutant)
-                print(f"{mutant.path.relative_to(ROOT)}:{mutant.original.lineno}: {mutant.name}", flush=True)
+                print(f"{os.path.relpath(mutant.path)}:{mutant.original.lineno}: {mutant.name}", flush=True)
         return True
 
     def _measure(self, items: list[pytest.Item]) -> int:
-        """Record which lines each test runs, and how long it takes. A test that fails is not used."""
+        """Record the lines and triggers that each test meets, and how long it takes. A test that fails is not used."""
+        seen: set[str] = set()
+        for path in self.state.files if items else ():
+            watch_triggers(list_mutants(Path(path)), seen)
         measured = self.open_coverage()
         measured.start()
         for item, following in zip(items, [*items[1:], None]):
             measured.switch_context(item.nodeid)
+            seen.clear()
             began, used = time.monotonic(), _read_cpu_seconds()
             if _passes(item, following):
                 self.state.seconds[item.nodeid] = _read_cpu_seconds() - used
                 self.state.durations[item.nodeid] = time.monotonic() - began
+                self.state.triggers[item.nodeid] = sorted(seen)
             else:
                 print(f"Not used, as it fails without a mutation: {item.nodeid}", file=sys.stderr)
         measured.stop()
