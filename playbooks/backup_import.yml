@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Turns a snapshot or another copy of a data directory into an ordinary backup, and prints its name. Choose the host that has the copy with --limit.
-# The copy and the cluster stay as they are.
+# With eventstore_backup_repository it uploads the backup too. The copy and the cluster stay as they are.
 #   -e import_path=<directory>   the copy on that host, or a directory above it
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -28,4 +28,5 @@
         cluster: "{{ preflight_plan.cluster_name }}"
         version: "{{ preflight_plan.version }}"
         data: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options.Db') | first | default(omit) }}"
+        repository: "{{ (preflight_plan.hosts[inventory_hostname].config_dir ~ '/repository.json') if eventstore_backup_repository | default('') else omit }}"
       register: backup_imported

@@ -38,6 +38,9 @@ options:
   data:
     description: The data directory of a node of this host. The files of the backup get its owner.
     type: path
+  repository:
+    description: The file with the settings of the backup repository, to which the backup is then uploaded too.
+    type: path
 """
 
 EXAMPLES = r"""
@@ -81,6 +84,10 @@ size:
   description: The bytes of the log.
   returned: success
   type: int
+uploaded:
+  description: Whether the backup is new in the repository.
+  returned: with O(repository)
+  type: bool
 rebuild_seconds:
   description: An estimate of the time that a node needs to rebuild its index.
   returned: success
@@ -102,6 +109,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "str", "required": True},
     "version": {"type": "str", "required": True},
     "data": {"type": "path"},
+    "repository": {"type": "path"},
 }
 
 
@@ -114,6 +122,7 @@ def main() -> None:
         cluster=params["cluster"],
         version=params["version"],
         data=params["data"] or "",
+        repository=params["repository"] or "",
     )
     finish(module, lambda: imported_backup.run(request, check=module.check_mode))
 

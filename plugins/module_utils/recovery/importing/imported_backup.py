@@ -47,6 +47,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.import
     REFUSED,
     IntactLog,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.pieces import cut_chunk
 
 # 26.1.0 indexed this many cached events in a CPU second. A log of large events is limited by the disk instead.
@@ -58,7 +59,8 @@ class Request(t.NamedTuple):
     """An import of the database at or below ``source`` into the store ``backups``.
 
     ``version``: that of the cluster, which is assumed unless the copy has a history marker. ``data``: the directory of
-    a node of this host, whose account will run the verification; empty if there is none.
+    a node of this host, whose account will run the verification; empty if there is none. ``repository``: the file with
+    the settings of the repository that also gets the backup; empty if there is none.
     """
 
     source: Path
@@ -66,6 +68,7 @@ class Request(t.NamedTuple):
     cluster: str
     version: str
     data: str = ""
+    repository: str = ""
 
 
 class _FileState(t.NamedTuple):
@@ -98,7 +101,27 @@ def run(request: Request, *, check: bool) -> dict[str, t.Any]:
     except (CorruptionError, FormatError):
         _require_unchanged(db, before)  # a file that changes while it is read only looks corrupt
         raise
-    return {"changed": is_needed, **result}
+    if not request.repository:
+        return {"changed": is_needed, **result}
+    is_uploaded = _upload(request, new.name, check=check)
+    return {"changed": is_needed or is_uploaded, **result, "uploaded": is_uploaded}
+
+
+def _upload(request: Request, name: str, *, check: bool) -> bool:
+    """Store what the repository lacks of an imported backup, and tell whether it is new there.
+
+    The job send still passes it to eventstore_backup_send, so it is not noted as sent.
+    """
+    directory = request.backups.path / name
+    try:
+        is_new = name not in node_upload.open_stored(request.repository, request.cluster).list_names()
+        if not check:
+            node_upload.upload_local(request.repository, directory)
+    except ServiceError as error:
+        if check:
+            raise
+        raise node_upload.report_not_uploaded(directory, error) from None
+    return is_new
 
 
 def _locate_source(request: Request) -> Path:
@@ -203,12 +226,14 @@ def format_result(result: t.Mapping[str, t.Any], *, check: bool) -> list[str]:
     cut = f"up to {format_byte_size(result['cut'])} after it were cut" if result["cut"] else "nothing was cut"
     rebuild = meter.format_duration(result["rebuild_seconds"])
     outcome = "would be imported" if check else "was imported"
+    upload = ("would be uploaded to" if check else "was uploaded to") if result.get("uploaded") else "is already in"
     return [
         f"found database {result['database']} in {result['source']}, with {format_byte_size(result['size'])} of log",
         f"its last event is of {result['last_event']}" if result["last_event"] else "it has no event",
         f"its last complete batch ends at position {result['position']}; {cut}",
         f"after a restore, each node needs about {rebuild} to rebuild its index",
         f"retention never deletes an import; remove {result['directory']} when you no longer need it",
+        *([f"it {upload} the repository, where it never expires"] if "uploaded" in result else []),
         f"it {outcome if result['changed'] else 'is already imported'} as backup {result['backup']}",
     ]
 

@@ -40,17 +40,18 @@ class Outbox:
         self._data = settings["nodes"][0]["data"]
 
     def list_waiting(self) -> list[store.ListedBackup]:
-        """Return the backups to send, the oldest first: those that a timer has made, and the newest one."""
+        """Return the backups to send, the oldest first: those that a timer has made and the newest, then imports."""
         return [entry for entry, reason in self._judge_backups() if not reason]
 
     def _judge_backups(self) -> t.Iterator[tuple[store.ListedBackup, str]]:
-        """Yield each backup of this machine's nodes with the reason not to send it, which is empty if it waits."""
+        """Yield each imported or own backup of this host with the reason not to send it, which is empty if it waits."""
         nodes = {node["name"] for node in self._settings["nodes"]}
-        own = [entry for entry in self._backups.all() if entry.node in nodes]
-        for entry in own:
+        listed = self._backups.all()
+        own = [entry for entry in listed if entry.node in nodes]
+        for entry in (*own, *(entry for entry in listed if entry.is_imported)):
             if self._backups.noted(entry.name, store.SENT):
                 yield entry, _ALREADY_SENT
-            elif not (entry is own[-1] or self._backups.noted(entry.name, store.DUE)):
+            elif not (entry.is_imported or entry is own[-1] or self._backups.noted(entry.name, store.DUE)):
                 yield entry, "not made by a timer, and not the newest backup"
             elif self._backups.damaged_files(entry.name):
                 yield entry, "marked as corrupt"
@@ -109,7 +110,7 @@ class Outbox:
                 self._run_command(entry, show)
             self._backups.note(entry.name, store.SENT)
             self._backups.forget(entry.name, store.DUE)
-        if is_of_database(entry.database, self._data):
+        if not entry.is_imported and is_of_database(entry.database, self._data):
             with contextlib.suppress(OSError):  # a full data disk must not keep the other backups here
                 state_files.write_job_note(Path(self._data), LAST_SENT, f"{entry.name}\n", time.time())
 

@@ -12,6 +12,7 @@ import statistics
 import typing as t
 from dataclasses import replace
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, read_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.retention import is_replaced
@@ -71,7 +72,7 @@ def plan_expiry(inventory: Inventory, segments: t.Sequence[Segment], keep_days: 
         return plan
     lasting = inventory.find_lasting_contents()
     by_epoch = {segment.epoch_id: segment for segment in segments}
-    backups = _tell_encrypted_databases_apart(inventory.backups)
+    backups = _tell_encrypted_databases_apart(_list_without_imports(inventory.backups))
     kept: list[StoredBackup] = []
     old: list[StoredBackup] = []
     bases: list[StoredBackup] = []
@@ -94,6 +95,11 @@ def plan_expiry(inventory: Inventory, segments: t.Sequence[Segment], keep_days: 
             plan.segments.extend(sorted(expired))
             segments = [segment for segment in segments if segment.path not in expired]
     return plan
+
+
+def _list_without_imports(backups: t.Iterable[StoredBackup]) -> list[StoredBackup]:
+    """Leave out the imported backups, which never expire, replace no other backup, and say nothing about its age."""
+    return [each for each in backups if not BackupName.parse(each.name).is_imported]
 
 
 def _tell_encrypted_databases_apart(backups: t.Iterable[StoredBackup]) -> list[StoredBackup]:
@@ -169,6 +175,7 @@ def list_needless_copies(inventory: Inventory) -> set[str]:
 
 def is_upload_dead(began_after: int, backups: t.Sequence[StoredBackup]) -> bool:
     """Tell whether the note of an upload may be deleted. ``began_after``: the last sequence number at its start."""
+    backups = _list_without_imports(backups)
     ages = [age for each, age in zip(backups, measure_ages(backups)) if each.backup.sequence > began_after]
     return len(ages) >= BACKUPS_AFTER_DEAD_UPLOAD and max(ages) >= DAY
 

@@ -8,6 +8,10 @@ import sys
 import typing as t
 from dataclasses import dataclass, field, replace
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import (
+    Manifest,
+    make_sort_key,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import (
     Repository,
     Unreadable,
@@ -16,7 +20,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.layout import Copy
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
 
 
 class StoredBackup(t.NamedTuple):
@@ -86,7 +89,7 @@ def read_inventory(repository: Repository) -> Inventory:
         else:
             inventory.add(found)
             inventory.vanished.discard(found.backup.name)
-    inventory.backups.sort(key=lambda each: (each.backup.sequence, each.backup.position, each.name))
+    inventory.backups.sort(key=lambda each: make_sort_key(each.backup))
     inventory.condemned = repository.read_condemned()
     inventory.copies = repository.list_copies()
     return inventory

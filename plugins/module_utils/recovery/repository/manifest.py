@@ -54,6 +54,12 @@ class Manifest:
         return body + _make_last_line(body)
 
 
+def make_sort_key(backup: backup_manifest.Backup) -> tuple[int, str, int, str]:
+    """Order the backups of a repository by their numbers. Imports that continue no backup have only their dates."""
+    is_apart = not backup.sequence and backup_manifest.BackupName.parse(backup.name).is_imported
+    return backup.sequence, backup.time if is_apart else "", backup.position, backup.name
+
+
 def _make_last_line(body: bytes) -> bytes:
     """Return the line which proves that a manifest is complete and unchanged."""
     return f"end {hashlib.sha256(body).hexdigest()}\n".encode()
@@ -88,4 +94,4 @@ def fingerprint(descriptor: int) -> str:
     return hashlib.sha256(f"{size} ".encode() + ends).hexdigest()[:32]
 
 
-__all__ = ["NO_FINGERPRINT", "Manifest", "StoredFile", "fingerprint", "parse"]
+__all__ = ["NO_FINGERPRINT", "Manifest", "StoredFile", "fingerprint", "make_sort_key", "parse"]

@@ -70,15 +70,16 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, alive: disk.Keep = lambda
     try:
         warnings = upload_local(params["repository"], directory)
     except ServiceError as error:
-        raise ServiceError(
-            f"the backup is in {directory}, but was not uploaded: {error.problem}",
-            where=error.where,
-            hint=error.hint,
-            codes=error.codes,
-        ) from None
+        raise report_not_uploaded(directory, error) from None
     store.Store.around(directory).note(directory.name, store.SENT)
     warnings += _note_for_status(Path(params["data"]), [LAST_SENT], directory.name, time.time())
     return {**made, "uploaded": directory.name, "warnings": [*made.get("warnings", ()), *warnings]}
+
+
+def report_not_uploaded(directory: Path, error: ServiceError) -> ServiceError:
+    """Return the error for a local backup that is complete, but has not reached the repository."""
+    problem = f"the backup is in {directory}, but was not uploaded: {error.problem}"
+    return ServiceError(problem, where=error.where, hint=error.hint, codes=error.codes)
 
 
 def open_stored(settings_path: str, cluster: str) -> storage.Repository:
@@ -118,7 +119,7 @@ def upload_local(settings_path: str, directory: Path) -> list[str]:
         step = meter.step(f"uploading backup {backup.name}", backup.size)
         with _await_turn(settings_path, lambda: None), node_copy.condemn_if_unreadable(backup), step:
             upload.upload_backup(repository, backup)
-    return aftercare.run(repository)
+    return [] if backup_manifest.BackupName.parse(backup.name).is_imported else aftercare.run(repository)
 
 
 def back_up_directly(
@@ -325,4 +326,4 @@ def _identify(db: Path, position: int) -> str:
         return identity.read_database_id(stream.read(HEAD_BYTES), position)
 
 
-__all__ = ["back_up_directly", "open_stored", "run", "upload_local"]
+__all__ = ["back_up_directly", "open_stored", "report_not_uploaded", "run", "upload_local"]

@@ -115,7 +115,7 @@ class Repository:
                 listing.unreadable.append(found)
             else:
                 listing.backups.append(found)
-        listing.backups.sort(key=lambda each: (each.backup.sequence, each.backup.position, each.backup.name))
+        listing.backups.sort(key=lambda each: manifest.make_sort_key(each.backup))
         return listing
 
     def load_manifest(self, name: str) -> manifest.Manifest | None:

@@ -22,7 +22,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import (
     Checksums,
@@ -195,10 +195,15 @@ def _choose_sequence(new: Backup, others: t.Sequence[Backup]) -> int:
     """Return a backup's place in the order: after all others, unless one has more of the same log.
 
     A local backup can wait for its upload while another host uploads a later one. Equal numbers sort by position.
+    An imported backup can be of any age, so it follows only the last one that it continues, and else comes first.
     """
+    others = [each for each in others if not BackupName.parse(each.name).is_imported]
     same_log = [
         each for each in others if new.database and (each.database, each.history) == (new.database, new.history)
     ]
+    if BackupName.parse(new.name).is_imported:
+        continued = [each for each in same_log if each.position < new.position and each.time <= new.time]
+        return max((each.sequence for each in continued), default=0)
     later = [each.sequence for each in same_log if each.position > new.position and each.time > new.time]
     return min(later, default=1 + max((each.sequence for each in others), default=0))
 
