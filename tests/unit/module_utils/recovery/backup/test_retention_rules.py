@@ -21,6 +21,7 @@ class Stored(t.NamedTuple):
     corrupt: t.Sequence[str] | None = None
     is_extra: bool = False
     cut_of: str = ""
+    database: str = "one"
 
 
 class Case(t.NamedTuple):
@@ -52,6 +53,11 @@ CASES = {
     "unknown damage does not replace": Case([BAD_A, Stored(corrupt=[])], [1, 2]),
     "a log that is one byte shorter does not replace": Case([GOOD, Stored(99)], [1, 2]),
     "a cut replaces nothing": Case([GOOD, Stored(cut_of="1-n"), Stored(99)], [1, 3]),
+    "a cut displaces none": Case([GOOD, GOOD, GOOD, Stored(cut_of="1-n")], [2, 3, 4], keep=2),
+    "a failed one replaces no cut": Case([BAD_A._replace(cut_of="0-n"), BAD_A], [1, 2]),
+    "another database does not replace": Case([GOOD, Stored(database="two")], [1, 2]),
+    "another history does not replace": Case([GOOD, Stored(history="b@20261101T000000Z")], [1, 2]),
+    "an unknown history replaces": Case([GOOD, OF_2_2], [2]),
     "cuts alone stay": Case([Stored(cut_of="0-n")] * 2, [1, 2]),
     "no history, restored earlier": Case([OF_2_2, Stored(history="b@20261101T000000Z")], [2]),
     "no history, restored in the same second": Case([OF_2_2, Stored(history=f"b@{format_day(1)}")], [1, 2]),
@@ -64,7 +70,7 @@ def test_retention(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str) -
     case, backups = CASES[name], store.Store(str(tmp_path), "orders")
     for number, stored in enumerate(case.backups, start=1):
         backup = Backup("orders", "n", "24.10.4", format_day(number), history=stored.history, cut_of=stored.cut_of)
-        backup.sequence, backup.position, backup.database = number, stored.position, "one"
+        backup.sequence, backup.position, backup.database = number, stored.position, stored.database
         (backups.path / backup.name).mkdir(parents=True)
         (backups.path / backup.name / "backup.json").write_text(backup.to_text())
         if stored.corrupt is not None:

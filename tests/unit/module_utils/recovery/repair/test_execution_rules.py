@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 import shutil
+import struct
 import typing as t
 from pathlib import Path
 
@@ -21,8 +22,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from tests.doubles import logs
 from tests.doubles.corruption import flip, point, read_position, renew_checksum, tear
+from tests.doubles.database import sign
 from tests.simulation import reader
 from tests.unit.module_utils.database.test_gate_refusals import opened_by_another_process
+from tests.unit.module_utils.recovery.restore.test_kept_files import write_index
 
 FIRST, SECOND, ACTIVE = (f"chunk-00000{number}.000000" for number in range(3))
 
@@ -244,3 +247,53 @@ def test_only_an_interrupted_repair_is_finished(node: Node, purpose: str, has_be
         else:
             assert node.run("examine", check=check)["changed"] == (outcome == "finished")
         assert found.is_sealed == (check or outcome != "finished")
+
+
+def erase_event(db: Path, name: str, number: int) -> None:
+    """Take one of the three events out of the second chunk, as a scavenge does."""
+    content = (db / SECOND).read_bytes()
+    (used,) = struct.unpack_from("<i", content, len(content) - 127)
+    records = [content[128 + at : 128 + at + used // 3] for at in range(0, used, used // 3)]
+    kept = b"".join(records[:number] + records[number + 1 :])
+    footer = struct.pack("<Biqi95x", 3, len(kept), used, 0)
+    (db / SECOND).unlink()
+    (db / name).write_bytes(sign((content[:14] + b"\1" + content[15:128] + kept).ljust(4096 - 128, b"\0") + footer))
+
+
+@pytest.mark.parametrize("own", range(3))
+@pytest.mark.parametrize("theirs", range(3))
+def test_a_replacement_of_the_same_size_brings_no_erased_event_back(node: Node, own: int, theirs: int) -> None:
+    name = "chunk-000001.000001"
+    erase_event(node.db, name, own)
+    erase_event(node.peer, name, theirs)
+    flip(node.db / name, 500)
+    plan = node.plan_replacement(name, unproven=[name])
+    if own == theirs:
+        node.run("apply", node.stage(plan))
+        assert (node.db / name).read_bytes() == (node.peer / name).read_bytes()
+    else:
+        with pytest.raises(ServiceError, match="has events that were erased"):
+            node.stage(plan)
+
+
+def test_a_scavenged_chunk_is_not_cut(node: Node) -> None:
+    erase_event(node.db, "chunk-000001.000001", 0)
+    node.refuse(node.stage(node.plan_cut(node.at[5])), "cannot be cut inside")
+
+
+@pytest.mark.parametrize("change", ["nothing", "data", "stream", "stream on this disk", "cut at it", "cut after it"])
+def test_the_index_goes_only_if_it_may_have_wrong_or_lost_events(node: Node, change: str) -> None:
+    write_index(node.db / "index", node.at[7])
+    others = [node.db / "index/stream-existence/streamExistenceFilter.dat", node.db / "index/notes.txt"]
+    others[0].parent.mkdir()
+    for path in others:
+        path.touch()
+    if change.startswith(("data", "stream")):
+        flip(node.db / SECOND, (node.db / SECOND).read_bytes().index(b"....." if change == "data" else b"event-4"))
+    if change in ("data", "stream"):
+        renew_checksum(node.db / SECOND)
+    cuts = {"cut at it": node.at[7], "cut after it": node.at[8]}
+    plan = node.plan_cut(cuts[change]) if change in cuts else node.plan_replacement(SECOND)
+    node.run("apply", node.stage(plan))
+    assert (node.db / "index/indexmap").exists() == (change not in ("stream", "cut at it"))
+    assert [path.exists() for path in others] == [change != "stream", True]

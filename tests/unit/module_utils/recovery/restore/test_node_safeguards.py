@@ -8,13 +8,15 @@ import shutil
 import time
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, query
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import disk, exchange, history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import keys
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import blueprint, node_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
@@ -424,3 +426,78 @@ def test_a_node_whose_files_differ_from_the_backup_in_one_way_is_restored(node: 
         spoil(node.db / SECOND)
         assert node.run("restored", history=None, check=True)["changed"]
         shutil.copy(node.backup.path / "db" / SECOND, node.db)
+
+
+def test_files_that_were_staged_from_another_backup_are_not_used(node: Node, tmp_path: Path) -> None:
+    other = Database(tmp_path / "other")
+    other.write(BACKED_UP)
+    wrong = blueprint.describe_backup(back_up(other.path, tmp_path / "backups", "20261219T000000Z", "26.1.0"))
+    for whole in (True, False):
+        node.stage(blueprint=wrong.pack())
+        if not whole:
+            node.stage()
+        node.run("restored", history=HISTORY if whole else OTHER)
+        assert node.read() == node.read(node.backup.path / "db")
+
+
+@pytest.mark.parametrize("at", [200, 128 + BACKED_UP % 1000 - 1])
+def test_the_staged_end_of_a_cut_log_is_not_taken_for_that_of_another(node: Node, at: int) -> None:
+    wanted, last = blueprint.Blueprint.unpack(node.packed), "chunk-000002.000000"
+    wanted.kept = t.cast("t.Any", {"end": BACKED_UP, "database": "", "epochs": {}})
+    node.stage(blueprint=wanted.pack(), only_kept=True)
+    staging = node.find_exchange().staging["db"]
+    flip(Path(shutil.copy(node.backup.path / "db" / last, staging)), at)
+    assert f"db/{last}" in node.stage(blueprint=wanted.pack(), is_local=False)["progress"]["missing"]
+
+
+def test_a_corrupt_chunk_of_the_node_is_not_kept_and_one_of_the_backup_is_not_restored(node: Node) -> None:
+    flip(node.db / FIRST, 700)
+    node.run("restored")
+    assert node.read() == node.read(node.backup.path / "db")
+    for db in (node.db, node.backup.path / "db"):
+        flip(db / SECOND, 700)
+    with pytest.raises(EventStoreError, match=f"{SECOND} is damaged"):
+        node.run("restored", history=OTHER)
+    assert node.history == HISTORY
+
+
+def test_a_corrupt_index_of_the_backup_is_left_out(node: Node) -> None:
+    for directory in (node.db, node.backup.path):
+        flip(directory / "index" / TABLE, 200)
+    node.run("restored")
+    assert (node.end, (node.db / "index/indexmap").exists()) == (BACKED_UP, False)
+
+
+@pytest.mark.parametrize("way", ["whole backup", "discard"])
+def test_an_encrypted_backup_replaces_nothing_on_a_node_without_its_key(
+    node: Node, monkeypatch: pytest.MonkeyPatch, way: str
+) -> None:
+    node.stage(only_kept=True)
+    monkeypatch.setattr(keys, "find_needed", lambda _backup: {"1": "fingerprint"})
+    node.packed = blueprint.describe_backup(node.backup).pack()
+    with pytest.raises(ServiceError, match="key"):
+        DESTRUCTIONS[way][1](node, {})
+    assert node.read() == node.old
+
+
+@pytest.mark.parametrize("way", DESTRUCTIONS)
+@pytest.mark.parametrize("lacking", [0, 1])
+def test_one_node_is_restored_only_if_the_leader_has_all_of_the_backup(
+    node: Node, monkeypatch: pytest.MonkeyPatch, way: str, lacking: int
+) -> None:
+    preparation, destroy = DESTRUCTIONS[way]
+    if preparation is not None:
+        node.stage(**preparation)
+    leader = mock.Mock(own=mock.Mock(writer_checkpoint=BACKED_UP - lacking), answers=True)
+    cluster = mock.Mock(managers=[], nodes=[leader], master=leader, has_quorum=True)
+    monkeypatch.setattr(election, "await_election_end", lambda _look: cluster)
+    if lacking:
+        with pytest.raises(ServiceError, match="restore-undone"):
+            destroy(node, {})
+        return
+    leader.target.host, leader.label = "host1", "n1"
+    with pytest.raises(ServiceError, match="restore-running"):
+        destroy(node, {})
+    leader.target.host = "host2"
+    destroy(node, {})
+    assert node.read() != node.old
