@@ -31,8 +31,8 @@ _SURVIVED, _KILLED, _BROKEN = 0, 1, 2
 class State:
     """What is kept for ``--resume``.
 
-    ``files``: those whose coverage was measured. ``seconds``: the CPU time of each passing test, which unlike its
-    ``durations`` does not depend on what else the computer does. ``triggers``: those that each test meets.
+    ``files``: those whose coverage was measured. ``seconds``: the CPU time of each passing test, and
+    ``durations`` that with its waits. ``triggers``: those that each test meets.
     ``killed``: names of mutants.
     """
 
@@ -125,10 +125,10 @@ class MutationRun:
         for item, following in zip(items, [*items[1:], None]):
             measured.switch_context(item.nodeid)
             seen.clear()
-            began, used = time.monotonic(), _read_cpu_seconds()
+            began, used = _read_clock(os.getpid()), _read_cpu_seconds()
             if _passes(item, following):
                 self.state.seconds[item.nodeid] = _read_cpu_seconds() - used
-                self.state.durations[item.nodeid] = time.monotonic() - began
+                self.state.durations[item.nodeid] = _read_clock(os.getpid()) - began
                 self.state.triggers[item.nodeid] = sorted(seen)
             else:
                 print(f"Not used, as it fails without a mutation: {item.nodeid}", file=sys.stderr)
@@ -178,7 +178,7 @@ class MutationRun:
                     return _KILLED
             return _SURVIVED
 
-        limit_s = 10 + 10 * sum(self.state.durations[item.nodeid] for item in items)
+        limit_s = 2 + 10 * sum(self.state.durations[item.nodeid] for item in items)
         status = _run_forked(test, items[0].config, limit_s)
         if status == _BROKEN:
             raise RuntimeError(f"could not try {mutant.name}")
@@ -192,12 +192,12 @@ def _read_cpu_seconds() -> float:
     return time.process_time() + times.children_user + times.children_system
 
 
-def _read_queued_seconds(pid: int) -> float:
-    """Return how long a process has waited for a processor, or 0 if the kernel does not say."""
+def _read_clock(pid: int) -> float:
+    """Read a clock that stands still while a process waits for a processor, lest a busy computer kill mutants."""
     try:
-        return int(Path(f"/proc/{pid}/schedstat").read_text().split()[1]) / 1e9
-    except OSError:
-        return 0
+        return time.monotonic() - int(Path(f"/proc/{pid}/schedstat").read_text().split()[1]) / 1e9
+    except OSError:  # the kernel does not say
+        return time.monotonic()
 
 
 def _passes(item: pytest.Item, following: pytest.Item | None) -> bool:
@@ -227,8 +227,7 @@ def _run_forked(work: t.Callable[[], int], config: t.Any, limit_s: float) -> int
             os.killpg(child, signal.SIGKILL)
 
     def enforce_limit(*_signal: object) -> None:
-        """On a busy computer a slow test would count as a kill, so the wait for a processor is left out."""
-        if time.monotonic() - began - _read_queued_seconds(child) >= limit_s:
+        if _read_clock(child) - began >= limit_s:
             kill_group()
 
     began = time.monotonic()
