@@ -27,15 +27,19 @@ class ActionModule(HostAction):
             self.plan["hosts"][self.host],
             self._task.args.get("schedules", settings.read_schedules(variables)),
         )
+        obstacles = [each for each in self.plan.get("continuous_backup_problems", ()) if each["where"] == self.host]
+        is_left_out = bool(obstacles) and units.CONTINUOUS in wanted and not self._task.args.get("inspect")
+        if is_left_out:
+            wanted = {job: when for job, when in wanted.items() if job != units.CONTINUOUS}
         arguments = {
             "name": settings.build_unit_prefix(machine),
-            "schedules": wanted,
             "program": settings.locate_program(machine),
             "config": join(machine["config_dir"], "jobs.json"),
             "settings": settings.build_settings(self.plan, self.host, variables, self._find_peers(), wanted)
             if wanted and is_complete
             else {},
             **self._task.args,
+            "schedules": wanted,
         }
         if wanted and "program" not in self._task.args and not self._task.args.get("inspect"):
             arguments["checksum"] = hashlib.sha256(Path(manager()).read_bytes()).hexdigest()
@@ -46,6 +50,11 @@ class ActionModule(HostAction):
             result = copied if copied.get("failed") else {**self.run_module(arguments), "changed": True}
         if result.pop("was_lenient", False) and (warnings := self._warn_of_steps()):
             result["warnings"] = [*result.get("warnings", ()), *warnings]
+        if is_left_out:
+            warning = f"{self.host} gets no continuous backup: {obstacles[0]['text']}"
+            result["warnings"] = [*result.get("warnings", ()), warning]
+        if "problems" in result:
+            result["problems"] += [{**each, "code": "job-mismatch"} for each in obstacles]
         return result
 
     def _read_variables(self) -> tuple[Result, bool]:

@@ -15,6 +15,7 @@ version_added: 2.1.0
 short_description: Internal - Check that a playbook can run on the platforms of its machines
 description:
   - Adds a problem to the plan if the play has Windows machines, and the playbook does not run on Windows.
+  - For playbook site, also adds the reasons why the cluster cannot have its continuous backup.
 positional: _input, playbook, hosts, lost
 options:
   _input:
@@ -58,6 +59,8 @@ def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str], lost: t.Seque
         refusal = patches.check_collection(machines)
     if playbook == "promote" and plan["hosts"]:  # there are none if a variable cannot be read
         plan = {**plan, "problems": [each for each in plan["problems"] if each["where"].partition("/")[0] not in lost]}
+    if playbook == "site":
+        plan = {**plan, "problems": [*plan["problems"], *plan.get("continuous_backup_problems", ())]}
     return {**plan, "problems": [refusal.facts()]} if refusal else plan
 
 

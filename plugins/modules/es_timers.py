@@ -193,7 +193,7 @@ def run(module: TimersModule) -> dict[str, t.Any]:
         _note_cancellations(_list_stopped_jobs(params["name"], steps), stored)
         if f"{params['name']}-{units.CONTINUOUS}.timer" in steps.disable:
             for data in _list_data_directories(stored):
-                continuous_note.remove(data)
+                _forget_continuous_backup(data)
         _apply(steps, changes, secret=params["config"])
     return {
         "changed": any((changes, steps.stop, steps.enable, steps.start, is_outdated)),
@@ -294,6 +294,13 @@ def _note_cancellations(jobs: t.Sequence[str], stored: str | None) -> None:
     for data in _list_data_directories(stored)[:1]:
         for job in jobs:
             results.note_cancellation(data, job)
+
+
+def _forget_continuous_backup(data: str) -> None:
+    """End the metric of the time at risk and a failure of the service, which nothing else would end any more."""
+    continuous_note.remove(data)
+    if results.read_results(data).get(units.CONTINUOUS, {}).get("code"):
+        results.note(data, units.CONTINUOUS, "", "removed by a playbook")
 
 
 def _list_data_directories(stored: str | None) -> list[str]:

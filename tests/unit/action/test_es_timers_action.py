@@ -20,6 +20,12 @@ from tests.doubles.systemd import Systemd
 Run = t.Callable[..., dict[str, t.Any]]
 BACKUP, SCAVENGE = "es-cluster1-job-backup.timer", "es-cluster1-job-scavenge.timer"
 WEEKLY = {"eventstore_scavenge_schedule": "Sun 04:00", "eventstore_admin_password": "hush-1"}
+CONTINUOUS = {
+    "eventstore_continuous_backup": "10s",
+    "eventstore_backup_repository": "/mnt/backups",
+    "eventstore_version": "24.10.14",
+    "eventstore_tls": "insecure",
+}
 IN_THE_VAULT = "{{ vault_password }}"
 
 pytestmark = pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="needs systemd-analyze")
@@ -53,7 +59,8 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, run_module, systemd: Sy
         variables = {"eventstore_backup_schedule": "02:30", **places, **given}
         task = MagicMock(args={"inspect": True} if inspect else {})
         action = es_timers.ActionModule(task, *(MagicMock() for _argument in range(5)))
-        made = plan({"es1": {"eventstore_int_ip": "10.0.0.1", **places}})
+        planned = variables if "eventstore_continuous_backup" in given else places
+        made = plan({"es1": {"eventstore_int_ip": "10.0.0.1", **planned}})
         action.variables = {
             **variables,
             "preflight_plan": made,
@@ -193,3 +200,23 @@ def test_a_job_that_is_stopped_for_its_removal_is_named_and_has_not_failed(
     result = run(**left)
     assert json.loads(note.read_text())["code"] == ""  # no later run would end the alert
     assert result["warnings"] == [f"The job {job} has not finished, and is stopped because it is no longer scheduled"]
+
+
+def test_a_continuous_backup_that_site_would_refuse_is_left_out_and_reported(run: Run, systemd: Systemd) -> None:
+    too_old = {**CONTINUOUS, "eventstore_version": "23.10.6"}
+    (warning,) = run(**too_old)["warnings"]
+    assert "gets no continuous backup" in warning
+    assert BACKUP in systemd.active
+    assert not any("continuous" in unit for unit in systemd.active)
+    assert "needs version 24.10.0" in list_mismatches(run, **too_old)[-1]
+
+
+def test_a_removed_continuous_backup_leaves_no_alert(tmp_path: Path, run: Run, systemd: Systemd) -> None:
+    run(**CONTINUOUS)
+    assert list_mismatches(run, **CONTINUOUS) == []
+    systemd.active.add("es-cluster1-job-continuous.service")
+    (tmp_path / "last-uploaded").touch()
+    (tmp_path / "last-run-continuous").write_text('{"job": "continuous", "code": "backup-storage"}')
+    run()
+    assert not (tmp_path / "last-uploaded").exists()
+    assert json.loads((tmp_path / "last-run-continuous").read_text())["code"] == ""

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Checks that a cluster can have the continuous backup which its inventory asks for."""
+"""Checks that a cluster can have the continuous backup which its inventory asks for.
+
+Only playbook site refuses these problems, so that they never stand in the way of a restore or a failover.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,7 @@ OLDEST_VERSION = "24.10.0"
 
 
 def check(plan: Plan, inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem]:
-    """Refuse a continuous backup that could not be restored exactly, or that would pause under some leader."""
+    """Yield why a continuous backup could not be restored exactly, or would pause under some leader."""
     staying = [each for each in inventory if each.host in plan["hosts"] and not plan["hosts"][each.host].get("leaving")]
     if not any(machine["continuous_backup"] for machine in staying):
         return
@@ -30,7 +33,7 @@ def check(plan: Plan, inventory: t.Sequence[HostVariables]) -> t.Iterator[Proble
         nodes = plan["hosts"][machine.host]["nodes"]
         if not machine["continuous_backup"]:
             if any(node["role"] == "voting" for node in nodes):
-                text = f"{VARIABLE} is set for other machines only, so nothing would be uploaded while this one leads"
+                text = f"{VARIABLE} is set for other hosts only, so nothing would be uploaded while this one leads"
                 yield Problem("wrong-value", text, "Set it for the whole cluster", machine.host)
             continue
         for needed in ("backup_repository", "backup_schedule"):

@@ -30,7 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicio
     check_http_prefixes,
     suggest_wildcard_prefixes,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import continuous_backup, index, licence
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import index, licence
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import (
     PlannedServer,
     list_planned_servers,
@@ -366,7 +366,6 @@ RULES: tuple[Rule, ...] = (
     _check_shared_files,
     _check_shared_data,
     _check_indexes,
-    continuous_backup.check,
 )
 
 __all__ = ["RULES", "check"]

@@ -32,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     list_machine_units,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import (
+    continuous_backup,
     lint,
     names,
     requested_version,
@@ -106,6 +107,8 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
             machine["is_address_found"] = bool(machines[host].get(names.FOUND))
         problems += lint.check(made, inventory)
         problems += starts.check(made, problems, inventory)
+        if obstacles := [problem.facts() for problem in continuous_backup.check(made, inventory)]:
+            made["continuous_backup_problems"] = obstacles
     made["problems"] = [problem.facts() for problem in problems]
     return made
 

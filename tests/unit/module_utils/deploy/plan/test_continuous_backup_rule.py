@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The plan refuses a continuous backup that could not be restored exactly."""
+"""Playbook site, and no other, refuses a continuous backup that could not be restored exactly."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import typing as t
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 
 SHARED = {
@@ -18,10 +19,10 @@ SHARED = {
 }
 
 
-def list_problems(shared: t.Mapping[str, t.Any], **last: t.Any) -> list[str]:
+def list_problems(shared: t.Mapping[str, t.Any], playbook: str = "site", **last: t.Any) -> list[str]:
     hosts = {f"n{n}": {**SHARED, **shared, "eventstore_int_ip": f"192.168.1.1{n}"} for n in range(3)}
     hosts["n2"] |= last
-    return [problem["text"] for problem in plan(hosts)["problems"]]
+    return [problem["text"] for problem in es_plan_for(plan(hosts), playbook, list(hosts))["problems"]]
 
 
 @pytest.mark.parametrize("interval", ["1s", "10s", "600s", "10m", ""])
@@ -29,11 +30,14 @@ def test_an_interval_is_accepted(interval: str) -> None:
     assert list_problems({"eventstore_continuous_backup": interval}) == []
 
 
+@pytest.mark.parametrize("interval", ["0s", "1h"])
+def test_an_interval_is_refused(interval: str) -> None:
+    assert "not an interval" in list_problems({"eventstore_continuous_backup": interval})[0]
+
+
 @pytest.mark.parametrize(
     ("shared", "reason"),
     [
-        ({"eventstore_continuous_backup": "0s"}, "not an interval"),
-        ({"eventstore_continuous_backup": "1h"}, "not an interval"),
         ({"eventstore_version": "23.10.6"}, "needs version 24.10.0"),
         ({"eventstore_backup_repository": None}, "eventstore_backup_repository is not set"),
         ({"eventstore_backup_schedule": None}, "eventstore_backup_schedule is not set"),
@@ -41,8 +45,10 @@ def test_an_interval_is_accepted(interval: str) -> None:
         ({"eventstore_environment": {"EVENTSTORE_DB_LOG_FORMAT": "ExperimentalV3"}}, "work with DbLogFormat"),
     ],
 )
-def test_it_is_refused(shared: dict[str, t.Any], reason: str) -> None:
+def test_only_site_refuses_it(shared: dict[str, t.Any], reason: str) -> None:
     assert any(reason in text for text in list_problems(shared))
+    for playbook in ("restore", "status", "promote", "rolling_upgrade", ""):
+        assert not any("continuous" in text for text in list_problems(shared, playbook))
 
 
 def test_every_voter_needs_it() -> None:

@@ -205,13 +205,6 @@ def test_says_nothing_of_a_sound_plan(given):
 WRONG = [
     # variables
     pytest.param(
-        machines({"eventstore_continuous_backup": "10s"}),
-        ["wrong-value"] * 9,
-        ["node1", "eventstore_backup_repository"],
-        "remove eventstore_continuous_backup",
-        id="continuous backup alone",
-    ),
-    pytest.param(
         machines({"eventstore_int_htp_port": 1}, count=3),
         ["unknown-variable"] * 3,
         ["node1", "eventstore_int_htp_port"],
