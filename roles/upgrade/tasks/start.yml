@@ -23,3 +23,7 @@
   eventstore.cluster.es_config:
     path: "{{ preflight_look.full_stop_mark }}"
     state: absent
+
+- name: Let the continuous backup ask the nodes with or without TLS, as they answer now
+  eventstore.cluster.es_timers:
+  when: eventstore_continuous_backup | default('', true) | length > 0

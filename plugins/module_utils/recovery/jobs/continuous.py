@@ -2,15 +2,18 @@
 # Private to this collection: may change in any release.
 """The service for continuous backup: asks a machine's nodes what is committed, and uploads that from the leader.
 
-It opens a node's files only just after the node has answered, and never during an upload. The checks of a restore or a
+It opens a node's log only just after the node has answered, and never during an upload. The checks of a restore or a
 removal for processes that use the data therefore do not find it.
 """
 
 from __future__ import annotations
 
+import concurrent.futures
 import contextlib
 import functools
+import math
 import os
+import threading
 import time
 import typing as t
 from pathlib import Path
@@ -30,24 +33,34 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     data_directory,
     emptiness,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import refuse_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, timers, units
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     continuous_note,
     node_upload,
+    shipper,
     storage,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.sender import Sender
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.shipper import Defect, Shipper
 
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+
 Settings = t.Mapping[str, t.Any]
 
 # A scavenge rewrites the chunk that its point has completed within seconds, so a new chunk is looked for so often.
 LOOK_S = 0.5
+# A node that does not lead is asked so often, so that an election or a restart does not cost a second interval.
+STANDBY_S = 2.0
 # So often is the repository read again, to refill what it has lost, and to ask for a backup again.
 REVIEW_S = 3600.0
-# While a backup is needed, the repository is asked for it so often.
+# Reading a large repository takes at most this share of the time, and delays an upload by at most these seconds.
+_REVIEW_SHARE, REVIEW_WAIT_S = 0.003, 1.0
+# While the repository lacks a backup or the log of a former leader, it is asked so often.
 BACKUP_LOOK_S = 60.0
 _GOSSIP_S, _HURRY_S = 5.0, 10.0
+_OTHER_DIRECTORY = "If the node uses another directory now, run playbook site"
 _ADVICE = {
     Defect.NO_BACKUP: "The backup job has been started",
     Defect.GAP: "The backup job has been started",
@@ -80,6 +93,21 @@ class Outcome(t.NamedTuple):
     text: str
 
 
+class _Debt(t.NamedTuple):
+    """The ``position`` that the repository must have before a former leader counts as current, and when to look."""
+
+    position: int
+    look_at: float
+
+
+class _Reading(t.NamedTuple):
+    """An open repository, what it has, and the ``seconds`` that it took to list that."""
+
+    repository: storage.Repository
+    holdings: shipper.Holdings
+    seconds: float
+
+
 def read_role(gossip: members.ClusterInfo, cluster_size: int) -> Role | None:
     """Return a node's role from its own gossip; None unless it leads or follows.
 
@@ -92,19 +120,40 @@ def read_role(gossip: members.ClusterInfo, cluster_size: int) -> Role | None:
     return Role(own.is_master, Term(own.instance_id, own.epoch_id), None if is_alone else own.last_commit_position)
 
 
-def ask_role(cluster: Settings, name: str) -> Role | None:
-    """Ask a node for its role, which needs no credentials; None if it does not answer or is not in sync."""
-    target = next(each for each in query.read_endpoints(cluster["endpoints"], names=True) if each.name == name)
-    access = sweep.Access(tls.build_context_from_path(cluster["tls"]["ca"])) if cluster["tls"] else None
-    with sweep.Sweeper(access) as sweeper:
-        (answer,) = sweeper.sweep([sweep.Request(target.address, "/gossip", target.server_name)], timeout_s=_GOSSIP_S)
-    if answer.error:
-        return None
-    return read_role(members.parse(answer.body, where=f"{target.address}/gossip"), cluster["cluster_size"])
+class RoleReader:
+    """Asks a node for its role, which needs no credentials, and says in the journal why it has none."""
+
+    def __init__(self, cluster: Settings, name: str) -> None:
+        self._cluster = cluster
+        self._node = next(each for each in query.read_endpoints(cluster["endpoints"], names=True) if each.name == name)
+        self._access: sweep.Access | None = None
+        self._last_reason = ""
+
+    def ask(self) -> Role | None:
+        """Return the node's role; None if it does not answer or is not in sync."""
+        node, trust = self._node, self._cluster["tls"]
+        if trust and self._access is None:  # kept, because the CAs of a system take long to load
+            self._access = sweep.Access(tls.build_context_from_path(trust["ca"]))
+        with sweep.Sweeper(self._access) as sweeper:
+            (answer,) = sweeper.sweep([sweep.Request(node.address, "/gossip", node.server_name)], timeout_s=_GOSSIP_S)
+        if answer.error:
+            self._access = None  # the node may have a certificate of a new CA
+            role, reason = None, f"does not answer at {node.address}: {answer.text}"
+        else:
+            gossip = members.parse(answer.body, where=f"{node.address}/gossip")
+            role = read_role(gossip, self._cluster["cluster_size"])
+            reason = "" if role else "is neither a leader nor a follower"
+        if reason and reason != self._last_reason:
+            explanations.explain(f"uploading nothing: {node.name} {reason}")
+        self._last_reason = reason
+        return role
 
 
 class Uploader:
-    """The continuous backup of one node. ``ask`` returns its present role, and ``start_backup`` does not wait."""
+    """The continuous backup of one node. ``ask`` returns its present role, and ``start_backup`` does not wait.
+
+    ``is_behind``: the last round of the service's previous run has failed.
+    """
 
     def __init__(
         self,
@@ -112,24 +161,50 @@ class Uploader:
         ask: t.Callable[[], Role | None],
         open_repository: t.Callable[[], storage.Repository],
         start_backup: t.Callable[[], object],
+        *,
+        is_behind: bool = False,
     ) -> None:
         self._db, self._ask, self._open_repository, self._start_backup = db, ask, open_repository, start_backup
         self._session: _Session | None = None
-        self._backup_due_at = 0.0
-        self._was_unreadable = False
+        self._backup_due_at, self._round_at = 0.0, -math.inf
+        self._was_unreadable, self._has_led, self._is_behind = False, False, is_behind
+        self._debt: _Debt | None = None
+
+    def compute_pause(self, interval_s: float) -> float:
+        """Return the seconds until the next round is due; 0 if it is."""
+        if self._has_completed_chunk():
+            interval_s = LOOK_S
+        elif not self._has_led:
+            interval_s = min(interval_s, STANDBY_S)
+        return max(0.0, self._round_at + interval_s - time.monotonic())
 
     def run_round(self) -> Outcome | None:
-        """Upload all that is committed now. Return None if the node is in no state to tell."""
-        began = time.time()
-        try:
-            role = self._ask()
-            if not (role and role.is_leader):
-                self.close()
-            if role is None:
-                return None
+        """Upload all that is committed now, and note the time. Return None if the node is in no state to tell."""
+        began, self._round_at = time.time(), time.monotonic()
+        # Also for a node that never answers: without its note, the followers' would say that nothing is at risk.
+        if os.path.exists(self._db / data_directory.WRITER):
             with contextlib.suppress(OSError):  # a full data disk must not end the uploads
                 continuous_note.create_if_missing(self._db)
-            outcome = self._lead(role) if role.is_leader else Outcome("", "the leader's machine uploads the log")
+        outcome = self._try_round()
+        if outcome is None:
+            self._has_led = False
+            return None
+        self._is_behind = bool(outcome.code)
+        if not outcome.code:
+            with contextlib.suppress(OSError):  # the time then stays old, which raises the alert
+                continuous_note.renew(self._db, began)
+        return outcome
+
+    def _try_round(self) -> Outcome | None:
+        """Do what the node's role asks for, and turn an error into an outcome."""
+        try:
+            role = self._ask()
+            self._has_led = bool(role and role.is_leader)
+            if role and role.is_leader:
+                outcome = self._lead(role)
+            else:
+                self.close()
+                outcome = role and self._follow(role)
         except (FormatError, FileNotFoundError) as error:
             # Once is normal: a new chunk is missing for a moment, and a scavenge replaces files.
             if not self._was_unreadable:
@@ -142,25 +217,37 @@ class Uploader:
         except OSError as error:
             return Outcome("failed", f"{error.filename}: {error.strerror}")
         self._was_unreadable = False
-        if outcome and not outcome.code:
-            with contextlib.suppress(OSError):  # the time then stays old, which raises the alert
-                continuous_note.renew(self._db, began)
         return outcome
+
+    def _follow(self, role: Role) -> Outcome | None:
+        """Leave the uploads to the leader. After a failure, return None until the repository has what it lacked.
+
+        Otherwise each election during an outage would make the time at risk begin again at 0.
+        """
+        if self._is_behind and role.last_commit is not None:
+            debt = self._debt or _Debt(role.last_commit, look_at=0.0)
+            if time.monotonic() < debt.look_at:
+                return None
+            self._debt = debt._replace(look_at=time.monotonic() + BACKUP_LOOK_S)
+            holdings = _Review(self._open_repository, shipper.read_database_id(self._db)).await_result().holdings
+            if (now := self._ask()) is None or now.term != role.term:
+                return None
+            stored = Shipper(self._db, holdings)
+            is_stored = stored.defect is None and stored.position > min(debt.position, role.last_commit)
+            if not (is_stored or emptiness.is_empty(self._db)):
+                return None
+        self._debt = None
+        return Outcome("", "the leader's host uploads the log")
 
     def _lead(self, role: Role) -> Outcome | None:
         """Upload the segments of a leader, and say whether a restore would get them."""
+        self._debt = None
+        session = self._prepare_session(role)
+        if session is None:
+            return None
         last_commit = role.last_commit
         if last_commit is None:
             last_commit = (checkpoints.read_checkpoint(self._db, data_directory.WRITER) or 0) - 1
-        if self._session and (self._session.term != role.term or time.monotonic() > self._session.review_at):
-            self.close()
-        if self._session is None:
-            repository = self._open_repository()
-            if not self._is_still_leading(role):
-                return None
-            is_empty = emptiness.is_empty(self._db)
-            self._session = _Session(repository, Shipper(repository, self._db), role.term, is_empty=is_empty)
-        session = self._session
         while session.shipper.position <= last_commit:
             if not self._is_still_leading(role):
                 return None
@@ -170,7 +257,31 @@ class Uploader:
                 break
             session.sender.send(upload.segment.path, upload.content)
             session.shipper.confirm(upload)
+            if session.review:
+                session.review.sent_meanwhile.append(upload.segment)
+        if session.shipper.position <= last_commit and role.last_commit is not None:
+            raise refuse_log(f"lacks position {last_commit}, which the node has committed", self._db, _OTHER_DIRECTORY)
         return self._judge(session)
+
+    def _prepare_session(self, role: Role) -> _Session | None:
+        """Return the session of this term, after reading the repository if that is due; None if the term is over."""
+        if self._session and self._session.term != role.term:
+            self.close()
+        session = self._session
+        if session and time.monotonic() <= session.review_at:
+            return session
+        review = session.review if session else None
+        review = review or _Review(self._open_repository, shipper.read_database_id(self._db))
+        if session and not review.ends_within(0.0 if session.review else REVIEW_WAIT_S):
+            session.review = review
+            return session
+        self.close()
+        found = review.await_result()
+        if not self._is_still_leading(role):
+            return None
+        found.holdings.segments.extend(review.sent_meanwhile)
+        self._session = _Session(found, self._db, role.term)
+        return self._session
 
     def _is_still_leading(self, role: Role) -> bool:
         """Ask the node again before its files are opened, because the storage can have taken long."""
@@ -191,7 +302,7 @@ class Uploader:
                 session.review_at = 0.0
         return Outcome("failed", f"{defect.value}. {_ADVICE[defect]}")
 
-    def has_completed_chunk(self) -> bool:
+    def _has_completed_chunk(self) -> bool:
         """Tell whether the leader has left a chunk that is not uploaded, without opening a file."""
         if self._session is None:
             return False
@@ -212,56 +323,82 @@ class Uploader:
         self._session = None
 
 
+class _Review:
+    """Reads the repository in a thread, so that a leader can go on uploading. ``sent_meanwhile``: what it may miss."""
+
+    def __init__(self, open_repository: t.Callable[[], storage.Repository], database: str) -> None:
+        self.sent_meanwhile: list[Segment] = []
+        self._result: concurrent.futures.Future[_Reading] = concurrent.futures.Future()
+        threading.Thread(target=self._read, args=(open_repository, database), daemon=True).start()
+
+    def _read(self, open_repository: t.Callable[[], storage.Repository], database: str) -> None:
+        """Open and list the repository, and keep the result or the error for ``await_result``."""
+        began = time.monotonic()
+        try:
+            repository = open_repository()
+            holdings = shipper.list_holdings(repository, database)
+        except BaseException as error:  # await_result raises it
+            self._result.set_exception(error)
+        else:
+            self._result.set_result(_Reading(repository, holdings, time.monotonic() - began))
+
+    def ends_within(self, seconds: float) -> bool:
+        """Wait at most so long for the result, and tell whether it is there."""
+        return bool(concurrent.futures.wait([self._result], seconds).done)
+
+    def await_result(self) -> _Reading:
+        """Return what the repository has; raise StorageError if it could not be read."""
+        return self._result.result()
+
+
 class _Session:
     """What an uploader keeps while its node leads in one term. ``is_empty``: no client is known to have written."""
 
-    def __init__(self, repository: storage.Repository, shipper: Shipper, term: Term, *, is_empty: bool) -> None:
-        self.repository, self.shipper, self.term, self.is_empty = repository, shipper, term, is_empty
-        self.sender = Sender(repository.rclone)
-        self.review_at, self.backup_look_at = time.monotonic() + REVIEW_S, 0.0
+    def __init__(self, reading: _Reading, db: Path, term: Term) -> None:
+        self.repository, self.term, self.is_empty = reading.repository, term, emptiness.is_empty(db)
+        self.shipper, self.sender = Shipper(db, reading.holdings), Sender(reading.repository.rclone)
+        self.review: _Review | None = None
+        self.review_at = time.monotonic() + max(REVIEW_S, reading.seconds / _REVIEW_SHARE)
+        self.backup_look_at = 0.0
         self.hurry_until: dict[int, float] = {}
 
 
 def run(settings: Settings, watched: t.Sequence[str]) -> None:
     """Upload at the interval until one of the ``watched`` files changes. systemd then starts the service again."""
     interval_s = _parse_interval(settings["schedules"][units.CONTINUOUS])
-    cluster, watched = settings["cluster"], [*watched, settings["repository"]]
+    watched = [*watched, settings["repository"]]
     versions = list(map(_read_version, watched))
-    uploaders = {
-        node["data"]: Uploader(
-            Path(node["data"]),
-            functools.partial(ask_role, cluster, node["name"]),
-            functools.partial(node_upload.open_stored, settings["repository"], cluster["name"]),
-            functools.partial(timers.run_systemctl, "start", "--no-block", f"{settings['units']}-{units.BACKUP}"),
-        )
-        for node in settings["nodes"]
-    }
+    uploaders = {node["data"]: _make_uploader(settings, node) for node in settings["nodes"]}
     reported: dict[str, Outcome | None] = {}
     with contextlib.ExitStack() as stack:
         for uploader in uploaders.values():
             stack.callback(uploader.close)
         while versions == list(map(_read_version, watched)):
-            due_at = time.monotonic() + interval_s
             for data, uploader in uploaders.items():
+                if uploader.compute_pause(interval_s):
+                    continue
                 outcome = uploader.run_round()
                 if outcome and outcome != reported.get(data):
                     explanations.explain(outcome.text)
                     results.note(data, units.CONTINUOUS, *outcome)
                 reported[data] = outcome
-            _pause(due_at, uploaders.values())
+            time.sleep(min(LOOK_S, *(uploader.compute_pause(interval_s) for uploader in uploaders.values())))
+
+
+def _make_uploader(settings: Settings, node: Settings) -> Uploader:
+    """Return the uploader of one node in the settings of the jobs."""
+    return Uploader(
+        Path(node["data"]),
+        RoleReader(settings["cluster"], node["name"]).ask,
+        functools.partial(node_upload.open_stored, settings["repository"], settings["cluster"]["name"]),
+        functools.partial(timers.run_systemctl, "start", "--no-block", f"{settings['units']}-{units.BACKUP}"),
+        is_behind=bool(results.read_results(node["data"]).get(units.CONTINUOUS, {}).get("code")),
+    )
 
 
 def _parse_interval(text: str) -> int:
     """Return the seconds of an interval such as 10s or 1m."""
     return int(text[:-1]) * (60 if text.endswith("m") else 1)
-
-
-def _pause(due_at: float, uploaders: t.Collection[Uploader]) -> None:
-    """Wait for the next round, or until a leader has completed a chunk."""
-    while (left_s := due_at - time.monotonic()) > 0:
-        time.sleep(min(left_s, LOOK_S))
-        if any(uploader.has_completed_chunk() for uploader in uploaders):
-            return
 
 
 def _read_version(path: str) -> tuple[int, int] | None:
@@ -273,4 +410,4 @@ def _read_version(path: str) -> tuple[int, int] | None:
     return status.st_ino, status.st_mtime_ns
 
 
-__all__ = ["Outcome", "Role", "Term", "Uploader", "ask_role", "read_role", "run"]
+__all__ = ["Outcome", "Role", "RoleReader", "Term", "Uploader", "read_role", "run"]

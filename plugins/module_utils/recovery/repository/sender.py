@@ -26,7 +26,9 @@ if t.TYPE_CHECKING:
 
 _ADDRESS = re.compile(rb"http://127\.0\.0\.1:(\d+)/")
 _START_S, _PAUSE_S = 30.0, 0.05
-# rclone gives up on a stalled transfer much earlier. This is for a share that hangs.
+# A connection that is silent for so long is replaced, since all later segments wait behind it.
+_STALL_S = 20
+# For a share that hangs, which rclone does not notice.
 _LONGEST_S = 3600.0
 
 
@@ -81,7 +83,13 @@ class Sender:
         """Start rclone, and return the port that it has chosen."""
         self._password = secrets.token_hex(32)
         environment = {**self._rclone.environment, "RCLONE_RC_USER": "root", "RCLONE_RC_PASS": self._password}
-        arguments = ["rcd", "--rc-addr=127.0.0.1:0", "--no-check-dest", "--s3-no-check-bucket"]
+        arguments = [
+            "rcd",
+            "--rc-addr=127.0.0.1:0",
+            "--no-check-dest",
+            "--s3-no-check-bucket",
+            f"--timeout={_STALL_S}s",
+        ]
         if self._rclone.settings.bandwidth:
             arguments.append(f"--bwlimit={self._rclone.settings.bandwidth}")
         log = self._running.enter_context(tempfile.TemporaryFile())  # noqa: SIM115 -- closed with the process

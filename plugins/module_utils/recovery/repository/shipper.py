@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 if t.TYPE_CHECKING:
     from pathlib import Path
 
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
 
 # So much of the log before the newest backup is still uploaded, so that older backups can be continued too.
@@ -41,25 +42,42 @@ class Upload(t.NamedTuple):
     content: bytes
 
 
+class Holdings(t.NamedTuple):
+    """What a repository has: the names of all manifests, the intact backups, and the segments of one database."""
+
+    backup_names: list[str]
+    backups: list[Manifest]
+    segments: list[Segment]
+
+
+def list_holdings(repository: Repository, database: str) -> Holdings:
+    """List what the repository has. This takes time in proportion to the segments, and opens no file of a node."""
+    names = repository.list_names()
+    backups = [each for each in repository.list_backups().backups if not each.backup.corrupt]
+    return Holdings(names, backups, segments.list_segments(repository, database))
+
+
+def read_database_id(db: Path) -> str:
+    """Return the ID under which the segments of a log are stored, which is that of its first epoch."""
+    return Branch(Log(db)).spans[0].epoch.id
+
+
 class Shipper:
     """Follows the log in ``db`` during one term of a leader. Make a new one after each election and restart.
 
     ``position``: up to where the log is uploaded. ``backup_names``: the manifests that the repository had at the start.
     """
 
-    def __init__(self, repository: Repository, db: Path) -> None:
-        """Find out from the repository where to go on."""
+    def __init__(self, db: Path, holdings: Holdings) -> None:
+        """Find out where to go on, from what the repository has of this database."""
         self._db, self._cache = db, Cache()
-        # The log is read first: the repository can take long, and the node may be stopped meanwhile.
         branch = self._read_branch()
         database = self._database = branch.spans[0].epoch.id
         self._history = history_marker.read_history(db, if_unmarked=UNKNOWN_HISTORY)
         mark = history_marker.read_mark(str(db))
         self._version = mark.version if mark else ""
         self.chunk_size = branch.log.chunks[-1].chunk_size
-        self.backup_names = repository.list_names()
-        backups = [each for each in repository.list_backups().backups if not each.backup.corrupt]
-        listed = segments.list_segments(repository, database)
+        self.backup_names, backups, listed = holdings
         ends = [each.backup.position for each in backups if branch.has(each.epoch_id, each.backup.position)]
         self._backup_end = max(ends, default=-1)
         self.defect = None if ends else Defect.NO_BACKUP
@@ -158,4 +176,4 @@ class Shipper:
         self.position = upload.segment.end
 
 
-__all__ = ["Defect", "Shipper", "Upload"]
+__all__ = ["Defect", "Holdings", "Shipper", "Upload", "list_holdings", "read_database_id"]
