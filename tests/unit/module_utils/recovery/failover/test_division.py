@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Whose data a promotion sets aside, which log it takes for the best, and who keeps the beginning of the old log."""
+
+from __future__ import annotations
+
+import typing as t
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import steps
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import divide
+from tests.unit.module_utils.recovery.failover.test_promotion_steps import (
+    CORRUPT,
+    PROMOTED,
+    ask,
+    make,
+    orphan,
+    promoted,
+)
+
+LATER, EARLIER = "promotion-500@20261219T000000Z", "promotion-500@20261217T000000Z"
+LEADER = promoted("es4", log={"history": PROMOTED, "kept": {"epochs": {"old": 499, "new": 500}}})
+
+
+def marked(history: str, **given: t.Any) -> Node:
+    return orphan("es1", log={"history": history}, **given)
+
+
+def unmarked(epochs: dict[str, int] | None) -> Node:
+    return orphan("es1", log={"history": "unknown", "kept": epochs and {"epochs": epochs}})
+
+
+CASES: dict[str, tuple[Node, Node, str]] = {
+    "same history": (LEADER, marked(PROMOTED, end=600), ""),
+    "same history, not written yet": (LEADER, marked(PROMOTED), ""),
+    "empty": (LEADER, orphan("es1", end=0), ""),
+    "original and longer": (LEADER, marked("original", end=9000), "es1"),
+    "written after a later promotion": (LEADER, marked(LATER, end=501), "es4"),
+    "only marked by a later promotion": (LEADER, marked(LATER), "es1"),
+    "leads a later promotion": (LEADER, marked(LATER, state="Leader"), "es4"),
+    "only marked later, and no leader": (promoted("es4", state="Unknown"), marked(LATER), ""),
+    "only marked earlier, and no leader": (promoted("es4", state="Unknown"), marked(EARLIER), "es1"),
+    "only marked later, and the leader is of the old site": (make("es2"), marked(LATER), "es1"),
+    "unmarked, with the first new epoch": (LEADER, unmarked({"new": 500}), ""),
+    "unmarked, with only old epochs": (LEADER, unmarked({"old": 499}), "es1"),
+    "unmarked, with another new epoch": (LEADER, unmarked({"other": 500}), "es1"),
+    "unmarked and unreadable": (LEADER, unmarked(None), "es1"),
+    "unmarked, and nothing was promoted": (make("es2"), unmarked({"other": 0}), ""),
+    "half set aside": (LEADER, orphan("es1", end=0, log={"is_half_aside": True}), "es1"),
+    "held and set aside": (LEADER, orphan("es1", end=0, is_held=True, log={"aside": "old"}), "es1"),
+    "set aside long ago": (LEADER, orphan("es1", end=0, log={"aside": "old"}), ""),
+    "held and empty": (LEADER, orphan("es1", end=0, is_held=True), ""),
+    "held and refilled": (LEADER, orphan("es1", is_held=True, log={"aside": "old", "history": PROMOTED}), ""),
+}
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_only_data_from_before_the_newest_written_history_are_set_aside(case: str) -> None:
+    one, other, expected = CASES[case]
+    for nodes in ([one, other], [other, one]):
+        assert " ".join(node.host for node in divide(nodes, ()).returning) == expected
+
+
+@pytest.mark.parametrize(
+    ("better", "worse"),
+    [
+        ({"epoch": 2, "end": 300}, {"epoch": 1, "end": 900}),
+        ({"end": 501, "log": CORRUPT, "is_to_vote": False}, {"end": 500}),
+        ({"is_to_vote": False}, {"log": CORRUPT}),
+        ({}, {"is_to_vote": False}),
+        ({"log": {"epoch_number": 5}}, {"epoch": 2, "end": 900}),
+    ],
+)
+def test_the_best_log_is_the_one_that_an_election_would_choose(
+    better: dict[str, t.Any], worse: dict[str, t.Any]
+) -> None:
+    empty = orphan("es6", end=0, log={"epoch_number": None})
+    best = divide([empty, orphan("es5", **worse), orphan("es4", **better)], ()).best
+    assert best
+    assert best.host == "es4"
+
+
+@pytest.mark.parametrize(
+    ("leader", "old", "given_up", "is_rewound"),
+    [
+        ({}, {}, (), True),
+        ({}, {}, ("es1",), False),
+        ({}, CORRUPT, (), False),
+        ({"kept": None}, {}, (), False),
+        ({"history": "unknown"}, {"is_half_aside": True}, (), False),
+    ],
+)
+def test_a_returning_node_keeps_a_part_of_its_log_only_if_both_logs_can_be_trusted(
+    leader: dict[str, t.Any], old: dict[str, t.Any], given_up: t.Sequence[str], is_rewound: bool
+) -> None:
+    sites = divide([promoted("es4", log={"history": PROMOTED, **leader}), make("es1", log=old)], given_up)
+    assert len(sites.returning) == 1
+    assert bool(steps.list_rewound(sites, ask(given_up=given_up))) == is_rewound

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Which of two logs a restore cuts, if they differ in one respect. The wrong one would lose or revive events."""
+
+from __future__ import annotations
+
+import typing as t
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, read_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import source_choice
+
+Fields = dict[str, t.Any]
+NOON = read_time("20261218T120000Z") or 0
+OLD, RESTORED, PROMOTED = "before-restore-20261218T130000Z", "b@400@20261218T110000Z", "promotion-500@20261218T110000Z"
+TIME, POSITION, UNDO = Point(NOON, is_time=True), Point(500, is_time=False), Point(0, is_time=False, aside=OLD)
+MISSING, SCAVENGED = "point-not-in-log", "point-scavenged"
+ASIDE = {"kind": "aside", "name": f"/data/{OLD}"}
+ENDED = {"reaches": False, "progress": [1, 500]}
+
+
+def offer(*, cut: int = 500, database: str = "orders", **fields: t.Any) -> Fields:
+    """Return the offer of a node whose log goes on after the point, which is at position 500."""
+    found: Fields = {"kind": "node", "name": "/data", "history": "original", "progress": [1, 900], "epoch": "one"}
+    found |= {"last_time": NOON + 100, "reaches": True, "time_before": NOON - 100, "position_before": 450}
+    found |= {"proposal": 1, "election_after": [], "base": "", "base_end": 0, "copied_at": 0, "around": ""}
+    found |= {"is_whole": True, "may_revive": False, "faults": [], **fields}
+    return {**found, "kept": {"end": cut, "database": database, "epochs": {found["epoch"]: 0}}}
+
+
+def choose(point: Point, *logs: Fields, **asked: str) -> str:
+    """Return the host of the chosen log, a or b, or the code of the refusal. The order must not matter."""
+    surveys: t.Any = [
+        (host, {"offers": [offer(**log)], "unread": [], "ambiguous": [], "histories": [log.get("history", "original")]})
+        for host, log in zip("ab", logs)
+    ]
+    try:
+        (host,) = {
+            source_choice.choose_source(dict(it), point, **asked).chosen.machine for it in (surveys, surveys[::-1])
+        }
+    except EventStoreError as refusal:
+        return refusal.codes[0]
+    return host
+
+
+LESS_WORK = {"base_end": 400}
+CASES: dict[str, tuple[Point, list[Fields], str]] = {
+    "less work": (TIME, [{}, LESS_WORK], "b"),
+    "scavenged": (TIME, [{}, {**LESS_WORK, "is_whole": False}], "a"),
+    "all scavenged": (TIME, [{"is_whole": False}], SCAVENGED),
+    "revives events": (TIME, [{"faults": ["torn"]}, {**LESS_WORK, "may_revive": True}], "a"),
+    "corrupt": (TIME, [{}, {**LESS_WORK, "faults": ["torn"]}], "a"),
+    "missed an election": (TIME, [{"progress": [2, 600], "epoch": "two"}, LESS_WORK], "a"),
+    "has bytes that an election removed": (TIME, [{"progress": [2, 600]}, {**LESS_WORK, "cut": 501}], "a"),
+    "lags": (TIME, [{}, {**LESS_WORK, **ENDED, "cut": 450, "time_before": NOON - 200}], "a"),
+    "all lag": (TIME, [ENDED], MISSING),
+    "ends with the last tick": (TIME, [{**ENDED, "time_before": NOON - 1}], "a"),
+    "is torn after the last tick": (TIME, [{**ENDED, "time_before": NOON - 1, "faults": ["torn"]}], MISSING),
+    "idle until a backup": (TIME, [{**ENDED, "kind": "backup", "copied_at": NOON}], "a"),
+    "backup from before": (TIME, [{**ENDED, "kind": "backup", "copied_at": NOON - 1}], MISSING),
+    "torn backup": (TIME, [{**ENDED, "kind": "backup", "copied_at": NOON, "faults": ["torn"]}], MISSING),
+    "backup of a lagging node": (
+        TIME,
+        [{**ENDED, "kind": "backup", "copied_at": NOON, "time_before": NOON - 200}, ENDED],
+        MISSING,
+    ),
+    "set aside, and nothing later is known": (TIME, [{**ENDED, **ASIDE}], MISSING),
+    "other history, written earlier": (TIME, [ENDED, {"history": "b@20261219T000000Z", "time_before": 5}], MISSING),
+    "begins later": (TIME, [{"epoch": ""}], MISSING),
+    "dropped by a restore": (TIME, [{"history": "b@500@20261219T000000Z", "election_after": [500, NOON]}], MISSING),
+    "replaced, with a clock that was ahead": (
+        TIME,
+        [{"history": RESTORED, "epoch": "two"}, {**ASIDE, "time_before": NOON - 1}],
+        "a",
+    ),
+    "inside a record": (POSITION, [{"around": "450 and 550"}], MISSING),
+    "at the end": (POSITION, [{"progress": [1, 500]}], "a"),
+    "beyond the end": (POSITION, [{"progress": [1, 499]}, {**ASIDE, "history": RESTORED}], MISSING),
+    "short of the position": (POSITION, [{}, {**LESS_WORK, "progress": [1, 499], "cut": 499}], "a"),
+    "newer history": (POSITION, [{"history": RESTORED, "epoch": "two"}, {"progress": [9, 9000]}], "a"),
+    "database of the nodes": (
+        POSITION,
+        [{}, {"kind": "backup", "database": "x", "epoch": "x", "last_time": 2 * NOON}],
+        "a",
+    ),
+    "old site at the fork": (POSITION, [{"history": PROMOTED}, LESS_WORK], "b"),
+    "old site after the fork": (Point(501, is_time=False), [{"history": PROMOTED}, LESS_WORK], "a"),
+    "undo of a lagging node": (UNDO, [{**ASIDE, **LESS_WORK}, {**ASIDE, "cut": 501, "progress": [1, 901]}], "b"),
+    "undo of two histories": (UNDO, [ASIDE, {**ASIDE, "history": RESTORED}], MISSING),
+    "undo beside another history": (
+        UNDO,
+        [ASIDE, {**ASIDE, "name": "/data/before-restore-1", "history": RESTORED, "cut": 900, "progress": [2, 900]}],
+        "a",
+    ),
+    "undo of unknown histories": (
+        UNDO,
+        [
+            {**ASIDE, "history": ""},
+            {**ASIDE, "name": "/data/before-restore-1", "history": "", "cut": 900, "progress": [2, 900]},
+        ],
+        "a",
+    ),
+}
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_the_chosen_log_has_exactly_the_events_of_the_point(case: str) -> None:
+    point, logs, expected = CASES[case]
+    assert choose(point, *logs) == expected
+
+
+def test_a_log_that_this_restore_has_written_is_no_source() -> None:
+    assert choose(POSITION, {}, {"history": RESTORED, **LESS_WORK}, unfinished=RESTORED) == "a"
