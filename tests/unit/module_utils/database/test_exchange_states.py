@@ -148,3 +148,20 @@ def test_nothing_moves_aside_while_a_process_uses_it(tmp_path: Path, monkeypatch
     with pytest.raises(Exception, match="is used by process"):
         move_aside.put_aside(str(tmp_path), "index")
     assert list_files(tmp_path) == {WRITER, CHUNK}
+
+
+def test_a_new_exchange_first_finishes_the_one_that_has_begun(tmp_path: Path) -> None:
+    found = leave(tmp_path, [CHUNK, f"{OLD}/{WRITER}", *STAGED])
+    exchange.begin(found.data_dirs, "another")
+    assert (tmp_path / WRITER).read_text() == f"{NEW}/{WRITER}"
+
+
+def test_no_old_file_passes_for_a_staged_one_that_is_gone(tmp_path: Path) -> None:
+    with pytest.raises(ServiceError, match="is missing"):
+        leave(tmp_path, [WRITER, CHUNK, f"{NEW}/{WRITER}"]).swap()
+    assert (tmp_path / WRITER).read_text() == WRITER
+
+
+def test_a_staged_file_that_the_journal_does_not_name_stays_out(tmp_path: Path) -> None:
+    leave(tmp_path, [WRITER, *STAGED, f"{NEW}/chunk-000000.000001"]).finish()
+    assert list_files(tmp_path) == {WRITER, CHUNK, f"{OLD}/{WRITER}"}

@@ -216,3 +216,19 @@ def test_a_node_without_files_moves_nothing(tmp_path: Path, old: Database, new: 
     was = locate(tmp_path / "empty" if without_files == "no data" else old.path, in_memory=without_files == "before")
     move_data.Mover(was, locate(new, in_memory=without_files == "afterwards")).copy()
     assert not new.exists()
+
+
+def test_the_files_of_others_in_the_new_directory_are_not_deleted_as_outdated(old: Database, new: Path) -> None:
+    move(old, new)
+    others = [new / "indexmap", new / "index/stream-existence/epoch.chk"]
+    others[1].parent.mkdir()
+    for path in others:
+        path.touch()
+    move(old, new)
+    assert all(path.exists() for path in others)
+
+
+def test_a_move_of_the_index_alone_leaves_the_checkpoint_of_the_log(tmp_path: Path, old: Database) -> None:
+    move(old, old.path, tmp_path / "fast")
+    assert (old.path / "writer.chk").exists()
+    assert not (tmp_path / "fast/writer.chk").exists()

@@ -105,6 +105,7 @@ def test_a_node_is_not_scavenged_before_it_is_due(node: Node, tmp_path: Path, ev
 def test_only_the_first_node_writes_a_scavenge_point(node: Node, sync_only: bool, requests: list[str]) -> None:
     node.run(sync_only=sync_only)
     assert (node.started, node.machine.note_end.called) == (requests, True)
+    assert node.machine.stops.held.return_value.__enter__.return_value.called, "the lock was never renewed"
 
 
 def test_a_scavenge_that_was_stopped_or_has_failed_is_neither_continued_nor_recorded(node: Node) -> None:
@@ -119,3 +120,12 @@ def test_a_scavenge_that_was_stopped_or_has_failed_is_neither_continued_nor_reco
 def test_a_request_to_stop_starts_nothing(node: Node) -> None:
     assert not node.run(state="stopped")["changed"]
     assert not node.started
+
+
+@pytest.mark.parametrize("check", [False, True])
+def test_a_dry_run_stops_neither_the_job_nor_the_scavenge(node: Node, check: bool) -> None:
+    with mock.patch.multiple(scavenge, timers=mock.DEFAULT, results=mock.DEFAULT) as mocks:
+        mocks["timers"].read_units.return_value = {"job.service": mock.Mock(is_active=True)}
+        with mock.patch.object(server_scavenge.Scavenge, "stop", return_value=False) as stop:
+            assert node.run(state="stopped", job="job", data="/data", check=check)["changed"]
+    assert stop.called == mocks["timers"].run_systemctl.called == (not check)

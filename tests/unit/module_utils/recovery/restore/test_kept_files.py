@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import file_reuse
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.blueprint import Blueprint
 from tests.doubles import logs
-from tests.doubles.corruption import flip, renew_checksum
+from tests.doubles.corruption import flip, renew_checksum, tear
 from tests.doubles.database import TABLE, sign
 from tests.unit.module_utils.recovery.restore.test_in_place import Host
 
@@ -276,3 +276,35 @@ def test_the_index_that_goes_furthest_is_kept_unless_newer_data_have_a_corrupt_o
     assert pair.compare().indexed == pair.at[4]
     report(pair.db, f"index/{TABLE}")
     assert pair.compare().indexed == 0
+
+
+@pytest.mark.parametrize("obstacle", ["none", "fork", "torn"])
+def test_own_scavenged_chunks_are_kept_only_from_a_readable_log_that_equals_the_target(
+    pair: Pair, obstacle: str
+) -> None:
+    write_events(pair.writer, 1)
+    pair.writer.write(b"$scavengePoints")
+    cut = write_events(pair.writer, 3)[-1]
+    shutil.copytree(pair.writer.close(), pair.db, dirs_exist_ok=True)
+    rewrite(pair.db, 0, erases=True)
+    report(pair.db, "chunk-000001.000000")
+    wanted = pair.describe_cut(cut)
+    assert wanted.kept
+    if obstacle == "fork":
+        wanted.kept["epochs"]["later"] = cut - 1
+    if obstacle == "torn":
+        tear(pair.db)
+    assert ("db/chunk-000000.000001" in pair.compare(wanted).pieces) == (obstacle == "none")
+
+
+def test_a_redacted_chunk_that_goes_beyond_the_point_is_not_kept_whole(pair: Pair) -> None:
+    rewrite(pair.db, 2, is_scavenged=False)
+    report(pair.db, "chunk-000001.000000")
+    assert pair.decide(pair.describe_cut(pair.at[7])) == "keep copy copy"
+
+
+def test_an_index_that_lacks_one_of_its_tables_is_not_kept(pair: Pair) -> None:
+    write_index(pair.db / "index", pair.at[2])
+    tables = [Table(0, 0, TABLE), Table(0, 1, TABLE.replace("e", "f"))]
+    (pair.db / "index/indexmap").write_bytes(IndexMap("1", pair.at[2], pair.at[2], [], tables).encode())
+    assert not pair.compare().rewind

@@ -501,3 +501,43 @@ def test_one_node_is_restored_only_if_the_leader_has_all_of_the_backup(
     leader.target.host = "host2"
     destroy(node, {})
     assert node.read() != node.old
+
+
+@pytest.mark.parametrize(("filled", "shared", "kept"), [(900, 500, 500), (400, 500, 400), (900, 0, None)])
+def test_the_stream_filter_stays_only_up_to_where_the_logs_part(
+    node: Node, filled: int, shared: int, kept: int | None
+) -> None:
+    checkpoint = node.db / "index/stream-existence/streamExistenceFilter.chk"
+    checkpoint.parent.mkdir()
+    point(checkpoint, filled)
+    node.stage()
+    found = node.find_exchange()
+    found.record(found.journal._replace(shared=shared))
+    node.replace()
+    assert (read_position(checkpoint) if checkpoint.exists() else None) == kept
+
+
+def test_a_corrupt_chunk_of_a_log_marks_no_backup_as_failed(node: Node) -> None:
+    wanted, key = blueprint.Blueprint.unpack(node.packed), "db/chunk-000002.000000"
+    flip(node.backup.path / key, 128 + BACKED_UP % 1000 - 1)
+    notes, of_backup = node.backup.path.parent / ".notes", wanted.pieces[key]
+    for piece in (of_backup._replace(crc32=-1), of_backup):
+        wanted.pieces[key] = piece
+        assert node.stage(blueprint=wanted.pack())["progress"]["corrupt"] == [key]
+        assert bool(list(notes.glob("*.failed"))) == (piece is of_backup)
+
+
+def test_a_link_in_place_of_old_data_is_not_tidied_through(node: Node, tmp_path: Path) -> None:
+    (tmp_path / "other/scavenging").mkdir(parents=True)
+    (node.db / NEWEST).mkdir()
+    (node.db / "index" / NEWEST).symlink_to(tmp_path / "other")
+    node.run("finished", delta={"room_for": 0})
+    assert (tmp_path / "other/scavenging").exists()
+
+
+def test_a_dry_run_after_a_killed_cleanup_deletes_nothing(node: Node) -> None:
+    node.run("restored")
+    left = exchange.begin({"db": node.db, "index": node.db / "index"}, node.backup.name).staging["db"]
+    for check in (True, False):
+        node.run("restored", check=check)
+        assert left.exists() == check

@@ -80,3 +80,36 @@ def test_only_logs_that_give_the_same_events_are_sources(difference: dict[str, t
     own = {**CHOSEN, "kind": "node"}
     survey: t.Any = {"offers": [CHOSEN, {**CHOSEN, **difference}, own]}
     assert planner.list_equal_offers(CHOSEN, survey, EARLIER) == [own, CHOSEN]
+
+
+@pytest.mark.parametrize(("source", "may_delete"), [({"stored_log": "a log"}, True), ({}, False)])
+def test_the_repository_can_stand_in_for_deleted_data(source: dict[str, t.Any], may_delete: bool) -> None:
+    disk = {"path": "/data", "device": "1", "free": GIB, "needed": GIB, "old": GIB, "abandoned": 0}
+    work: t.Any = {"es1": {"database": {"disks": [disk], "rebuild": 0}}}
+    request, plan = RestoreRequest("orders", restore_discard="orders"), RestorePlan(EARLIER, **source)
+    if may_delete:
+        assert planner.choose_data_to_delete(request, plan, work).delete_data_on
+    else:
+        with pytest.raises(planner.Refusal):
+            planner.choose_data_to_delete(request, plan, work)
+
+
+def test_only_the_nodes_in_sync_within_the_limit_count_against_the_quorum() -> None:
+    members = [{"host": "es1", "in_sync": False}, {"host": "es2", "in_sync": True}, {"host": "es3", "in_sync": True}]
+    gossip: t.Any = {"members": members, "has_quorum": True, "can_lose": 0}
+    planner.check_request(RestoreRequest("orders", ["es1"], ["es2", "es3"]), gossip)
+    with pytest.raises(planner.Refusal):
+        planner.check_request(RestoreRequest("orders", ["es2"], ["es1", "es3"]), gossip)
+
+
+@pytest.mark.parametrize(
+    ("history", "is_refused"), [("1-n@2", True), ("1-n@4", True), ("1-n@5", False), ("promotion-500@3", False)]
+)
+def test_latest_is_refused_from_the_first_to_the_last_second_in_question(history: str, is_refused: bool) -> None:
+    assert bool(resumption.check_latest_is_meant({"a": {"history": history}}, "4-n", "2")) == is_refused
+
+
+def test_a_clone_that_has_replaced_all_data_is_finished_and_not_repeated() -> None:
+    nodes = {"a": {"history": EARLIER, "restore": EARLIER}}
+    assert resumption.choose_restore_name(nodes, "b", NOW, again=False, is_clone=True) == EARLIER
+    assert not resumption.has_replaced_all_data({"a": {"history": EARLIER}}, EARLIER)
