@@ -60,7 +60,7 @@ _REVIEW_SHARE, REVIEW_WAIT_S = 0.003, 1.0
 # While the repository lacks a backup or the log of a former leader, it is asked so often.
 BACKUP_LOOK_S = 60.0
 _GOSSIP_S, _HURRY_S = 5.0, 10.0
-_OTHER_DIRECTORY = "If the node uses another directory now, run playbook site"
+_OTHER_DIRECTORY = str(Remedy("If the node uses another directory now", Playbook("site")))
 _ADVICE = {
     Defect.NO_BACKUP: "The backup job has been started",
     Defect.GAP: "The backup job has been started",
