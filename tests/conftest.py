@@ -26,6 +26,8 @@ except ImportError:  # before ansible-core 2.19
 # Some computers forbid compiled files to all programs. Without them a third of the time of a play is compilation.
 sys.dont_write_bytecode = False
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+# With it, Python reads a module from a pipe one byte at a time.
+os.environ.pop("PYTHONUNBUFFERED", None)
 # For each play of a test, unless it drops Ansible's variables.
 os.environ["ANSIBLE_CALLBACK_PLUGINS"] = os.path.join(os.path.dirname(__file__), "doubles", "callback_plugins")
 

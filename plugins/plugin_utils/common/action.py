@@ -119,6 +119,8 @@ class Action(ansible_internals.Base):
         self._task.args = decrypt(self._task.args)
         result: Result = super().run(tmp, task_vars)
         keepalive.enable(self.connection)
+        # Many container images set it. A local module would inherit it, and read its own code one byte at a time.
+        os.environ.pop("PYTHONUNBUFFERED", None)
         if self._requires_connection and not self.limits_time:
             self.retire_dead_connection()
         empty_options = [option for option in self.spec if not self._task.args.get(option)]
