@@ -43,9 +43,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.page import render
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.page_parts import write_report
 
+SETTLE_S = 1.0
 ARGUMENT_SPEC: Spec = {
     "gossip": {"type": "dict"},
     "outcome": {"type": "list", "elements": "str", "default": []},
@@ -57,7 +56,7 @@ ARGUMENT_SPEC: Spec = {
         "options": {
             "until": {"type": "str", "choices": ["none", "quorum", "healthy", "steady"], "default": "quorum"},
             "timeout": {"type": "float", "default": 60.0},
-            "settle": {"type": "float", "default": 1.0},
+            "settle": {"type": "float", "default": SETTLE_S},
             "user": {"type": "str"},
             "password": USER["password"],
             "enable": {"type": "list", "elements": "str", "default": []},
@@ -108,6 +107,10 @@ class ActionModule(ControllerAction):
         return {**result, "lines": [line.text for line in lines]}
 
     def _write_page(self, params: Result) -> None:
+        # Imported here, because most plays write no report, and it needs the code that reads a log.
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.page import render
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.page_parts import write_report
+
         failure = f"{params['failure']}: {params['cause']}" if params["cause"] else params["failure"]
         operation = self.resolve(self.variables[OPERATION]) if OPERATION in self.variables else None
         page = render(
@@ -123,7 +126,7 @@ class ActionModule(ControllerAction):
         """Return the table and the outcome; one sentence in their place if the cluster is healthy and unchanged."""
         gossip = params["gossip"]
         *notes, done = params["outcome"] or [""]
-        is_idle = params["wait"] and gossip["healthy"] and not _has_changes(self.variables)
+        is_idle = params["wait"] and gossip["healthy"] and not self._has_changes
         if is_idle and done and all(line.startswith("- ") for line in notes):
             return [*map(overview.Line, notes), *overview.format_cluster_sentence(gossip, done)]
         table = self._make_table(params, self.plan) if gossip else []
@@ -139,7 +142,7 @@ class ActionModule(ControllerAction):
             "try_default_password": True,
             "until": "none" if check else wait["until"],
             "wait_timeout": wait["timeout"],
-            "settle": wait["settle"],
+            "settle": self._choose_settle_time(wait["settle"]),
             "copying": True,  # a new or emptied node can take hours
             "fail": False,  # the table comes first, then an error of one sentence
         }
@@ -159,7 +162,7 @@ class ActionModule(ControllerAction):
             gossip["problems"] = add_half_done_changes(gossip, plan, self.read_looks())
             # The causes come first, then their symptoms, and last what can wait.
             gossip["problems"].sort(key=lambda each: (each["code"] in SUPPORT_CODES, each["code"] == "no-answer"))
-        elif wait["version"] and _has_changes(known) and not answer.get("not_met"):
+        elif wait["version"] and self._has_changes and not answer.get("not_met"):
             advice = check_vendor_support([plan["version"]], datetime.now(timezone.utc).date())
             gossip = {**gossip, "problems": [*gossip["problems"], *(problem.facts() for problem in advice)]}
         hosts, left = known["ansible_play_hosts_all"], wait["finished"]
@@ -178,6 +181,17 @@ class ActionModule(ControllerAction):
         params["outcome"] = [*users, *self._note_undeployed(), *told["lines"], *params["outcome"]]
         params["failure"] = params["failure"] or told["failure"]
         return result
+
+    @functools.cached_property
+    def _has_changes(self) -> bool:
+        """Whether the play has changed a host, or would in check mode."""
+        hostvars, hosts = self.variables["hostvars"], self.variables["ansible_play_hosts_all"]
+        return any(hostvars[host].get(REGISTERED, {}).get("changed") for host in hosts)
+
+    def _choose_settle_time(self, given_s: float) -> float:
+        """Return how long the cluster must stay healthy. The default is for nodes that were just started."""
+        is_unchanged_site = self.variables.get("preflight_playbook") == "site" and not self._has_changes
+        return 0.0 if is_unchanged_site and given_s == SETTLE_S else given_s
 
     def _await_cluster(self, asked: Result) -> tuple[Result, list[str]]:
         """Return the result of es_gossip_facts, and a line about the passwords that a new cluster has been given."""
@@ -238,12 +252,6 @@ def _explain_bad_health(cluster: str, gossip: t.Any) -> str:
     codes = ", ".join(dict.fromkeys(code for code in shown if code not in ADVICE))
     verdict = f"{cluster} {overview.format_quorum_verdict(gossip)}, {overview.format_node_counts(gossip)}"
     return f"{verdict}. Not healthy: {codes}. The remedies are listed above."
-
-
-def _has_changes(variables: Result) -> bool:
-    """Tell whether the play has changed a machine, or would in check mode."""
-    hostvars = variables["hostvars"]
-    return any(hostvars[host].get(REGISTERED, {}).get("changed") for host in variables["ansible_play_hosts_all"])
 
 
 def _find_running(variables: Result) -> dict[str, bool]:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The processor time of an unchanged ``site`` and of ``status``, alternating with release 2.3.0.
+"""The wall time and the processor time of an unchanged ``site`` and of ``status``, alternating with release 2.3.0.
 
 ``python tests/bench/releases.py [ROUNDS]``, as root; exit 1 if a target is missed. Each release has its own cluster of
 three systemd machines. The time is that of the controller and of the modules, without the caches that speed up tests.
@@ -13,6 +13,7 @@ import resource
 import statistics
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -21,7 +22,7 @@ sys.path[:1] = [str(ROOT), str(ROOT / "collections")]  # not this folder, whose 
 from tests import releases
 
 BASELINE, SERVER = "2.3.0", "24.10.14"
-TARGETS = {"site": 0.72, "status": 0.60}
+TARGETS = {"site": 0.70, "status": 0.60}
 HOSTS = ROOT / "tests/doubles/hosts"
 BOX = Path("/run/lab-hosts")
 
@@ -52,13 +53,14 @@ class Cluster:
         self._collections = collections
         self.measure("site")
 
-    def measure(self, playbook: str) -> float:
-        """Run a playbook, and return its processor seconds."""
+    def measure(self, playbook: str) -> dict[str, float]:
+        """Run a playbook, and return its seconds of each kind."""
         os.environ["ANSIBLE_COLLECTIONS_PATH"] = str(self._collections)
-        before = resource.getrusage(resource.RUSAGE_CHILDREN)
+        began, before = time.monotonic(), resource.getrusage(resource.RUSAGE_CHILDREN)
         run("ansible-playbook", f"eventstore.cluster.{playbook}", "-i", self._inventory)
         after = resource.getrusage(resource.RUSAGE_CHILDREN)
-        return after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+        busy_s = after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
+        return {"wall": time.monotonic() - began, "processor": busy_s}
 
 
 def run(*command: str | Path) -> None:
@@ -78,9 +80,11 @@ def compare(rounds: int) -> int:
     is_missed = False
     for playbook, target in TARGETS.items():
         pairs = [[cluster.measure(playbook) for cluster in clusters] for _round in range(rounds)]
-        old, new = map(statistics.median, zip(*pairs))
-        print(f"{playbook}: {new:.1f} s, {BASELINE}: {old:.1f} s, ratio {new / old:.2f} (target {target:.2f})")
-        is_missed |= new / old > target
+        for kind in ("wall", "processor"):
+            old, new = (statistics.median(times[kind] for times in runs) for runs in zip(*pairs))
+            ratio = f"ratio {new / old:.2f} (target {target:.2f})"
+            print(f"{playbook}, {kind} time: {new:.1f} s, {BASELINE}: {old:.1f} s, {ratio}", flush=True)
+            is_missed |= new / old > target
     return int(is_missed)
 
 

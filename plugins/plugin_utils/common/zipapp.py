@@ -9,9 +9,10 @@ does not make the copy task report a change.
 from __future__ import annotations
 
 import io
+import os
 import typing as t
 import zipfile
-from pathlib import Path
+from pathlib import Path, PurePosixPath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 
@@ -48,8 +49,8 @@ def build(target: Path, *, package: Path, main: str, interpreter: str = "/usr/bi
     entries = {"__main__.py": MAIN.format(module=module, function=function).encode()}
     entries.update(_read_sources(package, "/".join(name)))
     entries.update(_read_sources(MODULE_UTILS, MODULE_UTILS_PACKAGE))
-    for path in list(entries):
-        for parent in list(Path(path).parents)[:-1]:
+    for directory in {path.rpartition("/")[0] for path in entries}:
+        for parent in list(PurePosixPath(directory, "__init__.py").parents)[:-1]:
             entries.setdefault(f"{parent}/__init__.py", b"")
     content = f"#!{interpreter}\n".encode() + _pack(entries)
     if not target.is_file() or target.read_bytes() != content:
@@ -67,8 +68,12 @@ def manager() -> str:
 
 
 def _read_sources(directory: Path, prefix: str) -> t.Iterator[tuple[str, bytes]]:
-    for path in directory.rglob("*.py"):
-        yield f"{prefix}/{path.relative_to(directory).as_posix()}", path.read_bytes()
+    for folder, subfolders, names in os.walk(directory):  # pathlib takes three times as long, for each host
+        subfolders[:] = [name for name in subfolders if name != "__pycache__"]
+        for name in names:
+            if name.endswith(".py"):
+                with open(f"{folder}/{name}", "rb", buffering=0) as file:
+                    yield f"{prefix}{folder.removeprefix(str(directory))}/{name}", file.read()
 
 
 def _pack(entries: dict[str, bytes]) -> bytes:
