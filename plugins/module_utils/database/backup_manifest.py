@@ -65,7 +65,7 @@ class BackupName(t.NamedTuple):
 
     @property
     def ticks(self) -> int | None:
-        """The time in the name, in ticks; None if the name has no valid time."""
+        """The time in the name, in the server's ticks of 100 ns; None if the name has no valid time."""
         return read_time(self.time)
 
     @property

@@ -264,7 +264,9 @@ def hand_over(path: Path, db: Path, active_bytes: int = 0) -> None:
 
 
 def list_staying_notes(db: Path, identity: str) -> list[str]:
-    """List the keys of the notes about the last backups that stay in place in a restore of the database ``identity``.
+    """List the state files about a node's last backups that a restore leaves in place, if it keeps the database.
+
+    ``identity``: the ID of the restored database.
 
     None stay if the node has another database now, as they would hide that the restored one has no backup.
     """

@@ -215,6 +215,7 @@ class _Walk:
     """A pass through a directory that lists its content in ``found``, and with ``removes`` deletes the known files."""
 
     def __init__(self, found: Survey, *, only_known: bool, removes: bool) -> None:
+        """Prepare a pass through a directory that lists its entries in ``found``, and with ``removes`` deletes them."""
         self._found, self._only_known, self._removes = found, only_known, removes
         self._mounted = locations.read_mount_points()
 

@@ -80,7 +80,7 @@ def are_different(one: str, other: str) -> bool:
 
 
 def index_seen_nodes(looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:
-    """Map ``HOST/NAME`` of each node to its facts from es_preflight. ``looks``: the result of that module by host."""
+    """Map ``HOST/NAME`` of each node to what es_preflight has found about it. ``looks``: its results by host."""
     nodes = {}
     for host, look in looks.items():
         for node in look.get("nodes", ()):

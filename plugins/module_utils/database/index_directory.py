@@ -44,7 +44,7 @@ def check_index(db: str, index: str, others: t.Mapping[str, str] | None = None) 
 
 
 def find_overlap(index: str, path: str, is_inside: t.Callable[[str, str], bool]) -> str:
-    """Return "is" or "contains" if a directory collides with an index, and an empty string if it is safe.
+    """Say whether the index directory "is" or "contains" another directory that it would endanger; else return "".
 
     A subdirectory of the index is safe, except for those that the server uses, or that are removed with the index.
     """
@@ -80,7 +80,10 @@ def require_safe_index(db: str, index: str, others: t.Mapping[str, str] | None =
 
 
 def report(index: str, finding: str, hint: str) -> Problem:
-    """Build the refusal of an Index; ``finding`` follows its path in the sentence."""
+    """Return the problem unsafe-index: the node's option Index names a directory whose files a start would delete.
+
+    ``finding`` says what is wrong, in words that follow the path.
+    """
     return Problem("unsafe-index", f"Index {index} {finding}. {DANGER}", hint)
 
 

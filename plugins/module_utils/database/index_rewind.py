@@ -156,7 +156,7 @@ def plan_rewind(directory: Path, found: IndexMap, log: Log, limit: int) -> Rewin
 
 
 def _list_uncommitted(log: Log, limit: int, indexed: int) -> frozenset[int]:
-    """List the prepares before the limit that were committed after it. A table has the positions of prepares only."""
+    """List the positions of events that were written before ``limit`` but committed after it, to drop from an index."""
     begun: set[int] = set()
     with meter.step("looking for transactions that the restore cuts", indexed + 1 - limit, read_only=True):
         for low in range(limit, indexed + 1, WINDOW_BYTES):

@@ -90,7 +90,7 @@ class History:
 
     @property
     def began_text(self) -> str:
-        """When it began, in the form that the names of backups have; empty if it is original or unknown."""
+        """When this history began, such as 20261218T201501Z; empty if it is the original one or unknown."""
         return RestoreName.parse(self.name).time
 
     @property

@@ -29,7 +29,7 @@ class Paths(t.Protocol):
         """Return the directory that contains this one."""
 
     def has_database(self, directory: str) -> bool:
-        """Tell whether a directory has a database."""
+        """Tell whether a directory has the log of a node, and not only a few stray files."""
 
     def has_files(self, directory: str) -> bool:
         """Tell whether a directory has any file of a database."""

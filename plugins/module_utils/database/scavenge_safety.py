@@ -37,7 +37,9 @@ def is_beginning(base: Log, donor: Log) -> bool:
 
 
 def find_seam(base: Log | None, donor: Log) -> int:
-    """Return the position up to which a cut can take complete chunks from the backup ``base``; 0 if it cannot.
+    """Return the position up to which a restore can take chunks from the backup ``base``; 0 if it can take none.
+
+    The rest then comes from the later log ``donor``, in which a file begins at that position.
 
     A file of the donor begins there, so the rest can come from the donor.
     """
@@ -67,13 +69,15 @@ def find_safe_start(donor: Log) -> int | None:
 
 
 def find_first_scavenged(donor: Log, seam: int) -> int | None:
-    """Return where the donor's first scavenged chunk from position ``seam`` on begins; None if there is none."""
+    """Return where the first scavenged chunk of the log ``donor`` begins, from position ``seam`` on; else None."""
     number = bisect.bisect_left(donor.scavenged, seam)
     return donor.scavenged[number] if number < len(donor.scavenged) else None
 
 
 def is_whole(base: Log | None, donor: Log, cut: int) -> bool:
-    """Tell whether a log cut from these two has every event that was visible at the cut, despite any scavenge.
+    """Tell whether a restore to ``cut`` gets all events that were visible then, although a scavenge may have run.
+
+    The chunks come from the log ``donor``, and from its earlier backup ``base``.
 
     Nothing else would tell: with a donor that was scavenged after the cut, a node started with 190 of 311 events.
     """
@@ -88,7 +92,7 @@ def is_whole(base: Log | None, donor: Log, cut: int) -> bool:
 
 
 def needs_base(donor: Log, cut: int) -> bool:
-    """Tell whether a cut should take its chunks from an earlier backup, as the donor may be scavenged after the cut."""
+    """Tell whether a restore to ``cut`` needs an earlier backup, as the log ``donor`` may be scavenged after it."""
     if not is_whole(None, donor, cut):
         return True
     safe = find_safe_start(donor) if donor.scavenged else None
@@ -100,7 +104,7 @@ def needs_base(donor: Log, cut: int) -> bool:
 
 
 def list_chunks(base: Log | None, donor: Log, cut: int) -> list[Chunk]:
-    """List the files that make up the log before the cut. The path of each tells which of the two logs has it.
+    """List the chunks that a restore to ``cut`` takes from the log ``donor`` and from its earlier backup ``base``.
 
     The base still has the events that a later scavenge or redaction erased. So wherever the donor has rewritten a
     chunk, its file is used, unless that scavenge may also have removed events that were visible at the cut.
@@ -118,7 +122,7 @@ def list_chunks(base: Log | None, donor: Log, cut: int) -> list[Chunk]:
 
 
 def may_revive(base: Log | None, donor: Log, cut: int) -> bool:
-    """Tell whether the cut can bring back erased events, as it needs the base's version of a rewritten chunk."""
+    """Tell whether a restore can bring back erased events, as it takes a rewritten chunk from an earlier backup."""
     if base is None or not needs_base(donor, cut):
         return False
     seam = find_seam(base, donor)
@@ -127,7 +131,7 @@ def may_revive(base: Log | None, donor: Log, cut: int) -> bool:
 
 
 def _is_safe_substitute(base_chunk: Chunk | None, donor_chunk: Chunk) -> bool:
-    """Tell whether the base's chunk can stand in for the donor's: it covers the same range, and has no erased event."""
+    """Tell whether a backup's chunk can stand in for the log's: it covers the same range, and has no erased event."""
     if base_chunk is None or (base_chunk.start, base_chunk.end) != (donor_chunk.start, donor_chunk.end):
         return False
     if not donor_chunk.is_rewritten or base_chunk is donor_chunk:

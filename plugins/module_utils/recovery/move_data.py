@@ -95,6 +95,7 @@ class Mover:
     """
 
     def __init__(self, was: data.Place, shall: data.Place, others: t.Mapping[str, str] | None = None) -> None:
+        """Prepare to move a node's log and index from the directories ``was`` to the directories ``shall``."""
         self._was, self._shall, self._others = was, shall, others
         moved_directories = [
             MovedDirectory(Path(was.db), Path(shall.db)),

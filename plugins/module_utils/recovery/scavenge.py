@@ -37,6 +37,7 @@ class Machine:
     """The machine of the node. Windows has a subclass. ``params``: the arguments of es_scavenge."""
 
     def __init__(self, params: t.Mapping[str, t.Any]) -> None:
+        """Keep the arguments of the module es_scavenge, which name the node and its directories."""
         self._params = params
         self.stops = job_lock.Exclusive(params["cluster"], REFUSED)
 

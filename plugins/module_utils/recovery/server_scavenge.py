@@ -70,6 +70,7 @@ class NodeFiles:
     """The directories of a node on this machine. Windows has a subclass."""
 
     def __init__(self, data: Path, index: Path, log: Path) -> None:
+        """Keep the directories of a node's chunks, of its index and of its text logs."""
         self.data, self.index, self.log = data, index, log
 
     def measure_logs(self) -> dict[Path, int]:
@@ -134,6 +135,7 @@ class Scavenge:
     """The scavenge of one node. ``notes``: for the operator."""
 
     def __init__(self, node: Target, admin: Admin, files: NodeFiles) -> None:
+        """Prepare to scavenge one node through its HTTP API. No request is sent yet."""
         self._traits = server_traits.traits(admin.version)
         self._node, self._admin, self._files = node, admin, files
         self._log_sizes: dict[Path, int] = {}  # before the run

@@ -44,7 +44,10 @@ def verify_files(node: Params, rate: int, *, check: bool) -> dict[str, t.Any]:
 
 
 def take_samples(node: Params) -> dict[str, t.Any]:
-    """Take the samples of the log that the comparison wants. The epochs show whether it was truncated since."""
+    """Compute the digests of parts of the log that the controller has asked for, to compare them between nodes.
+
+    The epochs in the result show whether the log was truncated meanwhile.
+    """
     db, index = _locate_db_and_index(node)
     samples = log_samples.take_samples(db, node["wanted"])
     lineage = log_samples.read_lineage(survey(db, index, has_archive=True))
@@ -67,7 +70,7 @@ def store_differences(node: Params) -> dict[str, t.Any]:
 
 
 def run(params: Params, *, check: bool) -> dict[str, t.Any]:
-    """Return the result of the module es_verify."""
+    """Do one step of playbook verify_data on this host's nodes, and return the result of the module es_verify."""
     steps: dict[str, t.Callable[[Params], dict[str, t.Any]]] = {
         "scan": lambda node: verify_files(node, params["rate"], check=check),
         "sample": take_samples,

@@ -38,6 +38,7 @@ class Reader:
     """Reads files past the page cache, at most ``rate`` MiB a second; 0 means no limit."""
 
     def __init__(self, rate: int = 0) -> None:
+        """Prepare to read files without filling the page cache, at most ``rate`` MiB a second; 0 means no limit."""
         if rate < 0:
             raise ConfigError(f"expected MiB per second, or 0 for no limit, got {rate}", where="rate limit")
         self._rate, self._due = rate * MIB, time.monotonic()

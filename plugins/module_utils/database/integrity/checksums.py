@@ -13,6 +13,7 @@ class Md5Check:
     """Verifies a complete chunk or an index table of ``size`` bytes, as its blocks pass."""
 
     def __init__(self, size: int) -> None:
+        """Begin to compute the MD5 of a chunk or an index table of ``size`` bytes, to compare with the stored one."""
         self._md5 = hashlib.md5(usedforsecurity=False)
         self._left = max(0, size - MD5_BYTES)
         self.stored = b""

@@ -50,7 +50,9 @@ class Node:
         return [*self.found.chunks, *filter(None, [self.found.active])]
 
     def request_digest(self, file: Chunk, length: int) -> int:
-        """Ask for the digest of the first ``length`` bytes of a chunk's records, or for LAYOUT of which it has.
+        """Ask this node for the digest of the first ``length`` bytes of a chunk's records, to compare it with a peer's.
+
+        With the length LAYOUT, the digest covers only which records the chunk has.
 
         Adds the request to ``wanted``. Returns the digest once the node has computed it, and UNKNOWN until then.
         """
@@ -139,7 +141,9 @@ class Comparison:
                 self._compared_bytes[copy] = max(self._compared_bytes[copy], length)
 
     def _rate_credibility(self, copy: _Copy) -> tuple[bool, int, bool]:
-        """Rate a copy: best if it matches no corrupt one, then by how many agree, then if it was never reported.
+        """Rate how likely a node's copy of a file is the right one, as a sort key.
+
+        The best matches no corrupt copy, then has the most nodes that agree, and then was never reported.
 
         Replication gives corruption a valid checksum and a majority, so numbers come second.
         """

@@ -149,7 +149,7 @@ def _select_unchanged(db: Path, stored: Record) -> dict[str, Fault]:
 
 
 def _blame_scavenged_copies(db: Path, gone: t.Sequence[str]) -> dict[str, Fault]:
-    """Return a fault for each file that a scavenge has made from one of the corrupt chunk files that are ``gone``."""
+    """Return a fault for each chunk that a scavenge has written from a corrupt one, which is ``gone`` now."""
     faults, newest = {}, DataDirectory(db).list_newest()
     for number in map(chunk_files.parse_number, gone):
         first = max((first for first in newest if first <= number), default=None)

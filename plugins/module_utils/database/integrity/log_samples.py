@@ -70,12 +70,15 @@ def find_comparable_end(one: Lineage, other: Lineage) -> int:
 
 
 def name_sample(file: chunk_files.Chunk, length: int) -> str:
-    """Name the digest of the first bytes of a chunk's records, or with ``LAYOUT`` of which records it has."""
+    """Return the key under which a node is asked for a digest of a chunk: its file name and a length.
+
+    The digest covers that many bytes of records, or with ``LAYOUT`` only which records the chunk has.
+    """
     return f"{file.name}:{length}"
 
 
 def take_samples(db: Path, wanted: t.Iterable[str]) -> dict[str, int]:
-    """Compute the digests that ``name_sample`` has named. Those of a file that is gone or unreadable are left out."""
+    """Compute the requested digests of a node's chunks. Those of a file that is gone or unreadable are left out."""
     samples = {}
     with meter.step("comparing with the other nodes", read_only=True):
         for sample in wanted:
@@ -90,7 +93,7 @@ def take_samples(db: Path, wanted: t.Iterable[str]) -> dict[str, int]:
 
 
 def _digest_layout(db: Path, name: str) -> int:
-    """Digest what may differ between healthy nodes: which records a scavenge has left, and which are redacted."""
+    """Compute a digest of which records a chunk has, and which are redacted. Healthy nodes can differ in that."""
     file, digest = chunk_files.describe(db / name), 0
     for record in tail.read_records(db, file):
         meter.advance(record.length)

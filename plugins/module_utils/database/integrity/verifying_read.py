@@ -54,6 +54,7 @@ class Checksums:
     """
 
     def __init__(self, length: int, stored: ServerChecksum, crc_range: range = range(0), crc_before: int = 0) -> None:
+        """Begin to check the first ``length`` bytes of a file. ``stored`` says where the server has put its MD5."""
         self.length, self._stored, self._crc_range = length, stored, crc_range
         self._md5, self._map = Md5Check(length), bytearray()
         self.crc32, self.done = crc_before, 0

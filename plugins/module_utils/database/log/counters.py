@@ -28,11 +28,12 @@ class Tally:
     """
 
     def __init__(self) -> None:
+        """Begin with no names counted, and no bytes."""
         self._amounts: dict[bytes, int] = {}
         self._name_bytes = self.missed = 0
 
     def add(self, amounts: t.Mapping[bytes, int]) -> None:
-        """Add to each name its amount: ``bytes << EVENT_BITS | events``."""
+        """Add events and bytes to the sum of each name, packed into one number: ``bytes << EVENT_BITS | events``."""
         sums = {name: amounts[name] + self._amounts[name] for name in amounts.keys() & self._amounts.keys()}
         self._amounts.update(amounts)
         self._amounts.update(sums)
@@ -53,6 +54,7 @@ class Distinct:
     """The number of different names. Beyond MOST_HASHES it counts a sample of them, and is right within 2 %."""
 
     def __init__(self) -> None:
+        """Begin an exact count of different names, with none seen yet."""
         self._hashes: set[int] = set()
         self._mask = 0
 

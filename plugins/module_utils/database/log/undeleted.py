@@ -145,7 +145,7 @@ def _read_metadata(log: Log, start: int, end: int) -> t.Iterator[tuple[bytes, Re
 
 
 def _list_losing(log: Log, point: Record, relaxed: t.Mapping[bytes, _Relaxation]) -> list[bytes]:
-    """List the streams of which the log still has an event that was hidden at the point, and is visible now."""
+    """List the streams that a scavenge would rob of an event: one that was hidden at its point, but is visible now."""
     undecided, newest = set(relaxed), log.find_previous(log.end) or point
     last_numbers: dict[bytes, int] = {}
     for low, high in log.list_ranges_back(point.position):
@@ -165,7 +165,10 @@ def _list_losing(log: Log, point: Record, relaxed: t.Mapping[bytes, _Relaxation]
 
 
 def _hides(limits: Limits, number: int, newer: int, age: int) -> bool:
-    """Tell whether limits hide the event with this number and age, which has so many ``newer`` ones in its stream."""
+    """Tell whether a stream's metadata ($tb, $maxCount, $maxAge) hide an event of this number and age.
+
+    ``newer``: the number of later events in the stream.
+    """
     is_old = 0 < limits.get("$maxAge", 0) * SECOND < age
     return is_old or number < limits.get(TRUNCATE_BEFORE, 0) or 0 < limits.get("$maxCount", 0) <= newer
 

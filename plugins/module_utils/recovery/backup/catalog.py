@@ -17,7 +17,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 
 
 def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = None) -> list[dict[str, t.Any]]:
-    """Return the backups as es_backup_info does. ``last_sent``: the only copy that release 2.0 has noted."""
+    """List the backups of a store with their sizes and status, as the module es_backup_info returns them.
+
+    ``last_sent``: the only off-site copy that release 2.0 has recorded.
+    """
     if backups.path.exists():
         os.listdir(backups.path)  # PermissionError, where a search would find nothing
     described = []

@@ -51,7 +51,10 @@ def receive(backups: store.Store, name: str, command: str) -> backup_manifest.Ba
 
 
 def receive_with(backups: store.Store, name: str, fill: t.Callable[[Path], None], where: str) -> backup_manifest.Backup:
-    """Do the work of ``receive``. ``fill`` puts the backup into an empty directory; ``where`` names its source."""
+    """Let ``fill`` download a backup into an empty directory, verify it, and add it to the backups of this host.
+
+    ``where`` names the source in errors.
+    """
     require_name(name)
     mounts.require_mounted(str(backups.path))
     backups.create()

@@ -27,6 +27,7 @@ class Partial:
     """The unfinished backup of a node. ``files``: those that were copied, and that the node still has unchanged."""
 
     def __init__(self, backups: Store, node: str, data_dirs: t.Mapping[str, Path]) -> None:
+        """Locate the directory of a node's unfinished backup, from which an interrupted copy resumes."""
         self._backups, self._data_dirs = backups, data_dirs
         self.path = backups.path / f"{UNFINISHED}copy-{node.replace('/', '-')}"
         self.files = self._read_journal()

@@ -64,7 +64,7 @@ def apply(backups: Store, keep: int, made: str) -> Outcome:
 
 
 def _is_copy_as_intact(other: ListedBackup, backup: ListedBackup) -> bool:
-    """Tell whether ``other`` is a copy of a node that is intact, or corrupt only in files where ``backup`` is too."""
+    """Tell whether ``other`` is an ordinary backup of a node, with no corrupt file that is intact in ``backup``."""
     if other.cut_of:
         return False
     if not other.status.failed:

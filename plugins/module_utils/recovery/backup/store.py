@@ -98,7 +98,7 @@ class ListedBackup:
 
     @functools.cached_property
     def status(self) -> Status:
-        """The status at its first use. It takes several file lookups, which most listings do not need."""
+        """Whether the backup was verified, has failed a check or was sent off-site. Read only at its first use."""
         return self.read_status()
 
     @property
@@ -153,7 +153,7 @@ def sort_entries(backups: t.Collection[ListedBackup]) -> list[ListedBackup]:
     numbered = [backup for backup in backups if backup.sequence]
 
     def make_sort_key(backup: ListedBackup) -> tuple[int, bool, int, str]:
-        """Order by the backup's own number, or else right after the numbered backup that it follows."""
+        """Return a backup's sequence number as a sort key. One without a number follows the backup before it."""
         if backup.sequence:
             return backup.sequence, False, backup.position, backup.time
         earlier = [other for other in numbered if other.time < backup.time <= present]
@@ -269,12 +269,15 @@ class Store:
         return None
 
     def note(self, name: str, kind: str, text: str = "") -> None:
-        """Record that a backup is due, sent, verified, failed or extra (``kind``). The time of the note says when."""
+        """Write a small state file, or note, which says that a backup is due, sent, verified, failed or extra.
+
+        ``kind`` is one of those. The modification time of the file says when it happened.
+        """
         self.disk.make_directories(self.path / NOTES)
         self.disk.write(self._locate_note(name, kind), text.encode())
 
     def noted(self, name: str, kind: str) -> float | None:
-        """Return the Unix time of a backup's note of this kind, such as FAILED; None if it has none."""
+        """Return the Unix time at which a backup was marked with this ``kind``, such as FAILED; None if it was not."""
         try:
             return self._locate_note(name, kind).stat().st_mtime
         except FileNotFoundError:
@@ -293,12 +296,12 @@ class Store:
         )
 
     def forget(self, name: str, *kinds: str) -> None:
-        """Delete the notes of these kinds about a backup, by default all. The backup itself stays."""
+        """Delete the state files that mark a backup as sent, failed and so on: these ``kinds``, or else all."""
         notes = [self._locate_note(name, kind) for kind in kinds or KINDS]
         self.disk.remove_notes(self.path / NOTES, [path.name for path in notes if path.exists()])
 
     def _locate_note(self, name: str, kind: str) -> Path:
-        """Return the path ``.notes/NAME.KIND``."""
+        """Return the path ``.notes/NAME.KIND`` of the state file that marks a backup as sent, failed and so on."""
         return self.path / NOTES / f"{name}.{kind}"
 
     def damaged_files(self, name: str) -> list[str]:

@@ -21,7 +21,7 @@ WHOLE_CHUNK_PATIENCE, _MIB = 15, 2**20
 
 
 def list_stragglers(cluster: ClusterView, roles: Roles, position: int) -> list[str]:
-    """Say what is missing until all these nodes have the leader's epoch, and its log up to a position."""
+    """Describe each of these nodes that still lacks its role, the leader's epoch, or the log up to ``position``."""
     if not cluster.has_quorum:
         return ["no leader has a majority"]
     lacks = []

@@ -78,12 +78,12 @@ def _plan_common_part(source: sources.Source, kept: candidates.CutFacts) -> blue
 
 
 def list_interrupted(data_dirs: DataDirectories) -> list[exchange.Exchange]:
-    """List the unfinished rewinds of a node that ``undo`` would empty."""
+    """List the interrupted attempts to give a returning node its old log back, whose files may be deleted."""
     return list(filter(_is_safe_to_empty, _list_rewinds(data_dirs)))
 
 
 def undo(data_dirs: DataDirectories) -> None:
-    """Delete the files of an unfinished rewind, unless the node has replicated since, and delete its journal."""
+    """Delete the files that an interrupted ``rewind`` has given a node, unless the node has replicated since."""
     for found in _list_rewinds(data_dirs):
         if _is_safe_to_empty(found):
             if found.journal.coming:
@@ -93,7 +93,7 @@ def undo(data_dirs: DataDirectories) -> None:
 
 
 def _list_rewinds(data_dirs: DataDirectories) -> list[exchange.Exchange]:
-    """List the exchanges of a node's data that a rewind has begun and whose journal is still there."""
+    """List the staging directories of unfinished attempts to give a returning node the start of its old log."""
     return [found for found in exchange.find_all(data_dirs) if found.journal.purpose == PURPOSE]
 
 

@@ -147,7 +147,10 @@ def require_space(db: str, size: int) -> None:
 
 
 def _find_old_site_aside(db: str, newest: str, kept: CutFacts) -> str:
-    """Return the directory with the old site's log if later copies of the leader's log hide it, and else ``newest``."""
+    """Return the name of the set-aside directory with the log that a node had before the failover.
+
+    Newer directories can hold mere copies of the new leader's log. If in doubt, return ``newest``.
+    """
     for name in (newest, *_list_asides(db)):
         if not _has_followed_promotion(Path(db, name), kept):
             return name if _diverged_before_promotion(Path(db, name), kept) is False else newest
@@ -155,7 +158,10 @@ def _find_old_site_aside(db: str, newest: str, kept: CutFacts) -> str:
 
 
 def _has_followed_promotion(directory: Path, kept: CutFacts) -> bool:
-    """Tell whether a log has followed the leader's beyond the promotion, and has no history of its own."""
+    """Tell whether the log in a directory is a mere copy of the promoted leader's log, which ``kept`` describes.
+
+    It is if its last epoch is one that the leader began at or after the promotion.
+    """
     with contextlib.suppress(FormatError, OSError):  # an unreadable log may be the old site's
         if kept["fork"] is not None:
             last = Log(directory, salvage=True).epochs[-1:]
@@ -164,7 +170,7 @@ def _has_followed_promotion(directory: Path, kept: CutFacts) -> bool:
 
 
 def _diverged_before_promotion(aside: Path, kept: CutFacts) -> bool | None:
-    """Tell whether a set-aside log had left the log ``kept`` before that was promoted; None if that is not known."""
+    """Tell whether a set-aside log parts from the leader's log ``kept`` before the promotion; None if unknown."""
     with contextlib.suppress(FormatError, OSError):  # the caller then goes by the names of the directories
         if kept["fork"] is not None:
             log = Log(aside)

@@ -65,7 +65,7 @@ class Node:
 
     @property
     def process_votes(self) -> bool:
-        """True if it runs as a voter, or may: only its answer tells with which file a process was started."""
+        """Whether the node's running process is a voter, or may be one. Its configuration may have changed since."""
         return self.runs and self.state not in members.READ_ONLY
 
     @property

@@ -76,7 +76,9 @@ def list_returned(sites: Sites) -> list[Node]:
 
 
 def _is_aside_older(node: Node, promotion: History) -> bool:
-    """Tell whether old data were replaced before a promotion. For unreadable logs, the order of the names tells.
+    """Tell whether a node's data were set aside before this promotion, and so by an earlier operation.
+
+    If the set-aside log is unreadable, the time in its name decides.
 
     A promotion is named after all old data of its nodes, and the data of a returning node after that promotion.
     """
@@ -85,7 +87,7 @@ def _is_aside_older(node: Node, promotion: History) -> bool:
 
 
 def is_only_marked(node: Node) -> bool:
-    """Tell whether a promotion has marked the log of a node, and nothing was written to it since."""
+    """Tell whether a promotion has written its history marker to a node, but the log has not grown since."""
     fork = node.history.promoted_at
     return fork is not None and node.log["end"] <= fork and not node.is_leader
 

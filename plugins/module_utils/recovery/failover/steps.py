@@ -69,7 +69,10 @@ def list_promoted(sites: Sites) -> list[Node]:
 
 
 def list_rewound(sites: Sites, request: Request) -> list[Node]:
-    """List the returning nodes that keep the beginning of their log. Corrupt ones and those in start_empty do not."""
+    """List the returning nodes that keep the part of their log which the leader has too, instead of copying it.
+
+    Corrupt ones and those in start_empty do not.
+    """
     best = sites.best
     if not best or not best.log["kept"] or not best.history.is_known:
         return []
@@ -93,7 +96,7 @@ def _choose_first_majority(sites: Sites, request: Request) -> list[Node]:
 
 
 def plan_fork(sites: Sites, now: int) -> Fork | None:
-    """Return the new history and proposal for the logs after a full stop; None if an earlier run has set them.
+    """Return the history name and the epoch proposal that a failover writes to the stopped nodes; None if done.
 
     That shows in the roles of the configuration files, which are written after all markers.
     """

@@ -288,7 +288,7 @@ def _find_last_epoch(log: Log) -> records.Epoch:
 
 
 def _contains(chunk: Chunk, text: bytes) -> bool:
-    """Tell whether a chunk file has these bytes, which is much faster than parsing its records."""
+    """Tell whether these bytes occur anywhere in a chunk file. That is much faster than parsing its records."""
     carried = b""
     for block in read_blocks(chunk.path, 0, chunk.size):
         if text in block or text in carried + block[: len(text)]:

@@ -307,7 +307,7 @@ def _copy_chunk(intact: IntactLog, chunk: Chunk, target: Path) -> disk.File:
 
 
 def _list_checkpoints(intact: IntactLog) -> dict[str, int]:
-    """Return the checkpoints of the backup by file name. Only a copy that has proposal.chk gives one."""
+    """Return the checkpoint values for the new backup by file name; proposal.chk only if the imported copy has it."""
     end, epoch = intact.log.end, intact.epoch
     positions = {
         data_directory.WRITER: end,

@@ -124,6 +124,7 @@ class RoleReader:
     """Asks a node for its role, which needs no credentials, and says in the journal why it has none."""
 
     def __init__(self, cluster: Settings, name: str) -> None:
+        """Prepare to ask the node of this name whether it leads or follows."""
         self._cluster = cluster
         self._node = next(each for each in query.read_endpoints(cluster["endpoints"], names=True) if each.name == name)
         self._access: sweep.Access | None = None
@@ -164,6 +165,7 @@ class Uploader:
         *,
         is_behind: bool = False,
     ) -> None:
+        """Prepare the continuous upload of the log in ``db``. The repository is not opened yet."""
         self._db, self._ask, self._open_repository, self._start_backup = db, ask, open_repository, start_backup
         self._session: _Session | None = None
         self._backup_due_at, self._round_at = 0.0, -math.inf
@@ -327,6 +329,7 @@ class _Review:
     """Reads the repository in a thread, so that a leader can go on uploading. ``sent_meanwhile``: what it may miss."""
 
     def __init__(self, open_repository: t.Callable[[], storage.Repository], database: str) -> None:
+        """Begin to list a database's backups and segments in the repository, in a background thread."""
         self.sent_meanwhile: list[Segment] = []
         self._result: concurrent.futures.Future[_Reading] = concurrent.futures.Future()
         threading.Thread(target=self._read, args=(open_repository, database), daemon=True).start()
@@ -355,6 +358,7 @@ class _Session:
     """What an uploader keeps while its node leads in one term. ``is_empty``: no client is known to have written."""
 
     def __init__(self, reading: _Reading, db: Path, term: Term) -> None:
+        """Set up the uploads for one term in which the node leads, from a listing of the repository."""
         self.repository, self.term, self.is_empty = reading.repository, term, emptiness.is_empty(db)
         self.shipper, self.sender = Shipper(db, reading.holdings), Sender(reading.repository.rclone)
         self.review: _Review | None = None

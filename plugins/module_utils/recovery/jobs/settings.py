@@ -138,7 +138,7 @@ def build_settings(
 
 
 def _build_verify_settings(plan: Plan, variables: Variables) -> dict[str, t.Any]:
-    """Return the settings for verification that differ from the defaults, so that other clusters' files stay."""
+    """Return only the verification settings that differ from the defaults, so that existing files do not change."""
     found: dict[str, t.Any] = {}
     if str(variables.get("eventstore_scavenge_verify")).lower() in _NO:
         found["verify"] = False

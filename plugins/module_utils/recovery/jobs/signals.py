@@ -39,6 +39,7 @@ class Beacon:
     """The signals of the machine that makes the backup. ``peers``: the nodes of the machines that wait for it."""
 
     def __init__(self, peers: t.Sequence[Endpoint], trust: ssl.SSLContext | None) -> None:
+        """Prepare to tell the other hosts, by connecting to their nodes, that this one is making the backup."""
         self._peers, self._trust = peers, trust
         self._held: dict[Endpoint, socket.socket] = {}
         self._renewed = -RENEW_S

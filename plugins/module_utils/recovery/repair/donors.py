@@ -59,7 +59,7 @@ def is_same_checksum(one: str, other: str) -> bool:
 
 
 def is_same_index_file(own: IndexFile, other: IndexFile) -> bool:
-    """Tell whether a peer has the same table, or the filter of the same table. Each node names its tables itself."""
+    """Tell whether a peer's index table or Bloom filter is the counterpart of the node's, whatever its name."""
     return own.is_filter == other.is_filter and is_same_checksum(own.md5, other.md5)
 
 
@@ -78,7 +78,9 @@ def get_shape(file: Chunk) -> Shape:
 
 
 def list_distrusted(copies: t.Sequence[Copy]) -> set[tuple[int, int]]:
-    """List the number and the digest of each chunk that fails its checksum, or did until it was repaired.
+    """List the chunks that no node's copy may equal: those that fail their checksum, or did until a repair.
+
+    Each is given by its number and the digest of its records.
 
     A chunk with the same records is corrupt too, even if replication has given it a valid checksum.
     """

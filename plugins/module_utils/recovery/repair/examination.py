@@ -161,7 +161,7 @@ def _read_from_both_ends(db: Path, file: Chunk, written: int) -> t.Iterator[Reco
 
 
 def offer_node(peer: Copy, own: Copy, *, compares: bool) -> Copy:
-    """Verify the peer's copies of the files that are corrupt in ``own``, and return the peer with the results.
+    """Verify a peer's copies of the node's corrupt files, and return the peer as a possible source for the repair.
 
     ``compares``: also verify its copies of all intact files that the node has read, to compare their contents.
     """
@@ -219,7 +219,10 @@ def _verify_chunks(peer: Copy, own: Copy, numbers: t.AbstractSet[int]) -> None:
 
 
 def _is_original_of(db: Path, file: Chunk, corrupt: Chunk) -> bool:
-    """Tell whether an intact chunk is what the corrupt one was: given that one's GUID, it has the MD5 stated there."""
+    """Tell whether an intact chunk has exactly the content that the corrupt one had before the damage.
+
+    It has if its MD5, computed with the corrupt chunk's GUID, is the one in the corrupt chunk's footer.
+    """
     if donors.is_same_checksum(file.md5, corrupt.md5):
         return True
     if file.size != corrupt.size or file.guid == corrupt.guid:

@@ -265,13 +265,16 @@ def _require_intact_leader(peers: t.Iterable[Copy], request: Request, cut: int) 
 
 
 def _list_active_digests(own: Copy, peers: t.Iterable[Copy]) -> list[int]:
-    """List the peers' digests of the range of the node's active chunk, except where a log may have diverged."""
+    """List the peers' digests of the records that the node has in its active chunk, to compare them with its own.
+
+    Peers whose log may have diverged are left out.
+    """
     comparable = (peer for peer in peers if not donors.may_have_diverged(own, peer, own.files.tail.end))
     return [peer.active_digest for peer in comparable if peer.active_digest != UNKNOWN]
 
 
 def _find_safety(own: Copy, peers: t.Sequence[Copy], request: Request, cut: int) -> Safety | None:
-    """Return why the node's log may be cut at a position, which discards all after it; None if it may not be."""
+    """Return what makes it safe to cut the node's log at ``cut``: a quorum, a peer, or consent; else None."""
     tail, intact = own.files.tail, [peer for peer in peers if _is_intact_from(peer, cut)]
     if request.leaders and set(request.leaders) <= {peer.label for peer in intact}:
         return Safety.QUORUM

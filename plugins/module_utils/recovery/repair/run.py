@@ -340,11 +340,11 @@ class RepairRun:
         return [cluster.master.name] if cluster.master.name in left else left
 
     def _run_on_node(self, step: str, progress: Progress, **more: object) -> Result:
-        """Run a step of ``task.py`` on the host of the node under repair."""
+        """Run one step of the repair, such as examining or replacing files, on the host of the corrupt node."""
         return self._run_module(self._request.host, step, {**progress.node, **more})
 
     def _run_module(self, host: str, step: str, request: t.Mapping[str, object]) -> Result:
-        """Run a step of ``task.py`` on a host; raise ModuleFailed if it fails."""
+        """Run one step of the repair on any host, as an Ansible module; raise ModuleFailed if it fails."""
         return self._hosts.run(host, MODULE, {"step": step, "node": self._request.node, "request": json.dumps(request)})
 
     def _show(self, lines: t.Iterable[str]) -> None:

@@ -109,7 +109,7 @@ def run(step: str, request: Request, *, check: bool) -> Result:
 
 
 def _execute_plan(step: str, request: Request, *, check: bool) -> Result:
-    """Do one of the steps that follow the plan on the node's host.
+    """Carry out one step of a confirmed repair plan on the host of the corrupt node.
 
     plan: check the space, and create the staging directories. stage: verify the files that have arrived there.
     apply: exchange them for those of the stopped node.

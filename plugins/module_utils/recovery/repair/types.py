@@ -135,12 +135,12 @@ class Step(t.NamedTuple):
 
     @property
     def planned(self) -> str:
-        """The line for the operator before the repair."""
+        """The line that tells the operator beforehand what this step of the repair will do."""
         return f"{self.finding.sentence}: {self._format(_PLANNED)}"
 
     @property
     def done(self) -> str:
-        """The line for the operator after the repair."""
+        """The line that tells the operator afterwards what this step of the repair has done."""
         return f"{self.finding.file or self.finding.text}: {self._format(_DONE)}"
 
     def _format(self, sentences: t.Mapping[Action, str]) -> str:
@@ -179,7 +179,7 @@ class Plan:
 
     @property
     def fixed(self) -> list[str]:
-        """The names of the files that it repairs."""
+        """The names of the files that this plan repairs."""
         return sorted({step.finding.file for step in self.steps} | {file.name for file in self.replaced})
 
     def list_outcome(self, originals: t.Sequence[str]) -> list[str]:

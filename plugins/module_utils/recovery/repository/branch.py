@@ -53,7 +53,7 @@ class Branch:
     """The epochs of one log, which are one branch of the tree that the repository has."""
 
     def __init__(self, log: Log) -> None:
-        """Read the epochs; raise FormatError if the log lacks its first."""
+        """Divide a node's log into its epochs, for the upload of segments; FormatError if it lacks the first one."""
         if not log.epochs or log.epochs[0].position:
             raise refuse_log("does not begin with an epoch", log.directory)
         self.log = log
@@ -63,7 +63,10 @@ class Branch:
         self._by_id = {span.epoch.id: span for span in self.spans}
 
     def _find_start(self, epoch: Epoch) -> int:
-        """Return the position of an epoch, or if it did not fit into the chunk before, the end of the records there."""
+        """Return where the segments of an epoch begin: normally at the epoch's record.
+
+        If that record did not fit into the previous chunk, they begin after the last record of that chunk.
+        """
         chunk = self.log.find_chunk(epoch.position - 1)
         if not chunk or chunk.end != epoch.position or chunk.is_scavenged:
             return epoch.position
@@ -71,15 +74,15 @@ class Branch:
         return last.end if last and last.stream != SCAVENGE_POINTS else epoch.position
 
     def find_span(self, position: int) -> Span:
-        """Return the epoch to which the segment from a position on belongs."""
+        """Return the epoch, with its range of positions, that contains this position of the log."""
         return self.spans[max(0, bisect.bisect_right(self._starts, position) - 1)]
 
     def find_epoch_span(self, epoch_id: str) -> Span | None:
-        """Return the span of an epoch; None if the epoch is of another branch."""
+        """Return the range of positions of the epoch with this ID; None if this log does not have the epoch."""
         return self._by_id.get(epoch_id)
 
     def has(self, epoch_id: str, end: int) -> bool:
-        """Tell whether this log contains another one, which goes up to ``end`` in this epoch."""
+        """Tell whether this log begins with all of another log, which ends at ``end`` in the epoch with this ID."""
         span = self._by_id.get(epoch_id)
         return span is not None and end <= span.end
 

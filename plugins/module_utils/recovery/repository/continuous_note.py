@@ -18,7 +18,7 @@ NAME = f"{NOTES}uploaded"
 
 
 def read_time(data: str | Path) -> float | None:
-    """Return the time of the note; None if the node has no continuous backup."""
+    """Return the time before which all of the node's events are uploaded; None without a continuous backup."""
     try:
         return Path(data, NAME).lstat().st_mtime
     except (FileNotFoundError, NotADirectoryError):
@@ -26,18 +26,18 @@ def read_time(data: str | Path) -> float | None:
 
 
 def create_if_missing(data: Path) -> None:
-    """Begin to count from now, unless the node has a note."""
+    """Create the state file from which the age of the last upload is measured, with the present time."""
     if read_time(data) is None:
         state_files.write_job_note(data, NAME, "", time.time())
 
 
 def renew(data: Path, when: float) -> None:
-    """Record that nothing which was committed before a time would be lost."""
+    """Record that the repository has all events that were committed before this time."""
     os.utime(data / NAME, (when, when), follow_symlinks=False)
 
 
 def remove(data: str) -> None:
-    """Delete the note of a node that no longer has a continuous backup, which ends its metric."""
+    """Delete the time of the last upload when a node has no continuous backup any more, which ends its metric."""
     Path(data, NAME).unlink(missing_ok=True)
 
 

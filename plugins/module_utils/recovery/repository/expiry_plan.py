@@ -45,7 +45,7 @@ class Plan(t.NamedTuple):
 
 
 def measure_ages(backups: t.Sequence[StoredBackup]) -> list[int]:
-    """Return how long before the last upload each backup was made at least, in ticks.
+    """Return the age of each backup at the time of the last upload, in ticks. If in doubt, the age is too low.
 
     The age is the sum of the intervals between the later backups. No interval counts for more than the usual one, or a
     day. One that is many times as long counts for nothing, because it looks the same as a jump of the clock.
@@ -103,7 +103,7 @@ def _list_without_imports(backups: t.Iterable[StoredBackup]) -> list[StoredBacku
 
 
 def _tell_encrypted_databases_apart(backups: t.Iterable[StoredBackup]) -> list[StoredBackup]:
-    """Return the backups, with the name of its first backup as the ID of each new database that shows none.
+    """Return the backups with a substitute database ID for the encrypted ones: the name of the database's first.
 
     An encrypted log hides its ID. A log that has become shorter without a restore is the only sign of a new database.
     """
@@ -155,7 +155,9 @@ def _list_segments_before(
 
 
 def list_needless_copies(inventory: Inventory) -> set[str]:
-    """Return the copies that may be deleted unless an upload runs: none if a manifest is unknown, or there is none.
+    """Return the stored files that no remaining backup needs; none if a manifest is unreadable, or there is none.
+
+    They may be deleted only while no upload runs.
 
     These are the copies that no backup needs, and the damaged, incomplete or condemned ones of a content that has an
     intact copy besides. A second intact copy stays, because the first may have damage that nobody has found yet.

@@ -39,7 +39,9 @@ class Leave(t.NamedTuple):
 
 
 def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: bool) -> dict[str, t.Any]:
-    """Return the result of es_repository. Its ``needs`` asks the caller for rclone, or for leave to begin a repository.
+    """Store the repository's settings on this host and test its access; return the result of es_repository.
+
+    The key ``needs`` asks the caller to install rclone, or for permission to create the repository.
 
     An outage only causes a warning if the host has these settings already, so that it cannot block other work.
     """
@@ -63,7 +65,10 @@ def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: b
 def _try_repository(
     wanted: Settings, cluster: str, leave: Leave, *, is_stored: bool, check: bool
 ) -> dict[str, t.Any] | None:
-    """Return the repository's ID and any warning, or in an outage only a warning; None if it has yet to be begun."""
+    """Test the access to the repository, and return its ID and any warning; None if it does not exist yet.
+
+    If the storage is only out of reach, return just a warning.
+    """
     try:
         return _prove_usable(wanted, cluster, creates=leave.creates, check=check)
     except storage.NoRepository:

@@ -62,11 +62,11 @@ class Inventory:
         self.backups.append(StoredBackup(backup, found.epoch_id, found.epoch_number, tuple(needs)))
 
     def list_intact_copies(self, sha256: str) -> list[Copy]:
-        """Return the copies of a needed content that are complete and have failed no check."""
+        """Return the stored files with this content that are complete and have failed no check."""
         return [copy for copy in self.copies.get(sha256, ()) if copy.size == self.sizes[sha256] and not copy.is_damaged]
 
     def find_lasting_contents(self) -> set[str]:
-        """Return the needed contents that have an intact copy which no expiry is about to delete."""
+        """Return the SHA-256 of each file of a backup that is stored intact, and that no expiry is about to delete."""
         lasting = set()
         for sha256 in self.sizes:
             if any(copy.path not in self.condemned for copy in self.list_intact_copies(sha256)):
@@ -75,7 +75,7 @@ class Inventory:
 
 
 def read_inventory(repository: Repository) -> Inventory:
-    """Look at a repository; raise StorageError if a listing fails.
+    """List the backups of a repository, the files that they need and those that are stored; StorageError on failure.
 
     The order matters while other hosts are at work. An upload stores its copies before its manifest, and an expiry
     deletes its copies before its note, so the copies are listed last.

@@ -17,12 +17,15 @@ _MAGIC, _ADDED_BYTES = b"RCLONE\0\0", 48
 
 
 def _format(repository_id: str) -> bytes:
-    """Return the content of a marker."""
+    """Return the content of the file that identifies a repository: its format and its ID."""
     return json.dumps({"format": layout.FORMAT, "id": repository_id}).encode() + b"\n"
 
 
 def write_new(files: Rclone) -> str:
-    """Begin a repository, and its bucket if there is none. Return its ID. This overwrites a torn marker."""
+    """Create a repository by writing the file that identifies it, and return its ID.
+
+    This creates a missing bucket, and overwrites what an interrupted attempt has left of that file.
+    """
     repository_id = layout.make_run_id()
     with contextlib.suppress(StorageError):  # a key may lack that right, and the write reports any other failure
         files.run("mkdir", "--s3-no-check-bucket=false", f"{files.location}/")

@@ -58,6 +58,7 @@ class Rclone:
     """
 
     def __init__(self, settings: Settings, cluster: str) -> None:
+        """Prepare to reach the repository of a cluster through the program rclone. No process is started yet."""
         self.settings, self.cluster = settings, cluster
         separator = "" if settings.location.endswith((":", "/")) else "/"
         self.location = f"{settings.location}{separator}{cluster}"

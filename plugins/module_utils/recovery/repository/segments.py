@@ -57,7 +57,7 @@ class Segment(t.NamedTuple):
 
     @property
     def fork(self) -> int:
-        """For the first segment of an epoch: up to where the previous epoch counts."""
+        """The position at which the log leaves the previous epoch. Valid only in an epoch's first segment."""
         return min(self.start, self.epoch_position)
 
     def with_new_path(self) -> Segment:
@@ -85,7 +85,7 @@ def list_segments(repository: Repository, database: str = "") -> list[Segment]:
 
 
 def find_tip(segments: t.Iterable[Segment]) -> Segment | None:
-    """Return the last segment of the current branch of one database.
+    """Return the last segment of a database's current log, as opposed to logs that a restore has abandoned.
 
     That is the branch of the last restore or promotion, whose epoch numbers can be lower than those that it replaced.
     """
@@ -120,7 +120,7 @@ def find_chain(position: int, epoch_id: str, segments: t.Sequence[Segment], tip:
 
 
 def _follow_to_gap(position: int, epoch_id: str, by_epoch: t.Mapping[str, list[Segment]]) -> list[Segment]:
-    """Return the segments after a backup when a whole epoch is missing. At a fork, take the newer branch."""
+    """Return the segments that continue a backup up to a missing epoch. Where logs diverge, follow the newer one."""
     later: list[Segment] = []
     current, lowest = epoch_id, position
     firsts = [same[0] for same in by_epoch.values()]

@@ -39,6 +39,7 @@ class Sender:
     """
 
     def __init__(self, rclone: Rclone) -> None:
+        """Prepare to upload segments through one long-running rclone process, which the first upload starts."""
         self._rclone, self._port, self._password = rclone, 0, ""
         self._running = contextlib.ExitStack()
 

@@ -69,7 +69,7 @@ class Shipper:
     """
 
     def __init__(self, db: Path, holdings: Holdings) -> None:
-        """Find out where to go on, from what the repository has of this database."""
+        """Find the position from which to upload the log in ``db``, given what the repository already has."""
         self._db, self._cache = db, Cache()
         branch = self._read_branch()
         database = self._database = branch.spans[0].epoch.id
@@ -98,7 +98,10 @@ class Shipper:
         return Branch(log)
 
     def _rank_history(self, branch: Branch, tip: Segment | None) -> int:
-        """Return the time that ranks this branch against the others, and note it if another one ranks higher."""
+        """Return the time at which this log's history began. Each segment stores it, so that restores find the newest.
+
+        Set ``defect`` if the repository has a later history or epoch, whose last segment is ``tip``.
+        """
         began = self._history.began
         if not self._history.is_known:
             began = max((each.history_began for each in self._stored), default=0)
@@ -153,7 +156,7 @@ class Shipper:
         return None
 
     def _pack(self, branch: Branch, piece: Piece) -> Upload:
-        """Give a piece of the log its name and its stored form."""
+        """Turn a piece of the log into a segment to upload: its path in the repository, and its bytes."""
         span = branch.find_span(self.position)
         content = piece.content._replace(history=self._history.name, version=self._version).to_bytes()
         segment = Segment(
@@ -172,7 +175,7 @@ class Shipper:
         return Upload(segment.with_new_path(), content)
 
     def confirm(self, upload: Upload) -> None:
-        """Go on after a segment that the repository now has."""
+        """Advance the upload position past a segment that the repository now has."""
         self.position = upload.segment.end
 
 

@@ -59,6 +59,7 @@ class Upload:
     """
 
     def __init__(self, repository: Repository, node: str) -> None:
+        """Prepare an upload of the files of the node ``HOST/NAME`` to a repository. Nothing is sent yet."""
         self._repository, self._rclone, self._node = repository, repository.rclone, node
         self._run_id = layout.make_run_id()
         # The node's name is in that of the note, so that its next upload can delete the note of a killed one.
@@ -71,7 +72,7 @@ class Upload:
         self._queued_bytes = self._last_sequence = self.sent_bytes = 0
 
     def announce(self) -> None:
-        """Tell expiries that this upload runs, and then find out which content it can rely on."""
+        """Write a note that keeps an expiry from deleting files during this upload, and list those already stored."""
         for found in self._repository.read_manifests():
             if not isinstance(found, Unreadable):
                 self._last_sequence = max(self._last_sequence, found.backup.sequence)

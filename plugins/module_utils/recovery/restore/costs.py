@@ -99,7 +99,10 @@ def list_full_index_disks(costs: t.Collection[Cost]) -> list[DiskUse]:
 
 
 def count_beyond_reserve(needed: int, unwritten: int) -> int:
-    """Return the bytes that new files need besides the reserve, which includes the room in one active chunk."""
+    """Return the bytes that new files need on a disk, on top of the reserve that must stay free anyway.
+
+    The reserve includes the room in one active chunk.
+    """
     return needed - min(unwritten, RESERVE_BYTES // 2)
 
 
@@ -132,7 +135,10 @@ def suggest_deleting_index(cluster: str) -> Remedy:
 
 
 def report_full_disks(host: str, for_files: t.Iterable[DiskUse], for_rebuild: t.Iterable[DiskUse]) -> list[Problem]:
-    """Return one problem for each disk that is too small. That of the rebuild wins: it includes the files."""
+    """Return one problem for each disk that is too small for the new files or for rebuilding the index.
+
+    If both apply, that of the rebuild is returned, as it includes the files.
+    """
     problems = {}
     for use in for_files:
         problems[use["device"]] = _report_no_space_for_files(host, use)

@@ -69,7 +69,7 @@ def compare(params: Params) -> Result:
 
 
 def list_applied(params: Params) -> Result:
-    """List the deletions among the events that come back after position ``shared``, if this machine has them."""
+    """Describe the stream deletions that a restore brings back after position ``shared``, if this host has its log."""
     sources = list_sources(_open_store(params), params["data"])
     return {"changed": False, "lines": losses.format_applied(params["shared"], params["offer"]["kept"], sources)}
 

@@ -34,7 +34,7 @@ if t.TYPE_CHECKING:
 
 
 def derive(backups: store.Store, new: backup_manifest.Backup, offer: Offer, sources: t.Iterable[Source]) -> bool:
-    """Make the backup ``new``, which ends at an offer's cut, unless the store has it. Return whether it was made.
+    """Make a backup ``new`` whose log ends at the restore point, unless the store has it; return whether it was made.
 
     An earlier backup of that name is deleted and made again if it is marked as failed.
     """
@@ -73,7 +73,7 @@ def _describe_cut(new: backup_manifest.Backup, offer: Offer, base: Source | None
 
 
 def _write_blueprint(wanted: Blueprint, new: backup_manifest.Backup, donor: Source) -> None:
-    """Create the files of a blueprint in the directory of a new backup, and list them in its manifest."""
+    """Create the planned files in the directory of a new backup, and list them in its manifest."""
     new.version, new.epoch = wanted.version, wanted.checkpoints[data_directory.EPOCH]
     if donor.kind != BACKUP:
         copies = (piece for piece in wanted.pieces.values() if not piece.is_from_backup)
@@ -112,7 +112,7 @@ def _copy_chunk(piece: Piece, target: Path) -> disk.File:
 
 
 def _write_checkpoint(target: Path, position: int, donor: Source) -> disk.File:
-    """Write a checkpoint file with the owner of the donor's, under whose account the backup is verified."""
+    """Write a checkpoint of the new backup with the same owner as the source's, so that a trial node can read it."""
     content = checkpoints.encode(position)
     disk.copy_file(donor.directory / data_directory.WRITER, target, 0)
     with open(target, "r+b") as stream:

@@ -29,6 +29,7 @@ class Check:
     """Verifies the bytes of a file for a restore as they pass: by the server's MD5, the backup's CRC, and their end."""
 
     def __init__(self, piece: Piece) -> None:
+        """Begin to verify the bytes of one file of a restore against the checksums that ``piece`` states."""
         self._piece, self._tail = piece, b""
         stored = ServerChecksum.locate(os.path.basename(piece.path), has_checksum=piece.has_md5)
         self._checksums = Checksums(piece.used, stored, range(0 if piece.crc32 == NO_CRC else piece.used))

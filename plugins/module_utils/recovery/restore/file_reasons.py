@@ -25,7 +25,7 @@ class _Fate(enum.Enum):
     CHUNK = "copies", "the node has no chunk with the same records, or only one that is known to be corrupt"
 
     def __init__(self, decision: str, reason: str) -> None:
-        """Name the two parts of a line."""
+        """Store the words with which -v says what a restore does with a kind of file, and why."""
         self.decision, self.reason = decision, reason
 
 

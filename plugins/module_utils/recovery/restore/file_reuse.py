@@ -192,7 +192,7 @@ class _OwnChunks(t.NamedTuple):
 
 
 def _keep_own_scavenged_chunks(live: _Database, blueprint: Blueprint, corrupt: t.Container[int]) -> _OwnChunks | None:
-    """Let a node that needs a peer only for its corrupt chunks keep the others as it has scavenged them itself.
+    """Let a node keep its own scavenged chunks in place of a peer's, if it needs the peer only for corrupt chunks.
 
     Return None if that is unsafe. The peer's files must be scavenged like those that they replace: a mix could have a
     deleted stream's events from one log, and lack its tombstone as the other does.
@@ -219,7 +219,7 @@ def _keep_own_scavenged_chunks(live: _Database, blueprint: Blueprint, corrupt: t
 
 
 def _list_common_ranges(log: Log, blueprint: Blueprint) -> t.Iterator[_Range]:
-    """Split a log into the shortest ranges that are whole files in the blueprint too. Nodes merge differently."""
+    """Pair the node's chunk files with the source's files that cover the same range: nodes merge chunks differently."""
     keys_by_start, own = _map_chunk_starts(blueprint, log), []
     for chunk in log.chunks:
         if chunk.start >= blueprint.position:
@@ -232,7 +232,7 @@ def _list_common_ranges(log: Log, blueprint: Blueprint) -> t.Iterator[_Range]:
 
 
 def _map_chunk_starts(blueprint: Blueprint, log: Log) -> dict[int, str]:
-    """Map the position at which each chunk of a blueprint begins to its key. ``log`` gives the size of a chunk."""
+    """Map the log position at which each chunk to restore begins to its file. ``log`` gives the size of a chunk."""
     keys_by_start = {}
     for key in blueprint.pieces:
         name = FileKey.parse(key).name
@@ -244,7 +244,7 @@ def _map_chunk_starts(blueprint: Blueprint, log: Log) -> dict[int, str]:
 def _choose_own_index(
     databases: t.Iterable[_Database], blueprint: Blueprint, *, verify: bool
 ) -> index_rewind.Rewind | None:
-    """Choose the node's index that leaves the least to rebuild, and plan its rewind; None to take the blueprint's."""
+    """Choose the node's index that leaves the least to rebuild, and plan how to cut it; None to use the source's."""
     if verify and blueprint.indexed:  # only a backup has checksums of Bloom filters
         return None
     for database in sorted(databases, key=_get_usable_index_end, reverse=True):

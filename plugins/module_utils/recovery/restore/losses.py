@@ -52,7 +52,7 @@ def _may_have_record(log: Log, start: int, end: int) -> bool:
 
 
 def measure(directory: Path, kept: CutFacts, *, most: int | None = None) -> Loss:
-    """Count the events that a restore to ``kept`` would drop from the log in a directory. Changes nothing.
+    """Count the events that a restore would drop from the log in a directory. ``kept`` describes the restored log.
 
     ``most``: how many bytes to read at most. An unreadable log gives an unknown loss, and does not prevent a restore.
     """
@@ -135,7 +135,7 @@ def format_loss(loss: Loss, kept: CutFacts) -> list[str]:
 
 
 def format_applied(shared: int, kept: CutFacts, sources: t.Iterable[Source]) -> list[str]:
-    """Return the lines about the deletions among the events that come back, if one of the ``sources`` has these."""
+    """Return the lines that list the stream deletions which a restore brings back, if a source here has them."""
     if shared >= kept["end"]:
         return []
     title = "Deletions applied again"

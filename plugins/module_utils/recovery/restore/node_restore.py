@@ -118,7 +118,7 @@ class Target(t.NamedTuple):
 
 
 def open_target(given: t.Mapping[str, t.Any]) -> Target:
-    """Return the node of this machine that the arguments of es_restore name."""
+    """Return the node to restore and this host's backups, from the arguments of the module es_restore."""
     params = {**given, "index": given["index"] or os.path.join(given["data"], node_copy.INDEX)}
     return Target(params, store.Store(params["path"], params["cluster"]["name"]), LocalNode(params))
 
@@ -265,7 +265,9 @@ def _explain_no_room(target: Target, size: int) -> str:
 
 
 def _run_playbook_step(target: Target, *, check: bool) -> dict[str, t.Any]:
-    """Do what the option delta asks: replace the data with the staged files, delete those, or measure or stage them.
+    """Do one step of playbook restore on a node: measure or stage the new files, put them in place, or delete them.
+
+    The option delta says which.
 
     It can also ask which chunks of this host's blueprint a scavenge has replaced.
 
@@ -304,7 +306,7 @@ def _run_playbook_step(target: Target, *, check: bool) -> dict[str, t.Any]:
 
 
 def _make_stager(target: Target, wanted: blueprint.Blueprint) -> staged_files.Stager:
-    """Return what stages a blueprint for the node: from the repository, or from the files of a host."""
+    """Return the object that copies the files to restore beside the node's data, from the repository or from a host."""
     delta = target.params["delta"]
     if wanted.stored:
         return stored_files.RepositoryStager(target.data_dirs, wanted, delta["repository"])

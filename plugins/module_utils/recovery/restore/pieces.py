@@ -46,7 +46,10 @@ class Piece(t.NamedTuple):
 
     @property
     def likeness(self) -> Likeness:
-        """What all nodes' copies of a file have in common. Before 24.6 each writes its own chunk header and footer."""
+        """The size, header fields and samples that all nodes' copies of this file share, to find a matching one.
+
+        Before 24.6, each node writes its own chunk header and footer.
+        """
         return Likeness(self.size, self.head[: 2 * _RANGE_BYTES], self.middle)
 
     @property

@@ -27,7 +27,10 @@ _SINCE = "all events written since"
 
 
 def name_target(backup: str, point: points.Point | None) -> str:
-    """Name what the operator has asked for. Two points of one backup are two restores, two spellings of one are not."""
+    """Return the text that identifies a restore's backup and point, to recognise the same request in a later run.
+
+    Two points of one backup are two restores, but two spellings of one point are not.
+    """
     if point is None:
         return backup
     if point.aside:
@@ -40,7 +43,10 @@ def name_target(backup: str, point: points.Point | None) -> str:
 
 
 def name_point(backup: str, until: str) -> str:
-    """Name a backup and a restore_until that is still text, as ``name_target`` does. Invalid text stays as typed."""
+    """Return the text that identifies a restore's backup and point, given restore_until as it was typed.
+
+    Invalid text stays as typed.
+    """
     try:
         return name_target(backup, points.parse_point(until, where="restore_until") if until else None)
     except ConfigError:  # the step that looks for the point says what is wrong with it

@@ -80,7 +80,10 @@ def _find_unscavenged_ranges(log: Log, sources: t.Sequence[Source]) -> dict[int 
         return ranges
 
     def add(previous: Record | None, end: int | None) -> None:
-        """Add the part from the record after ``previous`` up to ``end``, unless a longer one has that end."""
+        """Record that the log can be cut from after the record ``previous`` up to ``end``.
+
+        Of two ranges with the same end, the longer one is kept.
+        """
         if previous:
             ranges[end] = min(previous.time, ranges.get(end, previous.time))
 
@@ -98,7 +101,10 @@ def _begins_with_record(log: Log, start: int) -> bool:
 
 
 def _list_holes(source: Source, sources: t.Sequence[Source]) -> list[_Hole]:
-    """List the times between the last record that a restore or a promotion has kept and the first election after it."""
+    """List the periods that this log cannot restore, because a restore or a promotion has dropped their events.
+
+    Each lasts from the last record that was kept to the first election after it.
+    """
     holes = []
     epochs = [Stamp(epoch.position, epoch.time) for epoch in source.log.epochs]
     for history in {other.history for other in sources}:

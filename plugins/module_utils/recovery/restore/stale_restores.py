@@ -44,7 +44,10 @@ def check_repetition(nodes: Seen, target: str) -> Problem | None:
 
 
 def _list_doubtful(nodes: Seen) -> list[RestoreName]:
-    """List the restores that are recorded as unfinished, but may have ended. None has while a node is held."""
+    """List the restores that are still recorded as unfinished, although the cluster may have run on since.
+
+    The list is empty while a node is held down, because the restore has then certainly not ended.
+    """
     noted = [node for node in nodes.values() if node.get("restore")]
     if any(node.get("hold") for node in nodes.values()) or not all(
         node.get("restore_may_have_ended") for node in noted

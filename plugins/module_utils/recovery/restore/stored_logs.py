@@ -81,7 +81,10 @@ class StoredLog(t.NamedTuple):
 
 
 def list_newest_logs(backups: t.Sequence[Manifest], listed: t.Sequence[Segment]) -> list[StoredLog]:
-    """List the newest log of each database, first of the last one backed up or restored. ``backups``: oldest first."""
+    """List the longest restorable log of each database in the repository. ``backups``: the oldest first.
+
+    The database that was backed up or restored last comes first.
+    """
     by_database: dict[str, list[Manifest]] = {}
     for manifest in _list_usable(backups):
         by_database.setdefault(manifest.backup.database, []).append(manifest)
@@ -148,7 +151,7 @@ def suggest_log(log: StoredLog) -> Remedy:
 
 
 def follow_name(name: LogName, manifest: Manifest, own: t.Sequence[Segment]) -> StoredLog:
-    """Return the log that a name means; raise ServiceError if segments of it are missing."""
+    """Return the backup and the segments that a backup_name stands for; raise ServiceError if segments are missing."""
     position = manifest.backup.position
     for tip in own:
         if tip.epoch_id.startswith(name.epoch) and tip.start < name.end <= tip.end and position < name.end:

@@ -61,7 +61,10 @@ def _find_replaced_log(db: Path, sources: t.Iterable[Source], history: str) -> s
 
 
 def find(reviews: t.Mapping[str, Review]) -> Undo:
-    """Return the value of restore_until that brings back the longest of the replaced logs. ``reviews``: by host."""
+    """Return the value of restore_until that undoes a restore, or why there is none. ``reviews``: by host.
+
+    It names the longest of the logs that the restore has replaced.
+    """
     surveys = {host: found["survey"] for host, found in reviews.items()}
     replaced = [log for log in candidates.list_candidates(surveys) if log.name in reviews[log.machine]["replaced"]]
     if not replaced:
