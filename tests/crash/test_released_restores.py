@@ -61,7 +61,8 @@ class Scene:
         releases.write_files(release, code / "ansible_collections/eventstore/cluster", "plugins", "roles", "meta")
         states.mkdir()
         step = 1 if self._disks.is_full else QUICK_STEP
-        command = [sys.executable, "-m", "tests.crash.released_restore", release, root, states, str(step), *point]
+        arguments = [release, str(root), str(states), str(step), *point]
+        command = [sys.executable, "-m", "tests.crash.released_restore", *arguments]
         subprocess.run(command, cwd=releases.ROOT, env={**os.environ, "PYTHONPATH": str(code)}, check=True)
         operations = (states / "operations").read_text().splitlines()
         assert sum("writer.chk" in line and "before-restore-" in line for line in operations) >= len(HOSTS)
