@@ -26,7 +26,7 @@
           | rejectattr('host', 'equalto', ansible_facts.es_gossip.master.host) | map(attribute='host') | first | default('') }}"
       run_once: true
 
-    - name: Check that the cluster can lose the nodes of this machine
+    - name: Check that the cluster can lose the nodes of this host
       ansible.builtin.assert:
         that:
           - conditional_host | length > 0

@@ -35,7 +35,7 @@
         search: "{{ es_internal_ip is undefined and eventstore_int_ip is undefined }}"
       register: adopt_found
 
-    - name: Check that a running node was found on every machine
+    - name: Check that a running node was found on every host
       ansible.builtin.fail:
         msg: "{{ adopt_stopped if adopt_found.stopped else adopt_contained if adopt_containers else adopt_elsewhere if adopt_addresses
           else adopt_unset if adopt_found.elsewhere else adopt_none }}"
@@ -49,7 +49,7 @@
           of this host to the one that belongs to this cluster.
         adopt_unset: No inventory was written. The node of {{ inventory_hostname }} has no address in its options, so it listens on 127.0.0.1 only. Set
           NodeIp and ReplicationIp (before 23.10 ExtIp and IntIp) in its configuration, restart it, then run this again.
-        adopt_none: No inventory was written. No server was found on {{ ansible_play_hosts | join(', ') }}. Check that the servers run on these machines,
+        adopt_none: No inventory was written. No server was found on {{ ansible_play_hosts | join(', ') }}. Check that the servers run on these hosts,
           and that Ansible is root there (ansible_become). A new cluster is deployed with `ansible-playbook eventstore.cluster.site`.
       when: adopt_found.stopped + adopt_found.elsewhere != []
         or ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten == []

@@ -46,7 +46,7 @@
     - name: Check that there was a backup
       eventstore.cluster.es_refuse:
         msg: >-
-          None of these machines has {{ 'backup ' ~ backup_name if backup_name is defined else 'a backup' }} of {{ preflight_plan.cluster_name }} in
+          None of these hosts has {{ 'backup ' ~ backup_name if backup_name is defined else 'a backup' }} of {{ preflight_plan.cluster_name }} in
           eventstore_backup_dir{{ ' or the repository' if eventstore_backup_repository | default('', true) else '' }}.
           {{ 'Without backup_name, the newest is verified.' if backup_name is defined else '' }}
         remedies:

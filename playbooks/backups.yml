@@ -13,7 +13,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
-    - name: Read the backups of each machine
+    - name: Read the backups of each host
       eventstore.cluster.es_backup_info:
         cluster: "{{ preflight_plan.cluster_name }}"
         path: "{{ eventstore_backup_dir | default(omit) }}"
@@ -46,7 +46,7 @@
         table: true
       run_once: true
 
-    - name: Read the time ranges of each machine's logs and backups
+    - name: Read the time ranges of each host's logs and backups
       eventstore.cluster.es_cut:
         step: find_spans
         cluster: "{{ preflight_plan.cluster_name }}"

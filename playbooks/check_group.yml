@@ -30,7 +30,7 @@
         or (preflight_plan.problems | length == 0 and check_lost | length == 0 and not check_command.needs_all)
       tags: always
 
-    - name: Find out which machines are lost
+    - name: Find out which hosts are lost
       when: preflight_plan.problems | length == 0
       tags: always
       vars:
@@ -38,7 +38,7 @@
         # The plan has no node of a machine that leaves. It counts as having one, as that directory stays.
         check_config: "{{ check_machine.nodes | map(attribute='config') | first | default(check_machine.config_dir) }}"
       block:
-        - name: Check that each machine is reachable and has a node
+        - name: Check that each host is reachable and has a node
           eventstore.cluster.es_probe:
             config: "{{ check_config }}"
             directory: "{{ check_machine.config_dir }}"
@@ -48,13 +48,13 @@
           register: check_probe
           diff: false
 
-        - name: Continue if all machines answer
+        - name: Continue if all hosts answer
           ansible.builtin.meta: end_play
           when:
             - check_lost | length == 0
             - ansible_play_hosts | map('extract', hostvars, 'check_probe') | map(attribute='silent', default='') | select | list | length == 0
 
-        - name: Check for running nodes on lost machines
+        - name: Check for running nodes on lost hosts
           eventstore.cluster.es_gossip_facts:
             cluster: "{{ preflight_plan.cluster }}"
           register: check_gossip
@@ -67,7 +67,7 @@
           failed_when: false # the playbook asks again, and reports why it cannot
           run_once: true
 
-        - name: Leave out the lost machines
+        - name: Leave out the lost hosts
           ansible.builtin.set_fact:
             preflight_plan: "{{ preflight_plan | eventstore.cluster.es_lost(hostvars, check_playbook | default(''),
               check_gossip.ansible_facts.es_gossip.members | default([]), ansible_play_hosts_all, declared=check_lost) }}"

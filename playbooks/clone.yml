@@ -86,7 +86,7 @@
         __restore_copy: "{{ hostvars[__clone_host]['__clone_made'].backup if __clone_host else __restore_steps.named or 'none' }}"
       when: not ansible_check_mode
 
-- name: Restore the copy on all machines
+- name: Restore the copy on all hosts
   ansible.builtin.import_playbook: restore.yml
   when: not ansible_check_mode
 
@@ -99,7 +99,7 @@
       ansible.builtin.meta: end_play
       when: ansible_check_mode
 
-    - name: Remove them from the machines, also those of interrupted runs
+    - name: Remove them from the hosts, also those of interrupted runs
       ansible.builtin.import_tasks: tasks/remove_copies.yml
       vars:
         clone_directory: "{{ eventstore_backup_dir | default('/var/backups/eventstore') }}"

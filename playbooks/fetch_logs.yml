@@ -18,7 +18,7 @@
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
       register: status_services
 
-    - name: Collect the logs of each machine
+    - name: Collect the logs of each host
       eventstore.cluster.es_collect:
         path: "{{ support_directory | default(lookup('ansible.builtin.env', 'PWD')) }}"
         since: "{{ logs_since | default(omit) }}"

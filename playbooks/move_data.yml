@@ -55,7 +55,7 @@
       vars:
         quorum_stopping: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('move_found.moves') | map(attribute='inventory_hostname') }}"
 
-- name: Move the data on all machines except the leader
+- name: Move the data on all hosts except the leader
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -71,13 +71,13 @@
       ansible.builtin.meta: end_play
       when: ansible_check_mode
 
-    - name: Move the data of this machine if that is planned
+    - name: Move the data of this host if that is planned
       ansible.builtin.import_role:
         name: eventstore.cluster.rolling
         tasks_from: patch
         rolespec_validate: false # it would be printed for each machine
 
-- name: Move the data of the leader's machine
+- name: Move the data of the leader's host
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false

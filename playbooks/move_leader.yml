@@ -16,7 +16,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
-    - name: Ask the leader to resign, or find the machine to restart
+    - name: Ask the leader to resign, or find the host to restart
       eventstore.cluster.es_master:
         cluster: "{{ preflight_plan.cluster }}"
         user: "{{ eventstore_admin_user | default(omit) }}"
@@ -26,7 +26,7 @@
       register: move_leader_done
       run_once: true
 
-    - name: Restart the leader's machine, up to version 5.x
+    - name: Restart the leader's host, up to version 5.x
       ansible.builtin.include_role:
         name: eventstore.cluster.services
         tasks_from: service

@@ -19,7 +19,7 @@
     preflight_playbook: patch
     services_hold: patch
   tasks:
-    - name: Check the machines
+    - name: Check the hosts
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: machines
@@ -59,7 +59,7 @@
           | map(attribute='inventory_hostname') }}"
         patch_machines: "{{ ansible_play_hosts | map('extract', hostvars) }}"
 
-- name: Update each machine that needs it, the leader's last
+- name: Update each host that needs it, the leader's last
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -69,14 +69,14 @@
     rolling_last_turn: "{{ inventory_hostname == ansible_play_hosts_all | last }}"
   tasks:
     - &turn
-      name: Update this machine if it needs it
+      name: Update this host if it needs it
       ansible.builtin.import_role:
         name: eventstore.cluster.rolling
         tasks_from: update
       vars:
         rolling_patch: "{{ patch_needed }}"
 
-- name: Update a machine whose node has become leader in the meantime
+- name: Update a host whose node has become leader in the meantime
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -85,7 +85,7 @@
     <<: *needed
     rolling_last_turn: true
   tasks:
-    - name: End the play if no machine is left
+    - name: End the play if no host is left
       ansible.builtin.meta: end_play
       when: ansible_play_hosts_all | map('extract', hostvars) | selectattr('services_patched.postponed', 'defined') | length == 0
 

@@ -43,7 +43,7 @@
       when: preflight_plan.hosts[inventory_hostname].platform == 'linux' and not ansible_facts.es_gossip.has_quorum
       register: __recover_files
 
-    - name: Decide which machines are started first
+    - name: Decide which hosts are started first
       ansible.builtin.set_fact:
         recover_order: "{{ ansible_facts.es_gossip | eventstore.cluster.es_recovery(preflight_plan, recover_read, hostvars) }}"
       vars:
@@ -61,7 +61,7 @@
       when: recover_order.problems | length > 0
       run_once: true
 
-    - name: Order the machines by log position
+    - name: Order the hosts by log position
       ansible.builtin.add_host:
         name: "{{ item.1 }}"
         groups: "{{ item.0 }}"

@@ -7,7 +7,7 @@
   vars:
     check_playbook: render
 
-- name: Write the configuration of every machine to a folder on this computer
+- name: Write the configuration of every host to a folder on this computer
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -17,7 +17,7 @@
     render_machine: "{{ render_folder }}/{{ inventory_hostname }}"
     render_manager: "{{ preflight_plan.hosts[inventory_hostname].manager }}"
   tasks:
-    - name: Create the folder of the machine
+    - name: Create the folder of the host
       ansible.builtin.file:
         path: "{{ render_machine }}"
         state: directory

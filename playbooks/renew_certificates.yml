@@ -20,7 +20,7 @@
         name: eventstore.cluster.preflight
         tasks_from: others
 
-    - name: Check the certificates of all machines
+    - name: Check the certificates of all hosts
       ansible.builtin.import_role:
         name: eventstore.cluster.certificates
         tasks_from: check
@@ -33,7 +33,7 @@
       run_once: true
 
     # Without a quorum there is nothing to lose, and nodes whose certificates have expired need new ones at once.
-    - name: Install the CAs on each machine
+    - name: Install the CAs on each host
       ansible.builtin.import_role:
         name: eventstore.cluster.certificates
         tasks_from: lay
@@ -57,7 +57,7 @@
   any_errors_fatal: true
   serial: 1
   tasks:
-    - name: Replace the certificate of this machine
+    - name: Replace the certificate of this host
       ansible.builtin.import_role:
         name: eventstore.cluster.certificates
         tasks_from: lay
@@ -84,7 +84,7 @@
         name: eventstore.cluster.certificates
         tasks_from: lay
 
-    - name: Check that each node serves its certificate, and trusts the CAs of the machine
+    - name: Check that each node serves its certificate, and trusts the CAs of the host
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: service
@@ -105,7 +105,7 @@
     - name: Check that each node serves its certificate
       eventstore.cluster.es_refuse:
         msg: >-
-          {{ renew_others | join(', ') }}: the machine has a new certificate, but its node serves another one. Run this playbook again. If it fails again, read
+          {{ renew_others | join(', ') }}: the host has a new certificate, but its node serves another one. Run this playbook again. If it fails again, read
           the log of the node.
       vars:
         renew_asked: "{{ ansible_facts.es_gossip }}"

@@ -10,7 +10,7 @@
   vars:
     check_playbook: replace
 
-- name: Start the new machine
+- name: Start the new host
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -18,17 +18,17 @@
   vars:
     replace_named: "{{ query('eventstore.cluster.es_option', 'lost', 'replace_lost') | flatten | join(',') }}"
   tasks:
-    - name: Check that the lost machine is named
+    - name: Check that the lost host is named
       eventstore.cluster.es_refuse:
         msg: >-
-          Set the extra variable lost to the name of the lost machine. If that is no longer in the inventory, set it to the address of its node.
+          Set the extra variable lost to the name of the lost host. If that is no longer in the inventory, set it to the address of its node.
         remedies:
           - purpose: To see which node is missing
             commands: [{playbook: status}]
       when: replace_named == ''
       run_once: true
 
-    - name: Start the new machine
+    - name: Start the new host
       ansible.builtin.import_role:
         name: eventstore.cluster.scaling
         tasks_from: main.yml

@@ -21,7 +21,7 @@
   vars:
     preflight_playbook: rolling_upgrade
   tasks:
-    - name: Check the machines
+    - name: Check the hosts
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: machines
@@ -29,32 +29,32 @@
         preflight_other_version: true
         preflight_certificates: true
 
-    - name: Plan the upgrade, install the new version, and start stopped machines
+    - name: Plan the upgrade, install the new version, and start stopped hosts
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
         tasks_from: prepare.yml
 
-- name: Upgrade one machine at a time, the leader last
+- name: Upgrade one host at a time, the leader last
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({}))
     | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   serial: 1
   tasks:
-    - name: Upgrade this machine
+    - name: Upgrade this host
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
         tasks_from: next.yml
       vars:
         upgrade_last_turn: "{{ inventory_hostname == ansible_play_hosts_all | last }}"
 
-- name: Upgrade a machine whose node has become leader in the meantime
+- name: Upgrade a host whose node has become leader in the meantime
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_without_lost(hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   serial: 1
   tasks:
-    - name: Upgrade this machine
+    - name: Upgrade this host
       ansible.builtin.import_role:
         name: eventstore.cluster.upgrade
         tasks_from: rest.yml

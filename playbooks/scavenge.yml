@@ -87,7 +87,7 @@
       when: not lookup('eventstore.cluster.es_option', 'scavenge_stop')
       run_once: true
 
-    - name: Scavenge the nodes of this machine
+    - name: Scavenge the nodes of this host
       eventstore.cluster.es_scavenge: &scavenge
         name: "{{ inventory_hostname }}/{{ item }}"
         state: "{{ 'stopped' if lookup('eventstore.cluster.es_option', 'scavenge_stop') else 'scavenged' }}"
@@ -116,7 +116,7 @@
   serial: 1
   vars: *vars
   tasks:
-    - name: Scavenge the nodes of this machine
+    - name: Scavenge the nodes of this host
       eventstore.cluster.es_scavenge: *scavenge
       loop: *nodes
       when: scavenge_done is skipped and 'stopped' not in scavenge_outcomes

@@ -16,7 +16,7 @@
   vars:
     preflight_playbook: site
   tasks:
-    - name: Check the machines
+    - name: Check the hosts
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: machines

@@ -30,7 +30,7 @@
       problems: "{{ ansible_play_hosts | map('extract', hostvars, ['status_services', 'problems']) | select('defined') | flatten }}"
       healthy: "{{ lookup('eventstore.cluster.es_option', 'status_fail') }}"
   tasks:
-    - name: Inspect the nodes and services of each machine
+    - name: Inspect the nodes and services of each host
       eventstore.cluster.es_servers:
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
         jobs: true

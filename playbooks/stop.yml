@@ -7,7 +7,7 @@
   vars:
     check_playbook: stop
 
-- name: Stop the cluster, or some of its machines
+- name: Stop the cluster, or some of its hosts
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -30,7 +30,7 @@
         name: eventstore.cluster.quorum
         tasks_from: lose
 
-    - name: Stop the services of all machines except the leader's
+    - name: Stop the services of all hosts except the leader's
       ansible.builtin.import_role: &stop
         name: eventstore.cluster.services
         tasks_from: service
@@ -38,7 +38,7 @@
         services_state: stopped
       when: inventory_hostname != stop_last
 
-    - name: Stop the services of the leader's machine
+    - name: Stop the services of the leader's host
       ansible.builtin.import_role: *stop
       vars: *stopped
       when: inventory_hostname == stop_last

@@ -19,7 +19,7 @@
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
       register: status_services
 
-    - name: Collect diagnostics from each machine
+    - name: Collect diagnostics from each host
       eventstore.cluster.es_collect:
         path: "{{ support_directory | default(lookup('ansible.builtin.env', 'PWD')) }}"
         user: "{{ eventstore_admin_user | default(omit) }}"

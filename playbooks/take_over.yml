@@ -11,7 +11,7 @@
   vars:
     check_playbook: take_over
 
-- name: Check and prepare all machines while the nodes run
+- name: Check and prepare all hosts while the nodes run
   hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
   gather_facts: false
   strategy: ansible.builtin.linear
@@ -32,7 +32,7 @@
         ip: "{{ eventstore_int_ip | default(ansible_host | default(inventory_hostname)) }}"
       register: take_over_found
 
-    - name: Collect the state of each machine
+    - name: Collect the state of each host
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: look.yml
@@ -43,7 +43,7 @@
         await_election: true
       run_once: true
 
-    - name: Plan the order of the machines
+    - name: Plan the order of the hosts
       ansible.builtin.set_fact:
         take_over_plan: "{{ preflight_plan | eventstore.cluster.es_take_over(ansible_play_hosts_all, hostvars, ansible_facts.es_gossip,
           changes=take_over_changes | default(''), stop=stop_cluster | default(''), back=take_over_back | default('')) }}"
@@ -79,26 +79,26 @@
         - take_over_back is undefined
         - inventory_hostname in take_over_plan.order
 
-    - name: Write the configuration of this machine
+    - name: Write the configuration of this host
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: files.yml
       when: *prepared
 
-    - name: Order the machines, the leader's last
+    - name: Order the hosts, the leader's last
       ansible.builtin.add_host:
         name: "{{ item }}"
         groups: take_over_turns
       loop: "{{ take_over_plan.order }}"
       changed_when: false
 
-- name: Take over the nodes one machine at a time
+- name: Take over the nodes one host at a time
   hosts: take_over_turns
   gather_facts: false
   strategy: ansible.builtin.linear
   serial: 1
   tasks:
-    - name: Take over this machine
+    - name: Take over this host
       block:
         - name: Switch the node to the other service
           ansible.builtin.import_role:

@@ -95,7 +95,7 @@ with ``kurrentdb_``; alerts and dashboard find both.
    * - ``…_sys_mem_bytes``
      - kind
      - 24.10
-     - Memory of the machine.
+     - Memory of the host.
    * - ``…_gc_pause_duration_max_seconds``
      - range
      - 24.10

@@ -10,11 +10,11 @@ import typing as t
 _AGAIN = "the same command"
 _COMMAND = (
     rf"(?:(?P<again>{_AGAIN} (?:again|without `--limit`(?: and with `[^`]+`)?|with `[^`]+`))"
-    r"|(?:on (?P<machine>this machine|[\w.-]+) )?`(?P<line>[^`]+)`)"
+    r"|(?:on (?P<machine>this host|[\w.-]+) )?`(?P<line>[^`]+)`)"
 )
 _ANY = re.sub(r"\?P<\w+>", "?:", _COMMAND)
 _REMEDY = re.compile(rf"(?:\(discards (?P<discards>[^`]*?)\): )?(?P<commands>{_ANY}(?:, then {_ANY})*)")
-_HERE = "this machine"
+_HERE = "this host"
 # The machines that a problem or a failed task is about.
 _PLACE = re.compile(r"- [a-z-]+: ([\w.-]+(?:, [\w.-]+)*)[:/]|(?:fatal|failed): \[([\w.-]+)\]")
 _PLAYBOOK = "ansible-playbook eventstore.cluster."

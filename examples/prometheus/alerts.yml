@@ -10,7 +10,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            No machine sees a quorum: the cluster acknowledges no writes
+            No host sees a quorum: the cluster acknowledges no writes
           description: Run the playbook eventstore.cluster.status, then follow the troubleshooting guide.
       - alert: EventStoreTwoMasters
         expr: max without (instance) (eventstore_cluster_masters) > 1
@@ -28,20 +28,20 @@ groups:
         annotations:
           summary: >-
             {{ $value }} elections in an hour, each with seconds without acknowledged writes
-          description: Read in the managers' logs why nodes exit, and check the network between the machines.
+          description: Read in the managers' logs why nodes exit, and check the network between the hosts.
       - alert: EventStoreNotWatched
         expr: up{job=~"eventstore(-nodes)?"} == 0
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: Prometheus cannot scrape {{ $labels.instance }}. Without its metrics, other alerts cannot fire
-          description: Check the machine and the service, and the error on the page Targets of Prometheus.
+          description: Check the host and the service, and the error on the page Targets of Prometheus.
       - alert: EventStoreNodeDead
         expr: max without (instance) (eventstore_cluster_node_alive) == 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: No machine sees the node {{ $labels.node }} alive
+          summary: No host sees the node {{ $labels.node }} alive
           description: Read the log of its manager, or of the node.
       - alert: EventStoreNodeMissing
         expr: >-
@@ -60,7 +60,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The node {{ $labels.node }} is {{ $value | humanize1024 }}B behind the leader, and the lag grows
-          description: Check the disk and the network of its machine.
+          description: Check the disk and the network of its host.
       # Each machine gives an upper bound, so the smallest counts. No figure at all is no good news.
       - alert: EventStoreStandbyBehind
         expr: >-
@@ -131,15 +131,15 @@ groups:
           summary: >-
             {{ if gt $value 1e9 }}No backup has ever been sent{{ else }}The last copy was made {{ $value |
             humanizeDuration }} before the last backup{{ end }}
-          description: Read journalctl of the unit that ends with -job-send on the machine with the backups.
+          description: Read journalctl of the unit that ends with -job-send on the host with the backups.
       # Only the leader uploads, so the highest figure counts. The longest interval of uploads is 10 minutes.
       - alert: EventStoreContinuousBackupBehind
         expr: max without (instance, name) (eventstore_machine_backup_loss_seconds) > 60
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: A loss of all machines would cost {{ $value | humanizeDuration }} of writes
-          description: Read journalctl of the unit that ends with -job-continuous on the leader's machine.
+          summary: A loss of all hosts would cost {{ $value | humanizeDuration }} of writes
+          description: Read journalctl of the unit that ends with -job-continuous on the leader's host.
       - alert: EventStoreBackupNotProved
         expr: >-
           time() - (max without (instance, name) (eventstore_machine_last_proof_timestamp_seconds) or 0 * max without
@@ -158,7 +158,7 @@ groups:
         annotations:
           summary: >-
             The job {{ $labels.timer }} on {{ $labels.instance }} fails again and again: {{ $labels.reason }}
-          description: Read journalctl of the unit that ends with -job-{{ $labels.timer }} on this machine.
+          description: Read journalctl of the unit that ends with -job-{{ $labels.timer }} on this host.
       - alert: EventStoreDataCorrupt
         expr: eventstore_machine_corrupt_files > 0
         for: 1m
@@ -224,7 +224,7 @@ groups:
         annotations:
           summary: >-
             {{ $value }} messages wait in {{ $labels.queue }} of {{ $labels.name }} on {{ $labels.instance }}
-          description: Check the disk and the CPU of the machine, and how much clients write.
+          description: Check the disk and the CPU of the host, and how much clients write.
       - alert: EventStoreSlowDisk
         expr: eventstore_writer_mean_flush_seconds > 0.05
         for: 5m
@@ -288,7 +288,7 @@ groups:
           summary: >-
             Messages wait up to {{ $value | humanizeDuration }} in the queue {{ $labels.name }} of {{ $labels.instance
             }}
-          description: Check the disk and the CPU of the machine, and how much clients write.
+          description: Check the disk and the CPU of the host, and how much clients write.
       - alert: EventStoreProjectionStalled
         expr: >-
           ({__name__=~"(eventstore|kurrentdb)_projection_running"} == 1 and

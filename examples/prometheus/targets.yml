@@ -31,7 +31,7 @@
 
     - name: Refuse a cluster without metrics
       ansible.builtin.fail:
-        msg: "No file was written: no machine serves metrics. Set eventstore_exporter_port, and run playbook eventstore.cluster.site"
+        msg: "No file was written: no host serves metrics. Set eventstore_exporter_port, and run playbook eventstore.cluster.site"
       when: targets_entry.targets | length == 0
 
     - name: Write the file

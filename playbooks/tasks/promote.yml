@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For playbook promote. What runs and what the logs have tells where the cluster is, so that an interrupted run goes on there.
-- name: Collect the state of each machine
+- name: Collect the state of each host
   ansible.builtin.import_role:
     name: eventstore.cluster.preflight
     tasks_from: look.yml
@@ -27,7 +27,7 @@
   register: promotion_fence
   run_once: true
 
-- name: Check that this machine can be fenced
+- name: Check that this host can be fenced
   eventstore.cluster.es_fence:
     state: checked
   when: (promotion.stops + promotion.new) | length > 0

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For playbook promote. promotion_aside: the machines whose old data are aside by now.
-- name: Count the events that only this machine has
+- name: Count the events that only this host has
   eventstore.cluster.es_promotion:
     state: compared
     kept: "{{ promotion.kept }}"

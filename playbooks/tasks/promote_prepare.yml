@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For playbook promote. Each task ends on all machines before the next begins: one old node with a new file, beside one that runs, joins the two sites.
-- name: Install the software on new and returning machines
+- name: Install the software on new and returning hosts
   eventstore.cluster.es_machine:
     parts: [software]
   when: inventory_hostname in promotion.returning + promotion.new
@@ -63,7 +63,7 @@
   when: inventory_hostname in promotion.rewound
 
 # A start compares the data of all nodes, as they were seen last.
-- name: Collect the state of each machine again
+- name: Collect the state of each host again
   ansible.builtin.import_role:
     name: eventstore.cluster.preflight
     tasks_from: look.yml

@@ -13,7 +13,7 @@
     - not promotion.is_full_stop # a refusal would prolong the outage
     - inventory_hostname in promotion.returning or (inventory_hostname in promotion.current and not promotion_seen.log.end)
 
-- name: Leave out the lost machines
+- name: Leave out the lost hosts
   ansible.builtin.set_fact:
     promotion_plan: "{{ preflight_plan | combine({'lost': [], 'hosts': promotion_hosts, 'cluster': promotion.cluster,
       'endpoints': promotion.cluster.endpoints}) }}"

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # In a delegated task, inventory_hostname stays that of the play's host, and a login that is made of it would reach that host.
-- name: Resolve the logins of the machines outside of --limit
+- name: Resolve the logins of the hosts outside of --limit
   ansible.builtin.set_fact:
     "{{ item[1] }}": "{{ hostvars[item[0]][item[1]] }}" # noqa: var-naming[no-jinja] -- the names are those of Ansible's connections
   loop: "{{ __restore_others | product(__restore_others | map('extract', hostvars) | map('list') | flatten | unique | select('match', __restore_login)) }}"

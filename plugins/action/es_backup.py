@@ -57,7 +57,7 @@ class ActionModule(ExclusiveAction):
                 made = fetch(result["directory"], os.path.abspath(os.path.expanduser(path)), keep)
             except (EventStoreError, OSError) as error:
                 raise TaskFailure(
-                    f"the backup is in {result['directory']} of the machine, but was not copied to {path}: {error}"
+                    f"the backup is in {result['directory']} of the host, but was not copied to {path}: {error}"
                 ) from None
             show(f"{self._task.args.get('name')}: copied to {made} on the controller")
             result["fetched"] = str(made)

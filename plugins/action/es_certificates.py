@@ -154,7 +154,7 @@ def refuse_second_authority(folder: str, plan: Plan) -> None:
                 "not trust certificates of another CA",
                 where=folder,
                 hint="No CA was made. Run the playbook from the directory that has this folder. Or copy the CA "
-                "certificate from certs/ca of a machine into this folder, and run the playbook again",
+                "certificate from certs/ca of a host into this folder, and run the playbook again",
             )
 
 

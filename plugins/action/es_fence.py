@@ -105,9 +105,7 @@ class ActionModule(HostAction):
         found = fences.require_success(self._ask(certificate=path, password=password))["common_name"]
         if not is_accepted(found, name):
             text = f"expected the common name {name} in {path or 'CertificateFile'}, found {found or 'none'}"
-            hint = (
-                "Nothing was changed. Put such a certificate of the same CA on the machine, and name it in the options"
-            )
+            hint = "Nothing was changed. Put such a certificate of the same CA on the host, and name it in the options"
             fences.refuse([Problem(keeping.LOST, text, hint, self.host)])
 
     def _count_rules(self, addresses: list[str]) -> dict[str, int]:
@@ -174,7 +172,7 @@ class ActionModule(HostAction):
         closed = fences.require_success(self._ask(peers=peers))["closed"] if peers else []
         if closed:
             returning = ", ".join(record.list_outside(looks, fence))
-            remedy = Remedy(f"Open the firewall of the network for {returning}, and for no other lost machine", Again())
+            remedy = Remedy(f"Open the firewall of the network for {returning}, and for no other lost host", Again())
             text = f"cannot connect to {', '.join(closed)}"
             fences.refuse([Problem(keeping.CLOSED, text, "The old nodes are kept stopped now", self.host, [remedy])])
 

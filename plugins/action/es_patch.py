@@ -32,7 +32,7 @@ class ActionModule(HostAction):
         if result.get("unattended_reboot"):
             result.setdefault("warnings", []).append(
                 f"{self.host} reboots automatically after updates, time: {result['unattended_reboot']} "
-                "(unattended-upgrades or dnf-automatic). These reboots ignore the quorum, and machines with the same "
+                "(unattended-upgrades or dnf-automatic). These reboots ignore the quorum, and hosts with the same "
                 "schedule go down together. Set Automatic-Reboot to false, or reboot = never, and run "
                 f"{Playbook('patch')}"
             )

@@ -102,7 +102,7 @@ class ActionModule(HostAction):
         unknown = [name for name in released if name not in self.plan["hosts"]]
         if unknown:
             raise TaskFailure(
-                f"release_hold names {', '.join(unknown)}, but the machines are {', '.join(self.plan['hosts'])}. "
+                f"release_hold names {', '.join(unknown)}, but the hosts are {', '.join(self.plan['hosts'])}. "
                 "Nothing was changed."
             )
         nodes = identity.index_seen_nodes(
@@ -154,7 +154,7 @@ class ActionModule(HostAction):
         given = {name: self.variables.get(name) for name in settings.SCHEDULES.values()}
         for name, schedule in self._templar.template(given).items():
             if schedule:
-                hint = "Remove it for Windows machines"
+                hint = "Remove it for Windows hosts"
                 result["problems"].append(
                     Problem("not-for-windows", f"{name} is set, and Windows has no timers", hint).facts()
                 )

@@ -94,7 +94,7 @@ class ActionModule(HostAction):
             with limit_time(LOOK_S * measure_patience()):
                 answer = self.run_step("es_timers", {"inspect": True})
         except TimeIsUp:
-            answer = {"msg": "the machine did not answer in time"}
+            answer = {"msg": "the host did not answer in time"}
         except (AnsibleError, ValueError) as error:  # status also runs with an inventory that has mistakes
             answer = {"msg": str(error)}
         if "problems" in answer:

@@ -30,7 +30,7 @@ options:
     HOSTVARS = r"""
 options:
   hostvars:
-    description: The variables of all machines, C(hostvars). C(preflight_look) is the result of
+    description: The variables of all hosts, C(hostvars). C(preflight_look) is the result of
       M(eventstore.cluster.es_preflight).
     type: dict
     required: true
@@ -39,12 +39,12 @@ options:
     MACHINES = r"""
 options:
   _input:
-    description: Names of machines.
+    description: Names of hosts.
     type: list
     elements: str
     required: true
   hostvars:
-    description: The variables of all machines, C(hostvars).
+    description: The variables of all hosts, C(hostvars).
     type: dict
     required: true
 """
@@ -75,7 +75,7 @@ options:
     elements: str
     required: true
   hostvars:
-    description: The variables of all machines, C(hostvars). C(preflight_look) is the result of
+    description: The variables of all hosts, C(hostvars). C(preflight_look) is the result of
       M(eventstore.cluster.es_preflight).
     type: dict
     required: true

@@ -69,7 +69,7 @@ options:
     EXCLUSIVE = r"""
 options:
   name:
-    description: The C(name) of the node in O(cluster.endpoints). The module runs on its machine.
+    description: The C(name) of the node in O(cluster.endpoints). The module runs on its host.
     type: str
     required: true
   data:
@@ -103,10 +103,10 @@ options:
             type: str
             required: true
       break_lease:
-        description: Release the lease (restart lock) held by this owner first. The error message shows the owner.
+        description: Release the restart lock held by this owner first. The error message shows the owner.
         type: str
       owner:
-        description: The owner of the lease. Set by the action plugin.
+        description: The owner of the restart lock. Set by the action plugin.
         type: str
 """
 

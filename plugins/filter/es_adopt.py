@@ -23,7 +23,7 @@ name: es_adopt
 version_added: 2.0.0
 short_description: Internal - Make an inventory for a cluster that runs already
 description:
-  - Writes what M(eventstore.cluster.es_servers) found on the machines, registered as C(adopt_found), as an inventory
+  - Writes what M(eventstore.cluster.es_servers) found on the hosts, registered as C(adopt_found), as an inventory
     with which the roles find the cluster unchanged. Comments at the top list what is unknown.
 extends_documentation_fragment: eventstore.cluster.filters.machines
 positional: _input, hostvars, differing, name

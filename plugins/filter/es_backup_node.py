@@ -40,7 +40,7 @@ options:
     type: dict
     required: true
   hosts:
-    description: The machines to choose from.
+    description: The hosts to choose from.
     type: list
     elements: str
     required: true

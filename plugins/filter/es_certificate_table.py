@@ -16,7 +16,7 @@ name: es_certificate_table
 version_added: 2.0.0
 short_description: Internal - Format the certificates of a cluster as a table
 description:
-  - Lists for each machine how many days its certificate is still valid, which names it carries, and which nodes accept
+  - Lists for each host how many days its certificate is still valid, which names it carries, and which nodes accept
     it.
   - Reads the results of M(eventstore.cluster.es_certificates) with the state V(tried), registered as
     C(certificates_result).

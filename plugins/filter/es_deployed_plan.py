@@ -16,7 +16,7 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_deployed_plan
 version_added: 2.3.0
-short_description: Internal - Take the directories, addresses and roles of a plan from the machines
+short_description: Internal - Take the directories, addresses and roles of a plan from the hosts
 description:
   - Lets a playbook start and stop the nodes as they are deployed, while the inventory has changes for later.
 extends_documentation_fragment:

@@ -10,9 +10,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan imp
 DOCUMENTATION = r"""
 name: es_files
 version_added: 1.0.0
-short_description: Internal - List the configuration files of one machine
+short_description: Internal - List the configuration files of one host
 description:
-  - Turns one machine of a plan into the value of O(eventstore.cluster.es_config#module:files).
+  - Turns one host of a plan into the value of O(eventstore.cluster.es_config#module:files).
 positional: _input, suffix, directory
 options:
   _input:
@@ -31,7 +31,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Write all files of the machine, or none
+- name: Write all files of the host, or none
   eventstore.cluster.es_config:
     version: "{{ preflight_plan.version }}"
     files: "{{ preflight_plan.hosts[inventory_hostname] | eventstore.cluster.es_files }}"

@@ -15,7 +15,7 @@ name: es_group_problems
 version_added: 2.0.0
 short_description: Internal - Check the inventory group and the hosts of a play
 description:
-  - Checks that the group exists and has machines, and that C(--limit) leaves at least one of them.
+  - Checks that the group exists and has hosts, and that C(--limit) leaves at least one of them.
 positional: _input, group, hosts
 options:
   _input:
@@ -23,7 +23,7 @@ options:
     type: dict
     required: true
   group:
-    description: The group with the machines of one cluster.
+    description: The group with the hosts of one cluster.
     type: str
     required: true
   hosts:

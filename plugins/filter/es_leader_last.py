@@ -8,14 +8,14 @@ import typing as t
 DOCUMENTATION = r"""
 name: es_leader_last
 version_added: 2.2.0
-short_description: Internal - Order the hosts of a play, the leader's machine last
+short_description: Internal - Order the hosts of a play, the leader's host last
 description:
   - Makes the C(hosts) of a play from the name of a group. The play has the same hosts as with the name alone.
   - Reads the leader from the fact C(es_gossip) of an earlier play. Without it, the order is that of the inventory.
 positional: _input, groups, hostvars
 options:
   _input:
-    description: The group with the machines of one cluster.
+    description: The group with the hosts of one cluster.
     type: str
     required: true
   groups:
@@ -23,7 +23,7 @@ options:
     type: dict
     required: true
   hostvars:
-    description: The variables of all machines, C(hostvars). With C(--list-hosts) and C(--syntax-check) Ansible has
+    description: The variables of all hosts, C(hostvars). With C(--list-hosts) and C(--syntax-check) Ansible has
       none, so give it a default.
     type: dict
     required: true
@@ -35,7 +35,7 @@ hosts: "{{ 'eventstore' | eventstore.cluster.es_leader_last(groups, hostvars | d
 
 RETURN = r"""
 _value:
-  description: Host patterns. The machines without the leader come first, and then the group, which adds the rest.
+  description: Host patterns. The hosts without the leader come first, and then the group, which adds the rest.
   type: list
   elements: str
 """

@@ -16,10 +16,10 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_lost
 version_added: 2.3.0
-short_description: Internal - Add the machines that the operator declares lost to the plan
+short_description: Internal - Add the hosts that the operator declares lost to the plan
 description:
-  - Reads the variable C(lost), and what the machines have answered, registered as C(check_probe).
-  - Refuses unknown names, a lost machine whose node runs or could start, a lost majority, and a machine that is silent
+  - Reads the variable C(lost), and what the hosts have answered, registered as C(check_probe).
+  - Refuses unknown names, a lost host whose node runs or could start, a lost majority, and a host that is silent
     and not declared lost.
 extends_documentation_fragment:
   - eventstore.cluster.filters.planned
@@ -54,7 +54,7 @@ plan: "{{ preflight_plan | eventstore.cluster.es_lost(hostvars, 'start', ansible
 
 RETURN = r"""
 _value:
-  description: The plan with C(lost), the machines to leave out; or with the refusal as its only problem, and
+  description: The plan with C(lost), the hosts to leave out; or with the refusal as its only problem, and
     C(may_pass) if newer gossip can end that.
   type: dict
 """

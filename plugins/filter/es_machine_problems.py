@@ -20,11 +20,11 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_machine_problems
 version_added: 2.0.0
-short_description: Internal - Say why nothing may be changed on the machines of a cluster
+short_description: Internal - Say why nothing may be changed on the hosts of a cluster
 description:
-  - Collects what M(eventstore.cluster.es_preflight) found on the machines, including peers in the play that could not
+  - Collects what M(eventstore.cluster.es_preflight) found on the hosts, including peers in the play that could not
     be reached.
-  - Reports a missing or unknown version if no machine has run one yet.
+  - Reports a missing or unknown version if no host has run one yet.
   - Reports nodes that run another version than planned, or use TLS where the plan does not or the other way round, and
     nodes whose ClusterSize does not allow them to start next to the running ones.
   - Reports nodes without data that could outvote the others, and changed options that all running nodes must get

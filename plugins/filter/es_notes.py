@@ -16,9 +16,9 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_notes
 version_added: 2.0.0
-short_description: Internal - Format advice about machines
+short_description: Internal - Format advice about hosts
 description:
-  - Formats the C(notes) that M(eventstore.cluster.es_preflight) returned for each machine, registered as
+  - Formats the C(notes) that M(eventstore.cluster.es_preflight) returned for each host, registered as
     C(preflight_look). Without that, they are the notes of C(preflight_plan).
 extends_documentation_fragment: eventstore.cluster.filters.machines
 positional: _input, hostvars

@@ -13,9 +13,9 @@ Hosts = t.Sequence[str]
 DOCUMENTATION = r"""
 name: es_outcome
 version_added: 2.0.0
-short_description: Internal - Say on which machines a play succeeded
+short_description: Internal - Say on which hosts a play succeeded
 description:
-  - Names the machines that are done, those that failed or could not be reached, and those that C(--limit) excludes.
+  - Names the hosts that are done, those that failed or could not be reached, and those that C(--limit) excludes.
 extends_documentation_fragment:
   - eventstore.cluster.filters.planned
   - eventstore.cluster.filters.play
@@ -33,7 +33,7 @@ lines: "{{ preflight_plan | eventstore.cluster.es_outcome('stopped', ansible_pla
 
 RETURN = r"""
 _value:
-  description: One line for each of these groups that has a machine.
+  description: One line for each of these groups that has a host.
   type: list
   elements: str
 """

@@ -45,7 +45,7 @@ name: es_plan
 version_added: 1.0.0
 short_description: Plan an Event Store cluster from the inventory
 description:
-  - Turns the C(eventstore_*) variables of all machines of a cluster into a plan, the cluster's desired state, with the
+  - Turns the C(eventstore_*) variables of all hosts of a cluster into a plan, the cluster's desired state, with the
     options, seeds, files, directories and ports of every node and manager. Role P(eventstore.cluster.preflight#role)
     documents the variables.
 extends_documentation_fragment: eventstore.cluster.filters.machines
@@ -61,7 +61,7 @@ options:
     default: ""
     version_added: 2.0.0
   with_leaving:
-    description: Whether to include the nodes of machines with C(eventstore_leaving), so that they can be stopped. The
+    description: Whether to include the nodes of hosts with C(eventstore_leaving), so that they can be stopped. The
       cluster size never counts them.
     type: bool
     default: false
@@ -69,7 +69,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Show the problems of the inventory without a connection to any machine
+- name: Show the problems of the inventory without a connection to any host
   ansible.builtin.debug:
     msg: "{{ (groups['eventstore'] | eventstore.cluster.es_plan(hostvars)).problems }}"
 """

@@ -12,9 +12,9 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import 
 DOCUMENTATION = r"""
 name: es_plan_for
 version_added: 2.1.0
-short_description: Internal - Check that a playbook can run on the platforms of its machines
+short_description: Internal - Check that a playbook can run on the platforms of its hosts
 description:
-  - Adds a problem to the plan if the play has Windows machines, and the playbook does not run on Windows.
+  - Adds a problem to the plan if the play has Windows hosts, and the playbook does not run on Windows.
   - For playbook site, also adds the reasons why the cluster cannot have its continuous backup.
 positional: _input, playbook, hosts, lost
 options:
@@ -32,7 +32,7 @@ options:
     elements: str
     required: true
   lost:
-    description: The machines that are declared lost. Playbook promote goes on although their nodes could not start as
+    description: The hosts that are declared lost. Playbook promote goes on although their nodes could not start as
       planned, since a cluster of one has no replicas.
     type: list
     elements: str

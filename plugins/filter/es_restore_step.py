@@ -17,7 +17,7 @@ name: es_restore_step
 version_added: 2.1.0
 short_description: Internal - Decide whether a restore begins, continues or was done before
 description:
-  - Reads what M(eventstore.cluster.es_preflight) has found on all machines, registered as C(preflight_look).
+  - Reads what M(eventstore.cluster.es_preflight) has found on all hosts, registered as C(preflight_look).
 positional: _input, hostvars, backup
 options:
   _input:

@@ -16,9 +16,9 @@ name: es_roll
 version_added: 2.0.0
 short_description: Internal - Plan a rolling restart
 description:
-  - Says which services still have to be restarted, and which machine comes last because it runs the leader.
+  - Says which services still have to be restarted, and which host comes last because it runs the leader.
   - Reads C(services_results), what M(eventstore.cluster.es_service) returned for each service, and the fact
-    C(es_gossip) from before the first restart. Leaves out machines with a full disk.
+    C(es_gossip) from before the first restart. Leaves out hosts with a full disk.
 extends_documentation_fragment:
   - eventstore.cluster.filters.planned
   - eventstore.cluster.filters.looks
@@ -37,7 +37,7 @@ wanted: "{{ (preflight_plan | eventstore.cluster.es_roll(ansible_play_hosts_all,
 
 RETURN = r"""
 _value:
-  description: C(wanted), the services of each machine that still have to be restarted; C(master), the machine that
+  description: C(wanted), the services of each host that still have to be restarted; C(master), the host that
     comes last; and C(refusal), why nothing may be restarted, or an empty string.
   type: dict
 """

@@ -20,7 +20,7 @@ version_added: 2.0.0
 short_description: Internal - Plan the cluster as it runs before a full stop upgrade
 description:
   - Nodes from 20.6 on use other ports than those of 3.x to 5.x, have no managers, and usually use TLS. Until the first
-    machine is upgraded, the nodes can be reached only with the ports and the protocol of the running version. The same
+    host is upgraded, the nodes can be reached only with the ports and the protocol of the running version. The same
     is true while a cluster switches TLS on or off.
 extends_documentation_fragment:
   - eventstore.cluster.filters.planned

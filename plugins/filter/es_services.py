@@ -10,10 +10,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan imp
 DOCUMENTATION = r"""
 name: es_services
 version_added: 2.0.0
-short_description: Internal - List the services of one machine
+short_description: Internal - List the services of one host
 description:
-  - Turns one machine of a plan into options of M(eventstore.cluster.es_service). A manager is one service and starts
-    the database nodes of its machine. Without a manager, each database node is a service.
+  - Turns one host of a plan into options of M(eventstore.cluster.es_service). A manager is one service and starts
+    the database nodes of its host. Without a manager, each database node is a service.
 options:
   _input:
     description: One of the C(hosts) in the plan from P(eventstore.cluster.es_plan#filter).

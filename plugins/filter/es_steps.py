@@ -39,7 +39,7 @@ options:
   plan:
     description: The plan that P(eventstore.cluster.es_plan#filter) makes with C(with_leaving=true).
   lost:
-    description: The machines or the addresses of nodes that will never return, separated by commas.
+    description: The hosts or the addresses of nodes that will never return, separated by commas.
     type: str
     default: ""
   stop_cluster:
@@ -63,9 +63,9 @@ _value:
       of the database.
     - C(calm), how many seconds must have passed since the last election; C(unchecked), whether the node can be stopped
       only with the name of the cluster.
-    - C(plan) and C(after), the plans of the nodes that run before and after the step; C(left), the machines that leave
+    - C(plan) and C(after), the plans of the nodes that run before and after the step; C(left), the hosts that leave
       and no longer run a node.
-    - C(outdated), the machines that a half-done upgrade has not reached, and C(advice), lines on how to finish it.
+    - C(outdated), the hosts that a half-done upgrade has not reached, and C(advice), lines on how to finish it.
   type: dict
 """
 

@@ -16,7 +16,7 @@ name: es_summary
 version_added: 2.0.0
 short_description: Internal - Summarize a play
 description:
-  - Lists advice about machines, pending restarts, the steps of a rolling restart or upgrade, and the machines on which
+  - Lists advice about hosts, pending restarts, the steps of a rolling restart or upgrade, and the hosts on which
     the play succeeded or failed. Says why the play must fail, if it must.
   - Also reads C(services_results), what M(eventstore.cluster.es_service) returned for each service.
 extends_documentation_fragment:
@@ -26,7 +26,7 @@ extends_documentation_fragment:
 positional: _input, plan, hosts, left, hostvars
 options:
   done:
-    description: What the play has done, such as V(deployed). Without it, the machines are not listed.
+    description: What the play has done, such as V(deployed). Without it, the hosts are not listed.
     type: str
     default: ""
   not_met:

@@ -17,8 +17,8 @@ version_added: 2.1.0
 short_description: Internal - Plan how to take over a cluster from the vendor's package
 description:
   - Compares the running nodes with the plan, and lists all reasons at once why they cannot be taken over.
-  - Puts the machines in order. One that an interrupted run left stopped comes first, the leader's last.
-  - Also reads C(take_over_found), what M(eventstore.cluster.es_servers) returned for each machine.
+  - Puts the hosts in order. One that an interrupted run left stopped comes first, the leader's last.
+  - Also reads C(take_over_found), what M(eventstore.cluster.es_servers) returned for each host.
 extends_documentation_fragment:
   - eventstore.cluster.filters.planned
   - eventstore.cluster.filters.looks
@@ -50,9 +50,9 @@ found: "{{ preflight_plan | eventstore.cluster.es_take_over(ansible_play_hosts_a
 RETURN = r"""
 _value:
   description:
-    - C(problems), as P(eventstore.cluster.es_problems#filter) takes them; C(order), the machines to take over;
+    - C(problems), as P(eventstore.cluster.es_problems#filter) takes them; C(order), the hosts to take over;
       C(lines), what happens to each node.
-    - C(turns), for each machine C(replaces), which maps its new services to those that have run the nodes so far, and
+    - C(turns), for each host C(replaces), which maps its new services to those that have run the nodes so far, and
       C(copy_of), the directory of the program.
   type: dict
 """

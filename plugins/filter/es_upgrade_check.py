@@ -25,14 +25,14 @@ version_added: 2.0.0
 short_description: Internal - Check whether an upgrade may begin
 description:
   - Plans the route to the version of the plan, as P(eventstore.cluster.es_upgrade_plan#filter) does. Says why the first
-    hop may not begin now, because of the cluster, the machines, or what the operator has yet to confirm.
+    hop may not begin now, because of the cluster, the hosts, or what the operator has yet to confirm.
 extends_documentation_fragment:
   - eventstore.cluster.filters
   - eventstore.cluster.filters.looks
 positional: _input, plan, hosts, hostvars
 options:
   hosts:
-    description: The reachable machines, C(ansible_play_hosts).
+    description: The reachable hosts, C(ansible_play_hosts).
   stop_all:
     description: Whether the play stops all nodes.
     type: bool

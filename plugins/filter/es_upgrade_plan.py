@@ -34,13 +34,13 @@ options:
     type: str
     required: true
   stopped:
-    description: The machines whose nodes may be stopped, each with the C(last_versions) from
+    description: The hosts whose nodes may be stopped, each with the C(last_versions) from
       M(eventstore.cluster.es_preflight). Other stopped nodes are assumed to have O(start), or the oldest version of all
       nodes.
     type: dict
     default: {}
   start:
-    description: The version of stopped nodes, if neither their machine nor a running node shows it.
+    description: The version of stopped nodes, if neither their host nor a running node shows it.
     type: str
     default: ""
   shortest:

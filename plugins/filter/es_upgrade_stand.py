@@ -12,10 +12,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade 
 DOCUMENTATION = r"""
 name: es_upgrade_stand
 version_added: 1.0.0
-short_description: Internal - Report the state of each machine in an interrupted upgrade
+short_description: Internal - Report the state of each host in an interrupted upgrade
 description:
   - Deprecated, will be removed in 4.0.0. Use P(eventstore.cluster.es_upgrade_status#filter), which does the same and
-    reads the state of the machines from C(hostvars).
+    reads the state of the hosts from C(hostvars).
 extends_documentation_fragment: eventstore.cluster.filters
 positional: _input, plan, hop, looks, failures
 options:
@@ -24,11 +24,11 @@ options:
     type: dict
     required: true
   looks:
-    description: What M(eventstore.cluster.es_preflight) returned for each reachable machine.
+    description: What M(eventstore.cluster.es_preflight) returned for each reachable host.
     type: dict
     required: true
   failures:
-    description: Why each failed machine has failed.
+    description: Why each failed host has failed.
     type: dict
     required: true
 """

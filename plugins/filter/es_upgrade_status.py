@@ -18,11 +18,11 @@ HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 DOCUMENTATION = r"""
 name: es_upgrade_status
 version_added: 2.0.0
-short_description: Internal - Report the state of each machine in an interrupted upgrade
+short_description: Internal - Report the state of each host in an interrupted upgrade
 description:
-  - Says whether an upgrade can continue. If it cannot, reports which version each machine runs or last ran, which
+  - Says whether an upgrade can continue. If it cannot, reports which version each host runs or last ran, which
     command to run next, and whether the upgrade can be rolled back.
-  - Also reads C(upgrade_failure), why a machine has failed.
+  - Also reads C(upgrade_failure), why a host has failed.
 extends_documentation_fragment:
   - eventstore.cluster.filters
   - eventstore.cluster.filters.looks
@@ -33,7 +33,7 @@ options:
     type: dict
     required: true
   hosts:
-    description: The reachable machines, C(ansible_play_hosts).
+    description: The reachable hosts, C(ansible_play_hosts).
 """
 
 EXAMPLES = r"""
@@ -44,11 +44,11 @@ status: "{{ ansible_facts.es_gossip | eventstore.cluster.es_upgrade_status(prefl
 RETURN = r"""
 _value:
   description:
-    - C(problems), why the upgrade cannot continue, and C(left_out), why it cannot continue with these machines only;
+    - C(problems), why the upgrade cannot continue, and C(left_out), why it cannot continue with these hosts only;
       each is empty if it can.
-    - C(lines), the state of each machine and the next command.
-    - C(running), the nodes that answer with the new version; C(upgrading), the machines of the hop; C(stopped), the
-      machines without a running service; C(first), the machines that start the version before the others; and C(begun),
+    - C(lines), the state of each host and the next command.
+    - C(running), the nodes that answer with the new version; C(upgrading), the hosts of the hop; C(stopped), the
+      hosts without a running service; C(first), the hosts that start the version before the others; and C(begun),
       whether a full stop was interrupted.
   type: dict
 """

@@ -10,17 +10,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.los
 DOCUMENTATION = r"""
 name: es_without_lost
 version_added: 2.3.0
-short_description: Internal - Leave the lost machines out of the hosts of a play
+short_description: Internal - Leave the lost hosts out of a play
 description:
-  - Reads the lost machines from the plan of the first play, C(preflight_plan).
+  - Reads the lost hosts from the plan of the first play, C(preflight_plan).
 positional: _input, hostvars
 options:
   _input:
-    description: The group with the machines of one cluster, or a list of host patterns.
+    description: The group with the hosts of one cluster, or a list of host patterns.
     type: raw
     required: true
   hostvars:
-    description: The variables of all machines, C(hostvars). With C(--list-hosts) and C(--syntax-check) Ansible has
+    description: The variables of all hosts, C(hostvars). With C(--list-hosts) and C(--syntax-check) Ansible has
       none, so give it a default.
     type: dict
     required: true

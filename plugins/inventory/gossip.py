@@ -11,13 +11,13 @@ version_added: 2.0.0
 description:
   - Discovers the members of a cluster from one or more of its servers, then queries all of them. The requests come from
     the controller, over HTTP, or over HTTPS with O(tls).
-  - The controller must reach the HTTP port of the servers, because Ansible has no connection to a machine while it
-    reads an inventory. If only SSH is allowed, list the machines in a file; the playbooks need no other port.
-  - Servers with the same internal IP address are one machine. The host is named after that address, unless an earlier
+  - The controller must reach the HTTP port of the servers, because Ansible has no connection to a host while it
+    reads an inventory. If only SSH is allowed, list the hosts in a file; the playbooks need no other port.
+  - Servers with the same internal IP address are one host. The host is named after that address, unless an earlier
     inventory source has a host with this C(eventstore_int_ip), C(ansible_host) or name, which then gets the variables.
-  - Each machine is in the group O(group) and in a group for each role that its servers have now, such as C(leader),
+  - Each host is in the group O(group) and in a group for each role that its servers have now, such as C(leader),
     C(follower), C(manager) or C(clone). C(master) and C(slave) have the same hosts as C(leader) and C(follower). A
-    machine with a server that does not answer is in C(unreachable).
+    host with a server that does not answer is in C(unreachable).
   - The hosts get the variables C(es_internal_ip), C(es_roles) (the groups of roles), C(es_state), C(es_version) and
     C(es_lag_bytes) of the first database node, and C(es_nodes) and C(es_manager) (entries of C(members) and C(managers)
     as M(eventstore.cluster.es_gossip_facts) returns them). New hosts also get C(ansible_host). The group O(group) gets
@@ -73,7 +73,7 @@ options:
     type: float
     default: 2.0
   group:
-    description: The group of all machines. The playbooks of this collection work on C(eventstore).
+    description: The group of all hosts. The playbooks of this collection work on C(eventstore).
     type: str
     default: eventstore
 """

@@ -11,7 +11,7 @@ version_added: 1.0.0
 description:
   - Packs the manager of this collection into one executable file on the controller. The same version of the collection
     always gives the same bytes, so copying the file again changes nothing.
-  - The file needs Python 3.9 or newer and PyYAML on the machine that runs it.
+  - The file needs Python 3.9 or newer and PyYAML on the host that runs it.
 options: {}
 """
 

@@ -21,7 +21,7 @@ options:
   password:
     description: The password of O(user). Only used over TLS. Without it, the user of the variables is taken.
   stopping:
-    description: The machines whose nodes the play will stop.
+    description: The hosts whose nodes the play will stop.
     type: list
     elements: str
     default: []

@@ -76,7 +76,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Back up this machine's node
+- name: Back up this host's node
   eventstore.cluster.es_backup:
     name: node1/database
     data: /var/lib/eventstore

@@ -10,7 +10,7 @@ module: es_backup_find
 short_description: Internal - Decide which backup is meant, and where it is
 version_added: 2.3.0
 description:
-  - Combines the backups of the machines, of the controller and of other storage. Changes nothing.
+  - Combines the backups of the hosts, of the controller and of other storage. Changes nothing.
   - Reads the plan from the variable C(preflight_plan), and unfinished restores from C(preflight_look).
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -31,7 +31,7 @@ options:
     type: str
     default: ""
   machines:
-    description: The result of M(eventstore.cluster.es_backup_info) for each machine.
+    description: The result of M(eventstore.cluster.es_backup_info) for each host.
     type: dict
     required: true
   away:
@@ -53,7 +53,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Find the newest backup of this machine or the controller
+- name: Find the newest backup of this host or the controller
   eventstore.cluster.es_backup_find:
     source: orders
     backup: latest
@@ -67,12 +67,12 @@ name:
   type: str
   sample: 20261218T201501Z-node1-database
 machines:
-  description: The machines that have it.
+  description: The hosts that have it.
   returned: success
   type: list
   elements: str
 is_away:
-  description: Whether neither a machine nor the controller has it.
+  description: Whether neither a host nor the controller has it.
   returned: success
   type: bool
 problems:

@@ -6,10 +6,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_backup_info
-short_description: Internal - List the backups of a machine, and the results of its scheduled jobs
+short_description: Internal - List the backups of a host, and the results of its scheduled jobs
 version_added: 2.1.0
 description:
-  - Lists the backups of a cluster on this machine, with the times at which each was verified and sent.
+  - Lists the backups of a cluster on this host, with the times at which each was verified and sent.
   - Reads the result of the last run of each job of M(eventstore.cluster.es_timers). Needs no manager and no exporter.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -26,15 +26,15 @@ options:
     type: path
     default: /var/backups/eventstore
   data:
-    description: The C(Db) of the first node of the machine, where the jobs record their results.
+    description: The C(Db) of the first node of the host, where the jobs record their results.
     type: path
   brief:
     description: Reads only O(data), and lists no backups. A share that hangs then does not delay the task. If
-      the machine cannot be read, the task returns no values instead of failing.
+      the host cannot be read, the task returns no values instead of failing.
     type: bool
     default: false
   backup:
-    description: The name of a backup. The task then only says whether the machine has it, in RV(exists).
+    description: The name of a backup. The task then only says whether the host has it, in RV(exists).
     type: str
     version_added: 2.2.0
   command:
@@ -45,7 +45,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: List the backups of this machine
+- name: List the backups of this host
   eventstore.cluster.es_backup_info:
     cluster: orders
     path: /backup
@@ -91,13 +91,13 @@ away:
   elements: str
   version_added: 2.3.0
 exists:
-  description: Whether the machine has the backup of this name.
+  description: Whether the host has the backup of this name.
   returned: with O(backup)
   type: bool
   version_added: 2.2.0
 last:
   description: The C(name) and the C(age) in seconds of the last C(backup), C(sent) copy and C(verified) backup of the
-    machine, if there was one. C(failed) is the backup of the last verification, if that has failed.
+    host, if there was one. C(failed) is the backup of the last verification, if that has failed.
     With continuous backup, the C(age) of C(uploaded) is the time for which the repository may lack events.
   returned: success
   type: dict

@@ -10,12 +10,12 @@ short_description: Internal - Verify a backup by starting a node with it
 version_added: 2.0.0
 description:
   - Compares the checksums of a backup that M(eventstore.cluster.es_backup) made. Then starts the installed node with
-    it, as a cluster of one that only this machine can reach, and stops it again.
+    it, as a cluster of one that only this host can reach, and stops it again.
   - The node must become leader, its log must go as far as that of the backup, and it must have the event that was
     written just before the backup.
   - Changes neither the backup nor the nodes of the cluster and their data. Links the files of the backup, so it needs
-    little space. The machine needs memory for one more node.
-  - Records the result next to the backup. No later backup links a file that was found damaged.
+    little space. The host needs memory for one more node.
+  - Records the result next to the backup. No later backup links a file that was found corrupt.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
   - eventstore.cluster.nodes.alone
@@ -28,7 +28,7 @@ options:
     type: str
     required: true
   backup:
-    description: The name of the backup. By default the newest one on this machine.
+    description: The name of the backup. By default the newest one on this host.
     type: str
   options:
     description: The options of a node of the cluster. The module uses V(Transform), V(EncryptionAtRest) and
@@ -50,7 +50,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Verify the newest backup on this machine
+- name: Verify the newest backup on this host
   eventstore.cluster.es_backup_proof:
     cluster: orders
     executable: /opt/eventstore/4.1.4/eventstored
@@ -59,7 +59,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 backup:
-  description: The name of the backup, empty if the machine has none.
+  description: The name of the backup, empty if the host has none.
   returned: success
   type: str
   sample: 20261218T201501Z-node1-database

@@ -6,12 +6,12 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_backup_receive
-short_description: Internal - Download a backup to a machine with a shell command
+short_description: Internal - Download a backup to a host with a shell command
 version_added: 2.1.0
 description:
-  - Runs a command that copies a backup from the place to which it was sent, unless the machine has that backup.
+  - Runs a command that copies a backup from the place to which it was sent, unless the host has that backup.
   - The backup gets its name only if it is the one that was asked for, and all its files have their checksums.
-    Otherwise the task fails, and nothing stays on the machine.
+    Otherwise the task fails, and nothing stays on the host.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:

@@ -6,18 +6,18 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_certificates
-short_description: Internal - Install the certificates of a node on its machine
+short_description: Internal - Install the certificates of a node on its host
 version_added: 2.0.0
 description:
   - Installs the certificate, the key and the trusted CAs of a node from 20.6 on, all of them or none.
   - Reads the plan from the variable C(preflight_plan), and the files from the directory C(eventstore_certificates) on
     the controller, which has the layout of the vendor's C(es-gencert-cli). C(ansible-vault) can encrypt files and keys.
-  - Checks the certificates of all machines before it changes any of them. Fails if a node would not start with its
+  - Checks the certificates of all hosts before it changes any of them. Fails if a node would not start with its
     certificate, or if the other nodes would reject it. C(--what-if) of the servers finds none of these errors.
-  - Then tries the certificate on all running nodes, from its own machine. Fails if a node accepts the present
+  - Then tries the certificate on all running nodes, from its own host. Fails if a node accepts the present
     certificate but not the new one. In that case, use the playbook C(eventstore.cluster.renew_certificates).
-  - If the controller has C(ca/ca.key), this CA signs a certificate for each machine without files there. The key
-    of the machine is sent to it and never written to a disk of the controller. For Windows, the controller keeps it
+  - If the controller has C(ca/ca.key), this CA signs a certificate for each host without files there. The key
+    of the host is sent to it and never written to a disk of the controller. For Windows, the controller keeps it
     in C(/dev/shm) during the task, or else in its temporary directory.
   - A running node uses new files only after a reload or a restart.
 extends_documentation_fragment:
@@ -29,21 +29,21 @@ attributes:
 options:
   state:
     description:
-      - V(present) installs the certificates on the machine.
-      - V(checked) checks the files on the controller for all machines of the plan. Use it with C(run_once).
-      - V(tried) tries the present certificate of the machine on all running nodes, and changes nothing.
+      - V(present) installs the certificates on the host.
+      - V(checked) checks the files on the controller for all hosts of the plan. Use it with C(run_once).
+      - V(tried) tries the present certificate of the host on all running nodes, and changes nothing.
       - V(authority) creates your own CA on the controller if there is none. Use it with C(run_once), and encrypt
         its key V(ca/ca.key) with C(ansible-vault) afterwards.
-      - V(checked) and V(authority) connect to no machine.
+      - V(checked) and V(authority) connect to no host.
     type: str
     choices: [present, checked, tried, authority]
     default: present
   part:
     description:
       - V(all) installs exactly the files of the controller.
-      - V(authorities) adds the CAs, and keeps the certificate and the other CAs of the machine.
-      - V(certificate) replaces the certificate, and keeps the other CAs of the machine.
-      - A machine without a certificate always gets everything.
+      - V(authorities) adds the CAs, and keeps the certificate and the other CAs of the host.
+      - V(certificate) replaces the certificate, and keeps the other CAs of the host.
+      - A host without a certificate always gets everything.
     type: str
     choices: [all, authorities, certificate]
     default: all
@@ -63,7 +63,7 @@ options:
     description: The certificate of the node, followed by those of intermediate CAs, in PEM form.
     type: str
   key:
-    description: The key of the certificate, in PEM form. By default the machine keeps its key.
+    description: The key of the certificate, in PEM form. By default the host keeps its key.
     type: str
   key_password:
     description: The password of the key, C(CertificatePrivateKeyPassword) of the node.
@@ -110,7 +110,7 @@ EXAMPLES = r"""
 
 RETURN = r"""
 certificate:
-  description: The certificate of the node, as in C(views) of M(eventstore.cluster.es_gossip_facts); null if the machine
+  description: The certificate of the node, as in C(views) of M(eventstore.cluster.es_gossip_facts); null if the host
     has none.
   returned: success
   type: dict
@@ -119,7 +119,7 @@ fault:
   returned: with O(state=tried)
   type: str
 keyless:
-  description: Machines whose certificate is on the controller without its key.
+  description: Hosts whose certificate is on the controller without its key.
   returned: with O(state=checked)
   type: list
   elements: str
@@ -197,7 +197,7 @@ def _replace(module: AnsibleModule, directory: str, there: dict[str, str]) -> di
     key = (None if is_kept else params["key"]) or there.get(sets.KEY, "")
     if not key:
         raise ConfigError(
-            f"there is no key for the {wanted.leaf or 'certificate'}: neither this machine nor the controller has one",
+            f"there is no key for the {wanted.leaf or 'certificate'}: neither this host nor the controller has one",
             where=os.path.join(directory, sets.KEY),
             hint=f"Nothing was changed. Put {sets.KEY} next to {sets.BUNDLE} on the controller",
         )
@@ -226,7 +226,7 @@ def _install(module: AnsibleModule, directory: str, files: dict[str, str], *, is
             raise ConfigError(
                 f"its node would not start: {fault}",
                 where=directory,
-                hint="Nothing was changed. Without a key on the controller, the machine keeps its own key",
+                hint="Nothing was changed. Without a key on the controller, the host keeps its own key",
             )
         refused = _try_on_peers(module, fresh)
         if is_usable and any(refused.values()):
@@ -246,7 +246,7 @@ def _refuse_worse(before: dict[str, str], after: dict[str, str]) -> None:
     for name, why in after.items():
         if why and before.get(name) == "":
             raise ConfigError(
-                f"{name} accepts the present certificate of this machine, but not the new one: {name} {why}",
+                f"{name} accepts the present certificate of this host, but not the new one: {name} {why}",
                 hint="Nothing was changed. Keep the old root certificate in the folder ca, next to the new one",
                 remedies=[Remedy("To let all nodes trust both first", Playbook("renew_certificates"))],
             )

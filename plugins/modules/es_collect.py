@@ -9,11 +9,11 @@ module: es_collect
 short_description: Internal - Collect logs and diagnostics into one archive on the controller
 version_added: 2.0.0
 description:
-  - Adds the logs of each machine in the play, for one period, to a zip file on the controller. With O(all=true) also
+  - Adds the logs of each host in the play, for one period, to a zip file on the controller. With O(all=true) also
     adds the configuration, kernel limits, free space, what the services have printed, the plan, and what all nodes
     answer over HTTP.
   - Masks the secrets of configuration files and processes everywhere, also in logs.
-  - Reads the plan from the variable C(preflight_plan). Changes nothing on the machine.
+  - Reads the plan from the variable C(preflight_plan). Changes nothing on the host.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
@@ -36,7 +36,7 @@ options:
     type: str
     default: ""
   limit:
-    description: The maximum size of the logs from one machine, in MiB. The newest logs are collected first.
+    description: The maximum size of the logs from one host, in MiB. The newest logs are collected first.
     type: int
     default: 64
   all:
@@ -51,7 +51,7 @@ options:
     description: The password of O(user). Without it, these answers are left out.
     type: str
   wanted:
-    description: What to read on the machine. Set by the action plugin.
+    description: What to read on the host. Set by the action plugin.
     type: dict
 """
 
@@ -66,11 +66,11 @@ EXAMPLES = r"""
 
 RETURN = r"""
 files:
-  description: How many files of the machine are in the archive. If no machine has one, there is no archive.
+  description: How many files of the host are in the archive. If no host has one, there is no archive.
   returned: success
   type: int
 archive:
-  description: The zip file on the controller, the same one for all machines of a play.
+  description: The zip file on the controller, the same one for all hosts of a play.
   returned: success
   type: str
   sample: /tmp/orders-20261128T101502.zip

@@ -34,9 +34,9 @@ options:
     choices: [database, manager]
   files:
     description:
-      - Several files of one machine, instead of O(path), O(kind) and O(options). All other options apply to each file.
+      - Several files of one host, instead of O(path), O(kind) and O(options). All other options apply to each file.
         Only with O(state=present).
-      - A machine gets all of its new files or none of them. They are replaced one after the other, each in one step.
+      - A host gets all of its new files or none of them. They are replaced one after the other, each in one step.
       - A run that is killed meanwhile leaves some old and some new files, and V(.es_config-unfinished) next to them,
         which lists them. The next run reports this and finishes the work. Until then, M(eventstore.cluster.es_service)
         warns about these files when it starts a service. Windows has no such list.
@@ -137,7 +137,7 @@ EXAMPLES = r"""
       CertificatePrivateKeyFile: /etc/kurrentdb/node.key
       TrustedRootCertificatesPath: /etc/kurrentdb/ca
 
-- name: Write all files of a machine, or none
+- name: Write all files of a host, or none
   eventstore.cluster.es_config:
     version: 3.4.0
     files:

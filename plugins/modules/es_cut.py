@@ -22,7 +22,7 @@ options:
     type: str
     required: true
     choices:
-      survey: Says what each log of the machine has of O(until), or describes O(backup).
+      survey: Says what each log of the host has of O(until), or describes O(backup).
       choose: Chooses a log from the surveys in O(registered). Runs on the controller.
       compare: Says what the restore of O(offer) drops of the log in the first directory of O(data).
       list_applied: Lists the deletions that O(offer) applies again after O(shared). Private to the playbooks.
@@ -31,7 +31,7 @@ options:
       derive: Makes the backup of O(offer) in O(path).
       remove: Removes the backups that V(derive) has made for O(target).
       advise: Prints what clients must do after the restore. Runs on the controller.
-      find_spans: Says to which times the logs of the machine reach.
+      find_spans: Says to which times the logs of the host reach.
       show_spans: Prints the spans in O(registered). Runs on the controller.
       list_stored: Lists the backups in O(repository). Private to the playbooks.
       describe_stored: Lists the files and the last event of O(backup) in O(repository). Private to the playbooks.
@@ -52,7 +52,7 @@ options:
     description: A directory on the controller with backups.
     type: str
   data:
-    description: The C(Db) of each node of the machine.
+    description: The C(Db) of each node of the host.
     type: list
     elements: path
     default: []
@@ -70,13 +70,13 @@ options:
     type: str
     default: ""
   registered:
-    description: The variable in which each machine has registered the step before.
+    description: The variable in which each host has registered the step before.
     type: str
   offer:
     description: RV(offer) of the step V(choose).
     type: dict
   offers:
-    description: Logs of this machine that give the same result as O(offer), the best first.
+    description: Logs of this host that give the same result as O(offer), the best first.
     type: list
     elements: dict
     default: []
@@ -99,7 +99,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Find the point in the logs of each machine
+- name: Find the point in the logs of each host
   eventstore.cluster.es_cut:
     step: survey
     cluster: orders

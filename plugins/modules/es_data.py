@@ -39,7 +39,7 @@ options:
     type: int
     version_added: 2.2.0
   nodes:
-    description: The database nodes of the machine, each with C(config) and C(data) as the plan has them. The module
+    description: The database nodes of the host, each with C(config) and C(data) as the plan has them. The module
       then fails unless their planned directories are those in which they had their data.
     type: list
     elements: dict

@@ -19,27 +19,27 @@ attributes:
 options:
   state:
     description:
-      - V(decided) chooses the fence for all machines, or fails with the ways to get one.
-      - V(checked) fails if this machine's certificates or firewall rules are not fit for it.
-      - V(present) writes the record. A machine with a node from before the fence must be stopped and held. It fails if
-        firewall rules keep out machines that return.
-      - V(reported) returns lines about the fence, and about DNS names that lead to lost machines.
-      - V(read) returns the record of this machine, and V(absent) removes it.
+      - V(decided) chooses the fence for all hosts, or fails with the ways to get one.
+      - V(checked) fails if this host's certificates or firewall rules are not fit for it.
+      - V(present) writes the record. A host with a node from before the fence must be stopped and held. It fails if
+        firewall rules keep out hosts that return.
+      - V(reported) returns lines about the fence, and about DNS names that lead to lost hosts.
+      - V(read) returns the record of this host, and V(absent) removes it.
     type: str
     choices: [decided, checked, present, reported, read, absent]
     default: present
   lost:
-    description: With O(state=decided), the machines that a new fence is to keep out. Without any, none is made.
+    description: With O(state=decided), the hosts that a new fence is to keep out. Without any, none is made.
     type: list
     elements: str
     default: []
   valid:
-    description: With O(state=decided), the machines whose fence counts. By default those are all.
+    description: With O(state=decided), the hosts whose fence counts. By default those are all.
     type: list
     elements: str
   kind:
     description:
-      - The fence that the operator has set up, V(firewall) on the machines or in the V(network).
+      - The fence that the operator has set up, V(firewall) on the hosts or in the V(network).
       - By default it is another common name or, failing that, another port.
     type: str
     choices: [firewall, network]
@@ -60,15 +60,15 @@ RETURN = r"""
 fence:
   description:
     - The record, or none. C(kind) is V(name), V(port), V(firewall) or V(network), and C(value) the name or the ports.
-    - C(against) maps the lost machines that have not returned to their addresses. C(time) is that of the promotion.
+    - C(against) maps the lost hosts that have not returned to their addresses. C(time) is that of the promotion.
   returned: success
   type: dict
 is_new:
-  description: Whether no machine has this fence yet.
+  description: Whether no host has this fence yet.
   returned: O(state=decided)
   type: bool
 outside:
-  description: The machines of the play that have a node, and do not have this fence yet.
+  description: The hosts of the play that have a node, and do not have this fence yet.
   returned: O(state=decided)
   type: list
   elements: str

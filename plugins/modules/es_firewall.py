@@ -6,10 +6,10 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_firewall
-short_description: Internal - Open the ports of a machine's servers in the Windows firewall
+short_description: Internal - Open the ports of a host's servers in the Windows firewall
 version_added: 2.2.0
 description:
-  - Keeps two rules. C(NAME-peers) opens all ports to the other machines of the cluster, and C(NAME-clients) opens the
+  - Keeps two rules. C(NAME-peers) opens all ports to the other hosts of the cluster, and C(NAME-clients) opens the
     ports for clients to C(eventstore_firewall_clients). C(NAME) is C(eventstore_service_name).
   - Reads the plan from the variable C(preflight_plan). Does nothing without C(eventstore_firewall_clients).
   - A port that the plan no longer has stays open while a process listens on it.

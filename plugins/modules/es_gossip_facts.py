@@ -16,7 +16,7 @@ description:
     is still listed, a frozen leader looks alive to others, a seed was never reached, or a node runs as a separate
     cluster.
   - Runs on the controller by default, without a connection to the host of the task. That takes a few milliseconds and
-    works for Windows hosts too. If the controller cannot reach the servers, a Linux machine of the cluster relays the
+    works for Windows hosts too. If the controller cannot reach the servers, a Linux host of the cluster relays the
     queries; see the variable C(eventstore_query_from).
   - Works with 3.x to 26.2, over plain HTTP or with O(tls).
 options:
@@ -53,7 +53,7 @@ options:
         description:
           - A file with certificates of CAs in PEM or DER form, or a directory with such files whose names end
             in C(.crt), C(.cert), C(.cer), C(.pem) or C(.der). The CAs of the system are not trusted.
-          - It is read on the machine that sends the queries; see O(from). On the controller, a relative path is looked
+          - It is read on the host that sends the queries; see O(from). On the controller, a relative path is looked
             up like that of a file to copy, and in the current directory.
         type: path
         required: true
@@ -127,7 +127,7 @@ options:
     default: false
     version_added: 2.0.0
   from:
-    description: The machine that sends the queries. V(target) is for networks in which the servers are reachable only
+    description: The host that sends the queries. V(target) is for networks in which the servers are reachable only
       from the hosts, and needs Python on the host. If the task explicitly sets V(controller), the queries are never
       relayed.
     type: str

@@ -9,9 +9,9 @@ module: es_inspect
 short_description: Internal - Show what the log of a node or a backup holds
 version_added: 2.3.0
 description:
-  - Reads the files of a node or a backup. Needs no running server, and changes nothing on the machine.
+  - Reads the files of a node or a backup. Needs no running server, and changes nothing on the host.
   - Shows what was written in a span by stream, category and type, and which streams were deleted or truncated.
-  - The data of events leave the machine only with O(export). An encrypted log is refused.
+  - The data of events leave the host only with O(export). An encrypted log is refused.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
@@ -23,7 +23,7 @@ options:
     type: str
     required: true
   data:
-    description: The C(Db) of each node of the machine. The newest log is read.
+    description: The C(Db) of each node of the host. The newest log is read.
     type: list
     elements: path
     default: []
@@ -41,7 +41,7 @@ options:
     description: A directory on the controller with backups, where O(backup) is read if it outranks O(rank).
     type: str
   rank:
-    description: RV(rank) of this machine.
+    description: RV(rank) of this host.
     type: list
     elements: raw
     default: []
@@ -56,7 +56,7 @@ options:
     default: ""
     version_added: 2.4.0
   locate:
-    description: Only says which log the machine would read.
+    description: Only says which log the host would read.
     type: bool
     default: false
   since:
@@ -104,19 +104,19 @@ EXAMPLES = r"""
 RETURN = r"""
 directory:
   description: The directory of the node or the backup.
-  returned: if the machine has it
+  returned: if the host has it
   type: str
 rank:
-  description: A list that sorts last for the machine with the newest log.
-  returned: with O(locate), if the machine has a log
+  description: A list that sorts last for the host with the newest log.
+  returned: with O(locate), if the host has a log
   type: list
 condition:
   version_added: 2.4.0
   description: The readable C(end) of the log, its C(faults), the bytes that scavenges C(removed), and C(is_running).
-  returned: with O(locate), if the machine has a log
+  returned: with O(locate), if the host has a log
   type: dict
 backups:
-  description: The times at which the backups of the machine were begun.
+  description: The times at which the backups of the host were begun.
   returned: with O(locate)
   type: list
   elements: str

@@ -10,8 +10,8 @@ module: es_jobs
 short_description: Internal - Report which scheduled jobs have failed
 version_added: 2.1.0
 description:
-  - Asks the manager or the exporter of each machine, over HTTP, for the result of the last run of each job of
-    M(eventstore.cluster.es_timers). Skips machines that have neither, unless O(registered) has their results.
+  - Asks the manager or the exporter of each host, over HTTP, for the result of the last run of each job of
+    M(eventstore.cluster.es_timers). Skips hosts that have neither, unless O(registered) has their results.
   - Reads the plan from the variable C(preflight_plan).
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -20,8 +20,8 @@ attributes:
   platform: {platforms: all}
 options:
   registered:
-    description: The name of the variable in which the machines have registered M(eventstore.cluster.es_backup_info).
-      Machines that have it are not asked over HTTP.
+    description: The name of the variable in which the hosts have registered M(eventstore.cluster.es_backup_info).
+      Hosts that have it are not asked over HTTP.
     type: str
   away:
     description: The names of the backups in other storage, for O(table).
@@ -70,6 +70,6 @@ problems:
   sample:
     - code: job-failed
       text: "the last run of the job send was refused or failed: lease-held"
-      hint: "Read its log on this machine: journalctl -u es-orders-job-send"
+      hint: "Read its log on this host: journalctl -u es-orders-job-send"
       where: es2
 """

@@ -7,19 +7,19 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_machine
-short_description: Internal - Bring one machine to the plan of its cluster
+short_description: Internal - Bring one host to the plan of its cluster
 version_added: 2.1.0
 description:
   - Does the work of M(eventstore.cluster.es_distribution), M(eventstore.cluster.es_certificates),
     M(eventstore.cluster.es_config) and M(eventstore.cluster.es_service) in one task, with the values of the plan for
-    this machine.
+    this host.
   - Reads the plan from the variable C(preflight_plan). The roles use this module; in your own plays, use the roles.
 options:
   parts:
     description: What to do, in this order. V(software) also creates the account and the directories. V(services) starts
       stopped services, restarts none, and sets up the exporter of metrics and the timers. V(staged) only writes staged
       files, for a change that needs a stop of all nodes. V(updates) stops the services, runs
-      M(eventstore.cluster.es_patch), and reboots the machine if it needs that. V(rejoin) then starts the services, and
+      M(eventstore.cluster.es_patch), and reboots the host if it needs that. V(rejoin) then starts the services, and
       waits until the cluster is stable.
     type: list
     elements: str
@@ -40,12 +40,12 @@ options:
     type: bool
     default: false
   spare_leader:
-    description: Whether V(updates) does nothing on the machine of the leader.
+    description: Whether V(updates) does nothing on the host of the leader.
     type: bool
     default: false
     version_added: 2.2.0
   reboot_timeout:
-    description: Seconds for which V(updates) waits for the machine after its reboot.
+    description: Seconds for which V(updates) waits for the host after its reboot.
     type: int
     default: 600
     version_added: 2.2.0
@@ -59,7 +59,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Write the configuration of this machine
+- name: Write the configuration of this host
   eventstore.cluster.es_machine:
     parts: [files]
 """
@@ -76,7 +76,7 @@ already_staged:
   type: bool
   version_added: 2.2.0
 postponed:
-  description: V(true), as the machine runs the leader and was left as it is.
+  description: V(true), as the host runs the leader and was left as it is.
   returned: if O(spare_leader) has applied
   type: bool
   version_added: 2.2.0

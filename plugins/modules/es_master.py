@@ -13,7 +13,7 @@ description:
   - From 20.6 on, the leader resigns. The module then checks that another node has won the election and that all nodes
     are back in sync.
   - Up to 5.x a leader cannot resign. The module then changes nothing, checks that the requested node would win the
-    election, and returns the machine to restart. The playbook C(eventstore.cluster.move_leader) restarts it.
+    election, and returns the host to restart. The playbook C(eventstore.cluster.move_leader) restarts it.
   - Not needed before a restart, because the playbooks do the same before they stop a leader.
 options:
   wait:
@@ -58,7 +58,7 @@ after:
   returned: success
   type: str
 restart:
-  description: The machine to restart, for nodes up to 5.x; otherwise empty.
+  description: The host to restart, for nodes up to 5.x; otherwise empty.
   returned: success
   type: str
 """

@@ -9,11 +9,11 @@ module: es_move_data
 short_description: Internal - Copy the data of database nodes to their planned directories
 version_added: 2.1.0
 description:
-  - Compares C(Db) and C(Index) in the configuration files of a machine with those in O(nodes). Where they differ,
+  - Compares C(Db) and C(Index) in the configuration files of a host with those in O(nodes). Where they differ,
     copies the data to the planned directories. The old copy stays.
   - While a node runs, copies only the files that it never changes again, which is nearly all of a large database. Run
     the module again after the node has stopped to copy the rest, then write the configuration and start the node. The
-    playbook C(eventstore.cluster.move_data) does this on one machine after the other.
+    playbook C(eventstore.cluster.move_data) does this on one host after the other.
   - Fails if the planned configuration differs in anything else, if a disk has too little space, or if a planned
     directory has another database or index. If it is the present directory under another name, nothing is copied.
   - Fails if a running node has other data open than its configuration names.
@@ -23,12 +23,12 @@ attributes:
   check_mode: {details: Checks everything and copies nothing.}
 options:
   nodes:
-    description: The database nodes of the machine, as the plan has them.
+    description: The database nodes of the host, as the plan has them.
     type: list
     elements: dict
     required: true
   files:
-    description: The configuration files of the machine, as for M(eventstore.cluster.es_config).
+    description: The configuration files of the host, as for M(eventstore.cluster.es_config).
     type: list
     elements: dict
     required: true
@@ -45,7 +45,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Copy the data of this machine's nodes to the planned directories
+- name: Copy the data of this host's nodes to the planned directories
   eventstore.cluster.es_move_data:
     nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
     files: "{{ preflight_plan.hosts[inventory_hostname] | eventstore.cluster.es_files }}"

@@ -9,13 +9,13 @@ module: es_patch
 short_description: Internal - Install the updates of the operating system, and report whether to reboot
 version_added: 2.1.0
 description:
-  - Updates a machine with C(apt-get) or C(dnf), but not the database. With apt, puts the vendor's packages on hold,
+  - Updates a host with C(apt-get) or C(dnf), but not the database. With apt, puts the vendor's packages on hold,
     because their scripts stop the node at each upgrade.
   - Fails if a package repository does not answer, if another process holds the lock of apt for two minutes, or if an
     update is still pending after the installation.
   - On Windows, installs the critical updates, security updates and update rollups with C(ansible.windows.win_updates).
   - Neither stops services, nor asks the cluster. The playbook C(eventstore.cluster.patch) runs this module
-    while the services of the machine are stopped.
+    while the services of the host are stopped.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
@@ -24,21 +24,21 @@ attributes:
   diff_mode: {details: Shows the packages with their versions.}
 options:
   update:
-    description: Whether to install updates. Otherwise the module only says why the machine must reboot.
+    description: Whether to install updates. Otherwise the module only says why the host must reboot.
     type: bool
     default: true
   services:
     description: Services of systemd that C(needrestart) must leave alone, if it is installed. Otherwise it would
-      restart the nodes of all machines after an update of a library, without asking the cluster.
+      restart the nodes of all hosts after an update of a library, without asking the cluster.
     type: list
     elements: str
     default: []
   verify:
-    description: Whether to fail if the machine still has to reboot, or has booted an older kernel than its newest one.
+    description: Whether to fail if the host still has to reboot, or has booted an older kernel than its newest one.
     type: bool
     default: false
   reboot_timeout:
-    description: On Windows, first reboot the machine, and wait this many seconds for it. Not for Linux.
+    description: On Windows, first reboot the host, and wait this many seconds for it. Not for Linux.
     type: int
     version_added: 2.2.0
   installed:
@@ -50,7 +50,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Ask whether the machine must reboot
+- name: Ask whether the host must reboot
   eventstore.cluster.es_patch:
     update: false
   register: patched
@@ -81,7 +81,7 @@ kept_back:
   type: list
   elements: str
 pinned_release:
-  description: Why the machine sees no updates of later releases, as on Amazon Linux, or an empty string.
+  description: Why the host sees no updates of later releases, as on Amazon Linux, or an empty string.
   returned: success
   type: str
 not_booted:
@@ -90,13 +90,13 @@ not_booted:
   returned: success
   type: str
 unattended_reboot:
-  description: The time at which C(unattended-upgrades) or C(dnf-automatic) reboots the machine after an update, V(now)
+  description: The time at which C(unattended-upgrades) or C(dnf-automatic) reboots the host after an update, V(now)
     if at once, or an empty string.
   returned: success
   type: str
   sample: "02:00"
 reboot:
-  description: Why the machine must reboot. Empty if it need not.
+  description: Why the host must reboot. Empty if it need not.
   returned: success
   type: list
   elements: str
@@ -163,12 +163,12 @@ def _refuse_unfinished(reasons: t.Sequence[str], not_booted: str) -> None:
     """Raise DistributionError if installed updates are not in use yet."""
     if not_booted:
         raise DistributionError(
-            f"the machine has booted kernel {os.uname().release}, although {not_booted} is installed",
+            f"the host has booted kernel {os.uname().release}, although {not_booted} is installed",
             hint="Make that kernel the default of the boot loader, run touch /run/reboot-required, and run it again. "
             "To stay with the older kernel, remove the newer one",
         )
     if reasons:
-        raise DistributionError(f"the machine still has to reboot: {'; '.join(reasons)}", hint="Run it again")
+        raise DistributionError(f"the host still has to reboot: {'; '.join(reasons)}", hint="Run it again")
 
 
 def main() -> None:

@@ -6,33 +6,33 @@
 
 DOCUMENTATION = r"""
 module: es_preflight
-short_description: Internal - Check that a machine can run its part of an Event Store cluster
+short_description: Internal - Check that a host can run its part of an Event Store cluster
 version_added: 1.0.0
 description:
-  - Checks one machine before anything is written to it. Looks at addresses, ports, accounts, directories, disk space,
-    existing files, the clock, and the DNS name of the cluster as this machine resolves it.
-  - Changes nothing, and returns problems instead of failing, so that a play can show those of all machines together.
+  - Checks one host before anything is written to it. Looks at addresses, ports, accounts, directories, disk space,
+    existing files, the clock, and the DNS name of the cluster as this host resolves it.
+  - Changes nothing, and returns problems instead of failing, so that a play can show those of all hosts together.
 options:
   plan:
-    description: The part of the plan for this machine, which is C(hosts[inventory_hostname]) from
+    description: The part of the plan for this host, which is C(hosts[inventory_hostname]) from
       P(eventstore.cluster.es_plan#filter), plus C(dns) and C(provider) of the whole plan. Options and environment of
-      the servers, which can contain secrets, are not sent to the machine.
+      the servers, which can contain secrets, are not sent to the host.
     type: dict
   certificates:
-    description: Whether to check that the machine has a key for its certificate if the controller has none.
+    description: Whether to check that the host has a key for its certificate if the controller has none.
     type: bool
     default: false
     version_added: 2.1.0
   together:
     description: Use this instead of O(plan), in a task with C(run_once), after this module has been registered as
-      C(preflight_look) for each machine. The module then asks every node of the cluster and fails if the answers and
+      C(preflight_look) for each host. The module then asks every node of the cluster and fails if the answers and
       these results say that nothing may be changed. It reads the plan from the variable C(preflight_plan), and returns
       the fact C(es_gossip).
     type: dict
     version_added: 2.1.0
     suboptions:
       certificates:
-        description: Whether to check the certificates of all machines first.
+        description: Whether to check the certificates of all hosts first.
         type: bool
         default: false
       last_version: &text
@@ -51,7 +51,7 @@ options:
         type: str
         default: ""
       release_hold:
-        description: Names of machines, separated by commas, whose nodes may start although an operation holds them.
+        description: Names of hosts, separated by commas, whose nodes may start although an operation holds them.
         type: str
         default: ""
       other_version: &flag
@@ -61,12 +61,12 @@ options:
       only_version: *flag
       may_stage:
         description: Whether to return RV(staging) instead of failing, if options must change on all nodes together.
-          That needs a healthy cluster on Linux, with all of its machines in the play.
+          That needs a healthy cluster on Linux, with all of its hosts in the play.
         type: bool
         default: false
         version_added: 2.2.0
   controller_time:
-    description: Unix time of the controller, to compare the machine's clock with. Set by the action plugin.
+    description: Unix time of the controller, to compare the host's clock with. Set by the action plugin.
     type: float
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -79,7 +79,7 @@ notes:
 """
 
 EXAMPLES = r"""
-- name: Check the machine
+- name: Check the host
   eventstore.cluster.es_preflight:
     plan: "{{ plan.hosts[inventory_hostname] | combine({'dns': plan.dns, 'provider': plan.provider}) }}"
   vars:
@@ -119,7 +119,7 @@ notes:
   elements: str
 full_disks:
   description: Problems of disks that have no space for the next chunk of a database. RV(notes) has them too. They do
-    not block a deployment, but a rolling restart skips the machine, and an upgrade is refused.
+    not block a deployment, but a rolling restart skips the host, and an upgrade is refused.
   returned: always
   type: list
   elements: dict
@@ -129,8 +129,8 @@ software_installed:
   returned: always
   type: bool
 unreached_peers:
-  description: Problems with C(host), another machine of the plan whose ports neither answer nor refuse connections.
-    They matter only if that machine is running.
+  description: Problems with C(host), another host of the plan whose ports neither answer nor refuse connections.
+    They matter only if that host is running.
   returned: always
   type: list
   elements: dict
@@ -183,18 +183,18 @@ nodes:
   version_added: 2.0.0
 deployed:
   description:
-    - The record of the machine, with the lists C(nodes) and C(managers). They have the servers of this cluster, also if
+    - The record of the host, with the lists C(nodes) and C(managers). They have the servers of this cluster, also if
       the plan does not, and those of other clusters, for which C(is_ours) is false.
     - Each has C(name), C(service), C(config), C(running), C(starts_at_boot) and C(version), and what its next start
       would read, C(options) without defaults and secrets, C(address), C(internal), C(role), C(db), C(index), C(log) and
       C(archive). Null means unknown; if the options cannot be read, C(unknown) says why.
     - On Linux it has C(common_name) if the nodes have a certificate in PEM form, and after a promotion C(fence), with
-      C(kind), C(value), C(time), and the lost machines as C(against).
+      C(kind), C(value), C(time), and the lost hosts as C(against).
   returned: always
   type: dict
   version_added: 2.3.0
 ca_files:
-  description: The certificates of the CAs that the collection has installed on the machine.
+  description: The certificates of the CAs that the collection has installed on the host.
   returned: on Linux
   type: list
   elements: str

@@ -7,17 +7,17 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_probe
-short_description: Internal - Ask whether a machine answers, and has a node
+short_description: Internal - Ask whether a host answers, and has a node
 version_added: 2.3.0
 description:
-  - A machine that does not answer is a result, and no error. The task needs no Python on the machine.
+  - A host that does not answer is a result, and no error. The task needs no Python on the host.
 options:
   config:
     description: The configuration file of the node.
     type: str
     required: true
   directory:
-    description: The directory of that file. If it cannot be entered, the machine may have the file.
+    description: The directory of that file. If it cannot be entered, the host may have the file.
     type: str
     required: true
 extends_documentation_fragment:
@@ -29,7 +29,7 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Ask whether a lost machine is really gone
+- name: Ask whether a lost host is really gone
   eventstore.cluster.es_probe:
     config: /etc/eventstore/database.yaml
     directory: /etc/eventstore
@@ -37,11 +37,11 @@ EXAMPLES = r"""
 
 RETURN = r"""
 silent:
-  description: The error of the connection; empty if the machine answers.
+  description: The error of the connection; empty if the host answers.
   returned: always
   type: str
 has_node:
-  description: False if the machine is silent, or is known not to have the file.
+  description: False if the host is silent, or is known not to have the file.
   returned: always
   type: bool
 runs:

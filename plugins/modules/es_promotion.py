@@ -9,7 +9,7 @@ module: es_promotion
 short_description: Internal - Decide on the steps of playbook promote, and do those on the log of a node
 version_added: 2.3.0
 description:
-  - Reads the plan from the variable C(preflight_plan), and the machines from C(preflight_look).
+  - Reads the plan from the variable C(preflight_plan), and the hosts from C(preflight_look).
   - It stops and starts nothing. M(eventstore.cluster.es_service) does that.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -22,21 +22,21 @@ options:
     required: true
     choices:
       seen: Describes the log of the node. Register the result as C(promotion_seen).
-      decided: Once for all machines. Asks the nodes, and refuses or returns the steps.
+      decided: Once for all hosts. Asks the nodes, and refuses or returns the steps.
       compared: Finds the events that only this node has. Register the result as C(promotion_compared).
-      told: Once for all machines. Prints how many events only the old site has.
+      told: Once for all hosts. Prints how many events only the old site has.
       aside: Moves the data of the stopped node aside.
       rewound: After V(aside), gives the node the part of its old log that O(kept) has too, with O(history).
       measured: Fails if the node is empty, and a log of O(size) does not fit on its disk.
       marked: Gives the log of the stopped node a new history.
       released: Removes the hold of a node that stays stopped.
-      awaited: Once for all machines. Waits until the nodes in O(follow) have the log of the leader.
+      awaited: Once for all hosts. Waits until the nodes in O(follow) have the log of the leader.
   is_stopped:
-    description: With V(decided), that this run has stopped all nodes since it looked at the machines.
+    description: With V(decided), that this run has stopped all nodes since it looked at the hosts.
     type: bool
     default: false
   follow:
-    description: With V(awaited), each machine and whether its node is to vote.
+    description: With V(awaited), each host and whether its node is to vote.
     type: dict
   kept:
     description: With V(compared), RV(kept) of the decision.
@@ -99,17 +99,17 @@ own:
   returned: with V(compared)
   type: dict
 steps:
-  description: For each step its C(line), the machines that it C(stops) and C(starts), and those that then C(follow).
+  description: For each step its C(line), the hosts that it C(stops) and C(starts), and those that then C(follow).
   returned: with V(decided)
   type: list
   elements: dict
 current:
-  description: The machines whose log goes on, the best one first.
+  description: The hosts whose log goes on, the best one first.
   returned: with V(decided)
   type: list
   elements: str
 stops:
-  description: The machines whose nodes are stopped together before the steps.
+  description: The hosts whose nodes are stopped together before the steps.
   returned: with V(decided)
   type: list
   elements: str
@@ -119,7 +119,7 @@ returning:
   type: list
   elements: str
 returned:
-  description: The machines that have returned in an earlier run, and still keep their old data.
+  description: The hosts that have returned in an earlier run, and still keep their old data.
   returned: with V(decided)
   type: list
   elements: str
@@ -135,7 +135,7 @@ runs_hooks:
   type: bool
   version_added: 2.4.0
 new:
-  description: The machines that have no node yet.
+  description: The hosts that have no node yet.
   returned: with V(decided)
   type: list
   elements: str
@@ -152,7 +152,7 @@ kept:
   returned: with V(decided)
   type: dict
 cluster:
-  description: The option C(cluster) of the other modules, without the lost machines.
+  description: The option C(cluster) of the other modules, without the lost hosts.
   returned: with V(decided)
   type: dict
 unconfirmed:

@@ -10,7 +10,7 @@ module: es_report
 short_description: Internal - Show the state of a cluster, and write it as an HTML report
 version_added: 2.0.0
 description:
-  - Shows one line for each database node and the manager of its machine, then the problems and what to do, in colour
+  - Shows one line for each database node and the manager of its host, then the problems and what to do, in colour
     where Ansible uses colours.
   - With O(path), writes the same as one HTML file that needs no other file and no script. This HTML report also shows
     which node follows which, how far nodes are behind, and the timeline of the restarts in this play.
@@ -42,7 +42,7 @@ options:
   wait:
     description: Use this instead of O(gossip) at the end of a play. The task then asks the cluster of the plan, also
       for disks and projections, and returns the fact C(es_gossip) as M(eventstore.cluster.es_health) does. It adds
-      advice, pending restarts, the restart of each machine, and what the play has done to O(outcome).
+      advice, pending restarts, the restart of each host, and what the play has done to O(outcome).
     type: dict
     version_added: 2.1.0
     suboptions:
@@ -74,7 +74,7 @@ options:
         type: str
         default: ""
       finished:
-        description: The machines that are done. By default those of the play that have not failed.
+        description: The hosts that are done. By default those of the play that have not failed.
         type: list
         elements: str
       version:

@@ -6,16 +6,16 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_repository
-short_description: Internal - Connect a machine to the backup repository
+short_description: Internal - Connect a host to the backup repository
 version_added: 2.5.0
 description:
-  - Installs rclone if the machine has none, begins the repository if there is none, and proves that the machine can
+  - Installs rclone if the host has none, begins the repository if there is none, and proves that the host can
     write and read it. Then stores the settings, which only root can read.
   - Reads the plan from the variable C(preflight_plan), and the settings from C(eventstore_backup_repository) and the
     variables that belong to it. A task therefore needs no option.
-  - Fails and changes nothing if the passphrase is wrong. If the machine has these settings already, an outage of the
+  - Fails and changes nothing if the passphrase is wrong. If the host has these settings already, an outage of the
     storage only causes a warning, and so does a repository that is gone or was replaced.
-  - Fails if two machines with the same settings find different repositories.
+  - Fails if two hosts with the same settings find different repositories.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
@@ -35,27 +35,27 @@ options:
     type: str
     default: ""
   create:
-    description: Whether a missing repository is begun. The action plugin sets this for one machine at a time.
+    description: Whether a missing repository is begun. The action plugin sets this for one host at a time.
     type: bool
     default: false
   forget:
-    description: Whether the machine gives up the repository that it has used, if that is gone or was replaced. By
+    description: Whether the host gives up the repository that it has used, if that is gone or was replaced. By
       default true if the variable C(new_repository) is the name of the cluster.
     type: bool
     default: false
   seen_by:
-    description: A machine that has found the repository in this play, set by the action plugin.
+    description: A host that has found the repository in this play, set by the action plugin.
     type: str
     default: ""
   state:
-    description: With V(absent), the settings are deleted from the machine. The repository stays.
+    description: With V(absent), the settings are deleted from the host. The repository stays.
     type: str
     choices: [present, absent]
     default: present
 """
 
 EXAMPLES = r"""
-- name: Connect a machine to the repository of the inventory
+- name: Connect a host to the repository of the inventory
   eventstore.cluster.es_repository:
 """
 

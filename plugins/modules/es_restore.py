@@ -125,7 +125,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Restore this machine's node
+- name: Restore this host's node
   eventstore.cluster.es_restore:
     name: node1/database
     backup: 20261218T201501Z-node2-database
@@ -146,7 +146,7 @@ size:
   returned: unless O(state=finished) or O(state=checked)
   type: int
 received:
-  description: Whether the machine has the backup now.
+  description: Whether the host has the backup now.
   returned: if O(state=received)
   type: bool
   version_added: 2.3.0

@@ -84,7 +84,7 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Scavenge this machine's node
+- name: Scavenge this host's node
   eventstore.cluster.es_scavenge:
     name: node1/database
     data: /var/lib/eventstore

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_servers
-short_description: Internal - Read how the Event Store servers of a machine were started
+short_description: Internal - Read how the Event Store servers of a host were started
 version_added: 2.0.0
 description:
   - Finds running managers and database nodes by their configuration files, and reads the command line, file,
@@ -28,14 +28,14 @@ options:
       O(nodes).
     type: str
   search:
-    description: If no server has O(ip), and all servers of the machine have one other address, return those.
+    description: If no server has O(ip), and all servers of the host have one other address, return those.
     type: bool
     default: false
     version_added: 2.1.0
   nodes:
-    description: The nodes that the plan has on this machine, without their options and environment, which can contain
+    description: The nodes that the plan has on this host, without their options and environment, which can contain
       secrets and are not sent to it. The module then returns RV(problems) and RV(nodes) instead of RV(servers), and
-      reads the rest of the plan from the variable C(preflight_plan). A machine that cannot be reached, or does not
+      reads the rest of the plan from the variable C(preflight_plan). A host that cannot be reached, or does not
       answer within 12 s, then has the problem C(not-looked-at).
     type: list
     elements: dict
@@ -69,7 +69,7 @@ problems:
   elements: dict
   version_added: 2.1.0
 is_silent:
-  description: That the machine did not answer.
+  description: That the host did not answer.
   returned: with O(nodes), if it is true
   type: bool
   version_added: 2.3.0
@@ -80,12 +80,12 @@ lost_logs:
   elements: dict
   version_added: 2.3.0
 roles:
-  description: The role with which each node of the cluster is deployed on a Linux machine; null if it is unknown.
+  description: The role with which each node of the cluster is deployed on a Linux host; null if it is unknown.
   returned: with O(nodes)
   type: dict
   version_added: 2.3.0
 elsewhere:
-  description: If RV(servers) is empty, the addresses of the servers that run on the machine; an empty string for a
+  description: If RV(servers) is empty, the addresses of the servers that run on the host; an empty string for a
     server without an address in its options.
   returned: without O(nodes)
   type: list

@@ -16,7 +16,7 @@ description:
     node must serve the certificate that is in its file. M(eventstore.cluster.es_gossip_facts) checks the state of the
     cluster.
   - Before a start, the module checks that the executable exists, the configuration is valid, the addresses are on this
-    machine, the ports are free, and no other process runs with the same file or has the database open. It reports all
+    host, the ports are free, and no other process runs with the same file or has the database open. It reports all
     problems at once. The server itself does not refuse a second process on its database. Before a restart, the module
     makes these checks before the stop.
   - On Linux, the module fails if files of a running node's log were deleted, and never stops that node, even with
@@ -57,7 +57,7 @@ options:
     default: started
   provider:
     description:
-      - The program that runs the service. V(auto) is V(systemd) on machines that were booted with it, V(windows) on
+      - The program that runs the service. V(auto) is V(systemd) on hosts that were booted with it, V(windows) on
         Windows hosts, and otherwise V(process).
       - V(systemd) writes the unit V(/etc/systemd/system/NAME.service). If a package has installed a unit of that name,
         the module adds a drop-in and does not change the unit.
@@ -68,7 +68,7 @@ options:
     choices: [auto, systemd, windows, process]
     default: auto
   enabled:
-    description: Whether the service starts with the machine. Only for systemd and Windows, where the default for an
+    description: Whether the service starts with the host. Only for systemd and Windows, where the default for an
       installed service is V(true).
     type: bool
   executable:
@@ -139,14 +139,14 @@ options:
         wrapper and the node that it has started are one node.
       - The module queries all endpoints immediately before the stop. It refuses the stop unless all nodes agree on one
         leader that answers, a majority of O(cluster.cluster_size) stays in sync and caught up without these nodes, and
-        no node started and no election happened within O(cluster.settle). During its work it holds a lease from a
-        majority of the built-in managers, so that no other controller stops a node.
+        no node started and no election happened within O(cluster.settle). During its work it holds the restart lock
+        from a majority of the built-in managers, so that no other controller stops a node.
       - Without managers, it connects to the other nodes from a source port between 600 and 1023, by which another
-        es_service on their machines knows that a stop is in progress. Firewalls between the nodes must allow these
+        es_service on their hosts knows that a stop is in progress. Firewalls between the nodes must allow these
         source ports, otherwise the module refuses the stop. Without root, it uses ports from 61000 to 61999.
-      - Immediately before the stop, the module renews the lease and checks the age of the last answers, on a clock that
-        includes suspended time. If they are older than 5 seconds, or there are no managers, it queries the cluster
-        again.
+      - Immediately before the stop, the module renews the restart lock and checks the age of the last answers, on a
+        clock that includes suspended time. If they are older than 5 seconds, or there are no managers, it queries the
+        cluster again.
       - After V(restarted), the module waits until the nodes are in sync and caught up, all nodes that were in sync
         before are in sync again, and the cluster was stable for O(cluster.calm). RV(watched) contains the events in
         this time.
@@ -181,7 +181,7 @@ options:
         type: int
       whole:
         description: Whether to stop the service only if all other nodes of O(cluster.endpoints) are in sync, read-only
-          replicas too. Use it if the machine will be away for long. Without it, a majority is enough.
+          replicas too. Use it if the host will be away for long. Without it, a majority is enough.
         type: bool
         default: false
         version_added: 2.1.0

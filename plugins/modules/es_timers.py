@@ -6,7 +6,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_timers
-short_description: Internal - Let a machine run backups and scavenges on a schedule
+short_description: Internal - Let a host run backups and scavenges on a schedule
 version_added: 2.1.0
 description:
   - Writes units and timers of systemd, and the file with their settings. They run the built-in manager's program, and
@@ -15,9 +15,9 @@ description:
     C(eventstore_backup_schedule), C(eventstore_scavenge_schedule), C(eventstore_verify_schedule),
     C(eventstore_backup_verify_schedule) and C(eventstore_certificates_schedule).
     A task therefore needs no option, except to remove the timers.
-  - Every machine starts the job at the same time, but only one node is backed up, and the nodes are scavenged one after
+  - Every host starts the job at the same time, but only one node is backed up, and the nodes are scavenged one after
     the other. If M(eventstore.cluster.es_backup) or M(eventstore.cluster.es_scavenge) would refuse to run, the job
-    tries again later. If the first machine makes no backup, the next one does.
+    tries again later. If the first host makes no backup, the next one does.
   - With a backup or a scavenge there is one more timer, C(resume). It starts a job that a reboot has interrupted, or
     whose time was skipped by the change to daylight saving time.
   - Starts timers that are stopped, but no job except C(continuous).
@@ -53,7 +53,7 @@ options:
     type: path
     required: true
   settings:
-    description: What the jobs need to know about the cluster and this machine.
+    description: What the jobs need to know about the cluster and this host.
     type: dict
     default: {}
   inspect:
@@ -64,10 +64,10 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Write the timers of a machine
+- name: Write the timers of a host
   eventstore.cluster.es_timers:
 
-- name: Remove the timers of a machine
+- name: Remove the timers of a host
   eventstore.cluster.es_timers:
     schedules: {}
 """
@@ -86,7 +86,7 @@ problems:
   elements: dict
   version_added: 2.5.0
 timers:
-  description: The timers of the machine.
+  description: The timers of the host.
   returned: without O(inspect)
   type: list
   elements: str
@@ -250,7 +250,7 @@ def _read_schedules(schedules: t.Mapping[str, str]) -> dict[str, calendar.Schedu
     """Return the schedules that have a time; refuse one that systemd does not understand."""
     if schedules and not systemd.BOOTED.is_dir():
         raise ServiceError(
-            "this machine does not run systemd, so it has no timers", where="schedules", hint="Nothing was changed"
+            "this host does not run systemd, so it has no timers", where="schedules", hint="Nothing was changed"
         )
     for job in schedules:
         if job not in units.JOBS:

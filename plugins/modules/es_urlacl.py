@@ -10,7 +10,7 @@ short_description: Reserve the URLs of managers and nodes on Windows
 version_added: 1.0.0
 description:
   - A Windows service may listen on an HTTP URL only if the URL is reserved for its account. Event Store needs four
-    reservations on each machine, for the internal and the external HTTP URL of the manager and of the node.
+    reservations on each host, for the internal and the external HTTP URL of the manager and of the node.
   - Compares permissions and accounts, not their names, so the language of Windows does not matter. Replaces a wrong
     reservation, reads the new one back, and restores the old one if the new one has no effect.
   - Runs C(netsh http show urlacl), C(add) and C(delete) through the connection, and needs no Python on the host. The

@@ -97,6 +97,6 @@ def test_a_bad_sector_of_the_old_disk_names_the_file(disks: Disks) -> None:
         path = failure.operation.path
         if not failure.error and path.name == "last-verification":  # it was copied before the sector failed
             continue
-        assert describe_error(failure.error).startswith(f"{path.parent}: {path.name} is damaged: it cannot be read")
+        assert describe_error(failure.error).startswith(f"{path.parent}: {path.name} is corrupt: it cannot be read")
         move.check(is_done=False)
         move.finish()

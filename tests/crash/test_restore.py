@@ -203,6 +203,6 @@ def test_a_bad_sector_in_the_backup_marks_it_and_changes_no_data(disks: Disks, h
             host.check_finished("restore_with_the_module", needs_index=False)
             continue
         assert str(host.backup.path) in describe_error(failure.error)
-        assert f"{name} is damaged" in str(failure.error) or f"{name} cannot be read" in str(failure.error)
+        assert f"{name} is corrupt" in str(failure.error) or f"{name} cannot be read" in str(failure.error)
         assert host.list_backup_notes() == [f"{host.backup.name}.failed"] or name == "backup.json"
         assert read_content(host.db, host.index) == host.old

@@ -107,7 +107,7 @@ def test_a_machine_without_repositories(machine, look, monkeypatch):
     given = machine(eventstore_archive="package", eventstore_archive_checksum=None)
     assert look(given)["problems"] == []
     monkeypatch.setattr(preflight.shutil, "which", lambda _name: None)
-    assert "this machine has neither apt-get nor dnf" in only(look(given), "no-repositories")
+    assert "this host has neither apt-get nor dnf" in only(look(given), "no-repositories")
 
 
 def test_installed_software_is_seen(machine, look):
@@ -337,7 +337,7 @@ def test_a_disk_on_which_a_database_cannot_grow_stops_no_play(machine, look, mon
     assert [each["code"] for each in result["full_disks"]] == ["disk-full"]
     assert f"the disk of {tmp_path}/data has 255 MiB left" in result["notes"][0]
     assert "plan another directory" not in result["notes"][0].replace("Do not plan another directory", "")
-    assert "rolling_restart leaves this machine out" in result["notes"][0]
+    assert "rolling_restart leaves this host out" in result["notes"][0]
 
 
 def test_a_disk_that_is_mounted_read_only(machine, look, tmp_path, monkeypatch):
@@ -357,10 +357,10 @@ def test_a_disk_that_is_mounted_read_only(machine, look, tmp_path, monkeypatch):
 
 
 RECORDS = [
-    pytest.param(["127.0.71.1", "127.0.71.2"], ["dns-missing"], "127.0.71.3, a machine of the plan", id="missing"),
-    pytest.param(["127.0.71.3", "127.0.71.2"], ["dns-missing"], "127.0.71.1, this machine", id="own missing"),
+    pytest.param(["127.0.71.1", "127.0.71.2"], ["dns-missing"], "127.0.71.3, a host of the plan", id="missing"),
+    pytest.param(["127.0.71.3", "127.0.71.2"], ["dns-missing"], "127.0.71.1, this host", id="own missing"),
     pytest.param(
-        [f"127.0.71.{n}" for n in (1, 2, 3, 4)], ["dns-extra"], "127.0.71.4, which is not a planned machine", id="extra"
+        [f"127.0.71.{n}" for n in (1, 2, 3, 4)], ["dns-extra"], "127.0.71.4, which is not a planned host", id="extra"
     ),
     pytest.param(["127.0.71.1", "127.0.71.2", "10.0.0.9"], ["dns-missing", "dns-extra"], "127.0.71.3", id="wrong"),
 ]
@@ -463,7 +463,7 @@ def test_a_stray_file_next_to_the_data_is_no_problem_and_one_of_the_database_is_
     result = look(given)
     only(result, "foreign-data")
     assert result["problems"][0]["hint"] == (  # and never eventstore_user: root
-        f"To give it to the services: on this machine `chown daemon: {data}/writer.chk`"
+        f"To give it to the services: on this host `chown daemon: {data}/writer.chk`"
     )
 
 
@@ -475,7 +475,7 @@ def test_the_volume_of_a_container_gets_no_advice_to_run_as_a_number(machine, lo
         os.chown(path, 54321, -1)
     result = look(machine(eventstore_user="daemon"))
     assert "belongs to 54321" in only(result, "foreign-data")
-    assert result["problems"][0]["hint"].startswith("To give it to the services: on this machine `chown daemon: ")
+    assert result["problems"][0]["hint"].startswith("To give it to the services: on this host `chown daemon: ")
 
 
 def test_an_index_that_is_a_link_to_the_data_is_refused(machine, look, tmp_path):
@@ -566,7 +566,7 @@ def test_a_firewall_between_two_machines(machine, look, silent, monkeypatch):
     assert seen["problems"] == []
     (found,) = seen["unreached_peers"]
     assert (found["host"], found["code"]) == ("node2", "peer-unreachable")
-    assert found["text"].startswith(f"{silent} of node2 cannot be reached from this machine: ")
+    assert found["text"].startswith(f"{silent} of node2 cannot be reached from this host: ")
 
 
 def test_the_port_for_replication_is_left_alone_between_nodes_that_run(today, look, monkeypatch):
@@ -692,7 +692,7 @@ def test_options_in_a_file_of_all_nodes(today, look):
     file = Path(given["software"]["home"]) / "config/mine.json"
     file.parent.mkdir(parents=True)
     file.write_text('{"EventStore": {"ClusterSize": 1, "AutoScavenge": {"Enabled": true}}}')
-    assert only(look(given), "other-options").startswith(f"{file}, ClusterSize: every node of this machine reads")
+    assert only(look(given), "other-options").startswith(f"{file}, ClusterSize: every node of this host reads")
     file.write_text('{"EventStore": {"AutoScavenge": {"Enabled": true}}}')
     assert look(given)["problems"] == []
     file.write_text("{")

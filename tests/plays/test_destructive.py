@@ -141,7 +141,7 @@ def test_a_restore_to_a_time_is_undone_by_the_command_that_it_prints(orders: Ord
         dropped.append(orders.write())  # while the files are staged
         said = run.communicate()[0]
     assert run.returncode == 0, said
-    assert said.count("Make sure that the services of this machine are stopped") == 1
+    assert said.count("Make sure that the services of this host are stopped") == 1
     assert re.findall(r"could be stopped\].*\n(\w+)", said) == ["ok", "ok"]
     orders.expect(*orders.kept)
     (undo,) = re.findall(r"To undo this restore.*`ansible-playbook eventstore\.cluster\.restore (.*)`", said)

@@ -125,9 +125,9 @@ def test_a_backup_is_of_a_slave_and_the_next_one_copies_what_is_new(cluster: Sit
 def test_a_node_starts_with_a_backup_and_has_the_last_event(cluster: Site) -> None:
     directory = cluster.folder / "proved"
     where = ("-e", f"eventstore_backup_dir={directory}", *ADMIN)
-    assert "None of these machines has a backup" in run(cluster, "backup_verify", *where, fails=True)
+    assert "None of these hosts has a backup" in run(cluster, "backup_verify", *where, fails=True)
     named = run(cluster, "backup_verify", *where, "-e", "backup_name=typo", fails=True)
-    assert "None of these machines has backup typo of cluster1" in named
+    assert "None of these hosts has backup typo of cluster1" in named
     run(cluster, "backup", *where)
     before = cluster.state()
     text = run(cluster, "backup_prove", *where)
@@ -140,7 +140,7 @@ def test_a_node_starts_with_a_backup_and_has_the_last_event(cluster: Site) -> No
     content = bytearray(chunk.read_bytes())
     content[500] ^= 1
     chunk.write_bytes(content)
-    assert f"{chunk.name} is damaged" in run(cluster, "backup_prove", *where, fails=True)
+    assert f"{chunk.name} is corrupt" in run(cluster, "backup_prove", *where, fails=True)
 
 
 def unpacked(text: str) -> dict[str, str]:

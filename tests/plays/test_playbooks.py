@@ -115,7 +115,7 @@ def test_status_shows_the_cluster_also_with_a_mistake_in_the_plan(play: Play) ->
     [
         (None, (), "Groups of the inventory: none"),
         ({"eventstore": {"hosts": {}}}, (), "eventstore"),
-        ({"eventstore": A, "other": B}, ("--limit", "b1"), "--limit excludes all machines of the group eventstore"),
+        ({"eventstore": A, "other": B}, ("--limit", "b1"), "--limit excludes all hosts of the group eventstore"),
         ({"eventstore": A}, ("-e", "eventstore_inventory_group=b"), "the group b is not in the inventory"),
         (
             {"b": cluster("65", "b1", eventstore_inventory_group="b")},
@@ -123,7 +123,7 @@ def test_status_shows_the_cluster_also_with_a_mistake_in_the_plan(play: Play) ->
             "the group eventstore is not in the inventory",
         ),
     ],
-    ids=["no inventory", "no machine", "limit", "another group", "the group only in the inventory"],
+    ids=["no inventory", "no host", "limit", "another group", "the group only in the inventory"],
 )
 def test_nothing_to_do_is_no_success(play: Play, inventory: object, arguments: tuple[str, ...], words: str) -> None:
     done = play("status", inventory, *arguments)
@@ -187,7 +187,7 @@ def test_status_without_quorum_fails_after_the_table_unless_it_is_told_not_to(pl
     done = play("status", {"eventstore": A})
     assert done.returncode == 2, done.stdout
     assert "cluster1 NO QUORUM, 0 of 3 nodes in sync, 2 needed. Not healthy: no-quorum" in text(done)
-    assert done.stdout.index("machine") < done.stdout.index("Not healthy:")
+    assert done.stdout.index("  address  ") < done.stdout.index("Not healthy:")
     assert play("status", {"eventstore": A}, "-e", "status_fail=false").returncode == 0
 
 

@@ -137,7 +137,7 @@ def test_a_scavenge_makes_a_backup_first_and_does_not_begin_without_it(cluster: 
     scheduled = ("playbooks/scavenge.yml", "-e", "eventstore_backup_schedule=daily", "-e")
     said = cluster.refused(*scheduled, f"eventstore_backup_dir={cluster.lab}/{{{{inventory_hostname}}}}/data")
     assert "-e scavenge_backup=false" in said
-    assert "Scavenge the nodes of this machine" not in said
+    assert "Scavenge the nodes of this host" not in said
     cluster.done(
         *scheduled, f"eventstore_backup_dir={cluster.folder}/first", "-e", "eventstore_admin_password=changeit"
     )

@@ -294,7 +294,7 @@ def test_what_only_the_whole_cluster_shows_is_refused_before_anything_is_written
 @pytest.mark.slow  # test_es_preflight.py
 def test_an_address_of_another_machine_is_refused_by_the_machine_itself(refused) -> None:
     text = refused(eventstore_int_ip="{{ '192.0.2.' ~ inventory_hostname[-1] }}")
-    assert "192.0.2.1 is not an address of this machine" in text
+    assert "192.0.2.1 is not an address of this host" in text
 
 
 def test_a_dns_entry_that_misses_a_machine_and_has_a_stranger_is_refused(refused) -> None:

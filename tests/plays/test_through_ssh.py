@@ -131,7 +131,7 @@ def test_the_connection_of_the_play_counts_for_the_other_machines(operator: Oper
     play = {"hosts": "localhost", "gather_facts": False, "connection": "local"}
     tasks = [{"eventstore.cluster.es_gossip_facts": asked}]
     _status, said = operator.play({**play, "vars": {"eventstore_query_from": "machines"}, "tasks": tasks})
-    assert "no other Linux machine" in said
+    assert "no other Linux host" in said
     assert not (operator.folder / "logins").exists()
 
 
@@ -140,7 +140,7 @@ def test_a_machine_that_has_only_a_name_and_cannot_be_asked_gets_no_guessed_addr
     (operator.folder / "es3.example.test").write_text("echo 'No route to host' >&2; exit 255")
     status, said = operator.play("site")
     assert status == 2
-    assert "the machine cannot be asked for its address: No route to host" in said
+    assert "the host cannot be asked for its address: No route to host" in said
 
 
 def test_module_defaults_reach_the_modules_that_a_role_runs(operator: Operator) -> None:

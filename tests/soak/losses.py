@@ -180,7 +180,7 @@ def _without_python(cluster: Cluster, host: Host, _how: str) -> t.Iterator[None]
     host.shell("mv /usr/bin/python3 /usr/bin/python3.gone")
     restart_machines(cluster, [host], orderly=True)
     if cluster.setup != "managers" and not _are_in_sync(cluster, [host.name])():  # the manager is a Python program
-        raise Broken("stays-down", f"the node of {host.name} needs the machine's Python to start at boot")
+        raise Broken("stays-down", f"the node of {host.name} needs the host's Python to start at boot")
     yield
     host.shell("mv /usr/bin/python3.gone /usr/bin/python3")
 
@@ -234,7 +234,7 @@ def _kill_upgrade(cluster: Cluster) -> Host | None:
     cluster.use_version(later[0])
     leader = cluster.find_host("leader")
     second = [host for host in cluster.hosts.values() if host is not leader][-1]
-    gate = Gate("services of this machine are", second.name)
+    gate = Gate("services of this host are", second.name)
     run = cluster.begin("rolling_upgrade", "-e", f"upgrade_accept={later[0]}", gate=gate)
     if not run.await_gate():
         raise Undecided(f"the upgrade does not come to {second.name}: {run.folder}")

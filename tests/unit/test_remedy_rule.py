@@ -27,7 +27,7 @@ EXEMPT = {
     "plugins/module_utils/service/boot.py": "it is a part of each unit, and another text would restart all nodes",
 }
 # It is replaced by a remedy wherever the name of the machine is known.
-GENERAL = "To start a machine without its data"
+GENERAL = "To start a host without its data"
 _DOCUMENTATION = ("DOCUMENTATION", "EXAMPLES", "RETURN")
 
 

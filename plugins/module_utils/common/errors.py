@@ -108,7 +108,7 @@ class Shell:
         return {"machine": self.machine, "shell": self.line}
 
     def __str__(self) -> str:
-        return f"on {self.machine or 'this machine'} `{self.line}`"
+        return f"on {self.machine or 'this host'} `{self.line}`"
 
 
 @dataclass(frozen=True, init=False)

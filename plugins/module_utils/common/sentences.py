@@ -14,14 +14,13 @@ MAX_NAMES = 10
 
 # The way out where a node has no service of its own; the guide has each step.
 OWN_SERVICE = (
-    "Give the node a systemd service of its own first, one machine at a time, as the guide 'Taking over an "
+    "Give the node a systemd service of its own first, one host at a time, as the guide 'Taking over an "
     "existing cluster' shows"
 )
 EMPTY_HINT = (
-    "To start a machine without its data and replicate from scratch, if the other nodes have quorum: -e "
-    "start_empty=<host>"
+    "To start a host without its data and replicate from scratch, if the other nodes have quorum: -e start_empty=<host>"
 )
-DEPLOY = Remedy("To deploy a new or reinstalled machine, keeping any existing data", Playbook("site"))
+DEPLOY = Remedy("To deploy a new or reinstalled host, keeping any existing data", Playbook("site"))
 ADOPT = Remedy("Then", Playbook("adopt"), Playbook("take_over"))
 
 

@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 Cells = tuple[str, ...]
 
 WIDTH = 100  # of a terminal; operators' windows are rarely narrower
-_NARROWEST = len("<machine>")
+_NARROWEST = 9  # of a shortened name
 
 
 def align_columns(lines: t.Sequence[Cells], width: int = 0) -> list[str]:

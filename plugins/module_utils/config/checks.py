@@ -190,7 +190,7 @@ def find_dns_name_problem(text: str) -> str:
     """Say why the string is not a DNS name; "" if it is. The server resolves the whole string, even a list."""
     if not text.strip() or re.fullmatch(DNS_NAME, text):
         return ""  # that it is empty is a matter of other options
-    several = "; set one name, with a record for each machine" if re.search("[,; ]", text) else ""
+    several = "; set one name, with a record for each host" if re.search("[,; ]", text) else ""
     return f"{text!r} is not a DNS name{several}"
 
 

@@ -77,7 +77,7 @@ def _check_json_file(options: OptionSet, path: str, roots: t.Sequence[str]) -> t
         if _is_read_as_option(options, name, value):
             yield Problem(
                 "other-options",
-                "every node of this machine reads this option, and most versions prefer it to the node's own file",
+                "every node of this host reads this option, and most versions prefer it to the node's own file",
                 "Remove it there, and set it in eventstore_database_options",
                 f"{path}, {name}",
             )

@@ -304,7 +304,7 @@ class _Reader:
                 raise
             if not self._salvage:
                 raise CorruptionError(
-                    f"{name} is damaged: it cannot be read ({error.strerror})",
+                    f"{name} is corrupt: it cannot be read ({error.strerror})",
                     where=self.directory,
                     hint="Check the disk",
                     codes=["data-damaged"],

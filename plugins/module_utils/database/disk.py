@@ -71,7 +71,7 @@ class Corrupt(CorruptionError):
 
     def __init__(self, path: Path, reason: str = "its content does not match its checksum") -> None:
         hint = "It was not copied. Repair the node, or use another node or backup"
-        super().__init__(f"{path.name} is damaged: {reason}", where=str(path.parent), hint=hint, codes=["data-damaged"])
+        super().__init__(f"{path.name} is corrupt: {reason}", where=str(path.parent), hint=hint, codes=["data-damaged"])
         self.path, self.reason = path, reason
 
 

@@ -301,7 +301,7 @@ def _require_gone(error: OSError) -> None:
 
 def _explain_unreadable(error: OSError) -> ServiceError:
     return ServiceError(
-        f"the processes of this machine cannot be read: {error.strerror}",
+        f"the processes of this host cannot be read: {error.strerror}",
         where=str(PROC),
         hint="Check for an exhausted limit: ulimit -n, sysctl fs.file-nr, free memory",
     )

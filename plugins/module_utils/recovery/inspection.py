@@ -201,7 +201,7 @@ def inspect(params: Params, send: Send | None = None) -> dict[str, t.Any]:
         for db in params["data"]:
             there += [path.name for path in data_directory.DataDirectory(Path(db)).list_set_aside(includes_links=True)]
         there.sort()
-        hint = f"Nothing was read. This machine has {', '.join(there) or 'no data that were put aside'}"
+        hint = f"Nothing was read. This host has {', '.join(there) or 'no data that were put aside'}"
         raise ServiceError(f"found no log in {params['aside']}", hint=hint)
     if directory is None:
         raise ServiceError(

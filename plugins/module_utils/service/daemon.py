@@ -126,7 +126,7 @@ class ProcessProvider(Provider):
             return []
         wanted = (("user", user, pwd.getpwnam), ("group", group, grp.getgrnam))
         absent = [f"{what} {name}" for what, name, look_up in wanted if name and not _exists(look_up, name)]
-        return [f"{account} does not exist on this machine" for account in absent]
+        return [f"{account} does not exist on this host" for account in absent]
 
     def install(self, result: Outcome, *, present: bool | None, check_mode: bool, **_more: object) -> None:
         if present is False and self._pid_file.exists():

@@ -86,7 +86,7 @@ def explain(lost: LostLog, where: str = "", machine: str = "") -> Problem:
         LOG_DELETED,
         f"the log of the running node (pid {lost.pid}) is not on its disk: {shown} in {lost.directory} were deleted. "
         "Its events end with this process, so no playbook stops it",
-        "Do not stop it, and do not reboot. First stop all clients that write, and save the log on each such machine. "
+        "Do not stop it, and do not reboot. First stop all clients that write, and save the log on each such host. "
         "Only then stop the service by hand, remove the cause (such as an Index that leads to this directory), and "
         f"copy the files of {saved} to {lost.directory} with cp -p",
         where,

@@ -267,7 +267,7 @@ def find_forgotten_data(place: data.Place, known: t.Iterable[Service] | None = N
                 f"{place.db}"
             )
             hint = f"If no one needs these data, move {other.config or other.fragment} away"
-            keep = Remedy("To keep them, on each such machine", Shell("", f"systemctl start {other.unit}"), TAKE_OVER)
+            keep = Remedy("To keep them, on each such host", Shell("", f"systemctl start {other.unit}"), TAKE_OVER)
             problems.append(Problem("packaged-data", text, hint, remedies=[keep]))
     return problems
 

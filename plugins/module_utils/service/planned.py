@@ -216,7 +216,7 @@ def _check_second_service(service: Service, node: NodePlan, known: t.Sequence[Se
                 f"{service.title} runs {node['name']}, and is stopped",
                 "",
                 remedies=[
-                    Remedy("On each such machine", Shell("", f"systemctl start {service.unit}"), packaged.TAKE_OVER)
+                    Remedy("On each such host", Shell("", f"systemctl start {service.unit}"), packaged.TAKE_OVER)
                 ],
             )
         ]

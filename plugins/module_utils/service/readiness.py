@@ -117,7 +117,7 @@ def find_port_obstacles(effective: Effective, *, name: str, config: str, own: t.
         if error and endpoint.host not in absent:
             absent.add(endpoint.host)
             problems.append(
-                f"{endpoint.host} ({option}) is not an address of this machine ({os.strerror(error)}); "
+                f"{endpoint.host} ({option}) is not an address of this host ({os.strerror(error)}); "
                 f"change {option} in {config}, or see 'ip address show'"
             )
         error = error or procfs.refusal(endpoint)

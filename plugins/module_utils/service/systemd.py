@@ -305,7 +305,7 @@ class SystemdProvider(Provider):
         # A unit without an [Install] section can be neither enabled nor disabled; others start it, or no one.
         is_other = starts is not None and _BOOT.get(self._state["UnitFileState"]) is (not starts)
         if is_other:
-            result.change(f"{self._id} starts with the machine", f"{not starts}\n", f"{starts}\n")
+            result.change(f"{self._id} starts with the host", f"{not starts}\n", f"{starts}\n")
         if not check_mode and not files and self._state["NeedDaemonReload"] == "yes":
             self._systemctl("daemon-reload")  # a run was killed after it had written the unit
             self._state = self._show()
@@ -437,7 +437,7 @@ def _run(*argv: str) -> str:
         code, output, errors = programs.run(argv)
     except FileNotFoundError:
         raise ServiceError(
-            f"{argv[0]} is not installed on this machine", where="provider systemd", hint="Use provider: process"
+            f"{argv[0]} is not installed on this host", where="provider systemd", hint="Use provider: process"
         ) from None
     except subprocess.TimeoutExpired:
         raise ServiceError(

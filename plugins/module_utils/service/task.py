@@ -140,19 +140,19 @@ def _choose_provider(params: t.Mapping[str, t.Any], definition: Definition) -> P
     name = params["provider"]
     if name == "windows":
         raise ServiceError(
-            "this machine is not Windows",
+            "this host is not Windows",
             where="provider windows",
             hint="Use provider: auto",
         )
     if params.get("wrapper"):
-        raise ServiceError("this machine is not Windows", where="wrapper", hint="Remove the option")
+        raise ServiceError("this host is not Windows", where="wrapper", hint="Remove the option")
     if systemd.runs(name):
         return systemd.SystemdProvider(definition)
     if params["enabled"] is not None:
         raise ServiceError(
-            "a plain process cannot start with the machine",
+            "a plain process cannot start with the host",
             where="enabled",
-            hint="Remove the option, or use provider: systemd on a machine that runs systemd",
+            hint="Remove the option, or use provider: systemd on a host that runs systemd",
         )
     from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon  # rarely used
 
@@ -266,7 +266,7 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
             raise ServiceError(
                 "only a service of systemd for a database node can replace another one",
                 where="replaces",
-                hint="Use it with kind: database, state: started or stopped, executable and config, on a machine that "
+                hint="Use it with kind: database, state: started or stopped, executable and config, on a host that "
                 "runs systemd",
             )
         from ansible_collections.eventstore.cluster.plugins.module_utils.service import replacement  # rarely used

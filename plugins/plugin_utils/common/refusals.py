@@ -75,7 +75,7 @@ def is_read_later(task: t.Any) -> bool:
 
 def print_once(result: t.Mapping[str, t.Any], host: str) -> dict[str, t.Any]:
     """Print the message of a failure unless another host already has, and return the result with only its cause."""
-    text = str(result["msg"]).replace("on this machine `", f"on {host} `")
+    text = str(result["msg"]).replace("on this host `", f"on {host} `")
     cause = re.split(r"[.?]\s|`", " ".join(text.split()))[0].strip("-.: ")
     short = f"{cause}. See the error above."
     with notes.lock_note("printed"):

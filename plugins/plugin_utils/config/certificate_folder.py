@@ -116,7 +116,7 @@ class Folder:
         if missing and not self._authority_key:
             text = f"there is no certificate for {', '.join(missing)}"
             hint = (
-                f"Put {BUNDLE} and {KEY} into a directory for each machine there; or {FOLDER}/{AUTHORITY_KEY}, the "
+                f"Put {BUNDLE} and {KEY} into a directory for each host there; or {FOLDER}/{AUTHORITY_KEY}, the "
                 "key of your CA, to generate them"
             )
             create = Remedy("To create a CA", Playbook("certificates", {"new_ca": "true"}))

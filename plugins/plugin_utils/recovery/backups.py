@@ -125,15 +125,13 @@ def list_rows(found: Found, away: t.Sequence[str] | None = None, stored: Stored 
 def tabulate(found: Found, away: t.Sequence[str] | None = None, stored: Stored | None = None) -> list[str]:
     """Return the table of all backups for the terminal, or a sentence if there are none."""
     if rows := list_rows(found, away, stored):
-        return align_columns(
-            [("name", "machine", "database", "position", "size", "verified (UTC)", "sent (UTC)"), *rows]
-        )
+        return align_columns([("name", "host", "database", "position", "size", "verified (UTC)", "sent (UTC)"), *rows])
     if stored:
         return [f"No backups on {', '.join(found)}{'' if stored['error'] else ', nor in the repository'}"]
     elsewhere = (
         ". Set eventstore_backup_list to list those in other storage" if away is None else ", nor in other storage"
     )
-    return [f"No backups on {', '.join(found) or 'these machines'}{elsewhere}"]
+    return [f"No backups on {', '.join(found) or 'these hosts'}{elsewhere}"]
 
 
 def describe_stored(stored: Stored | None) -> list[str]:

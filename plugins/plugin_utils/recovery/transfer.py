@@ -559,7 +559,7 @@ class _BackupTransfer(_Transfer):
         self._source.note_damage(self._directory, name)
         self.ask("discard")
         raise CorruptionError(
-            f"{name} is damaged: its checksum has changed since it was copied",
+            f"{name} is corrupt: its checksum has changed since it was copied",
             where=self._directory,
             hint="Use another backup, and check the disk. The next backup copies this file from the node again",
         )

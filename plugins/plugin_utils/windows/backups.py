@@ -156,7 +156,7 @@ class WindowsStore(store.Store):
                 mirror.send(source / key, scratch / name, file.used)
                 if mirror.copy(scratch, new.path / part, [Copy(name, file.used, file.size)]) != [file]:
                     hint = "Run the playbook again"
-                    raise ServiceError("was damaged in transfer", where=str(new.path / key), hint=hint)
+                    raise ServiceError("was corrupted in transfer", where=str(new.path / key), hint=hint)
                 mirror.remove_notes(scratch, [name])
             mirror.remove_scratch(scratch)
             mirror.write(new.path / backup_manifest.MANIFEST, (source / backup_manifest.MANIFEST).read_bytes())

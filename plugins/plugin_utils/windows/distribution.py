@@ -257,7 +257,7 @@ class Distribution:
             said = host.answer(unpack, where=copied)
             if said.kind == "HASH":
                 raise DistributionError(
-                    f"was damaged in transfer: expected {self._checksum}, found sha256:{said.value.lower()}",
+                    f"was corrupted in transfer: expected {self._checksum}, found sha256:{said.value.lower()}",
                     where=f"{host.name}, {copied}",
                     hint="Nothing was unpacked. Run the task again",
                 )

@@ -83,7 +83,7 @@ def current(task: Task, path: str, check: t.Callable[[str | None], object]) -> t
     except (ConfigError, WatchdogError) as error:
         if not task.params["force"]:
             raise explain_damaged(error) from None
-        task.warn(f"The damaged file is replaced: {error}")
+        task.warn(f"The corrupt file is replaced: {error}")
         return None, True
     return text, False
 

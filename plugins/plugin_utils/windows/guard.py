@@ -130,8 +130,8 @@ class Claimed(permission.ClusterPermission):
             return ServiceError.of(problem)
         problem = Problem(
             "paused",
-            f"not stopped: {permission.ATTEMPTS} times the cluster changed, the lease was lost, or the cluster check "
-            f"was more than {claim.FRESH_S} s old, before {self._host.name} could send the stop",
+            f"not stopped: {permission.ATTEMPTS} times the cluster changed, the restart lock was lost, or the "
+            f"cluster check was more than {claim.FRESH_S} s old, before {self._host.name} could send the stop",
             "Check the load of the host and of the controller, and run it again",
             self._where,
         )

@@ -55,7 +55,7 @@ def install_updates(host: WindowsHost, params: t.Mapping[str, t.Any], step: Step
     found, is_postponed = _update(host, step) if params["update"] else ({}, False)
     reasons = _find_reboot_reasons(host) or (["Windows Update asks for it"] if found.get("reboot_required") else [])
     if params["verify"] and reasons:
-        raise DistributionError(f"the machine still has to reboot: {'; '.join(reasons)}", hint="Run it again")
+        raise DistributionError(f"the host still has to reboot: {'; '.join(reasons)}", hint="Run it again")
     titles = sorted(update["title"] for update in (found.get("updates") or {}).values())
     updates = [] if is_postponed and not host.check_mode else titles
     return {

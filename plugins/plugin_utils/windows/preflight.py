@@ -83,9 +83,9 @@ def inspect(host: WindowsHost, machine: InspectedMachine) -> dict[str, t.Any]:
     """Return the same as ``deploy.checks.preflight.inspect``: problems, notes, what exists and what runs."""
     if machine["platform"] != "windows":
         raise HostError(
-            "this machine is Windows, but its variables do not say so",
+            "this host is Windows, but its variables do not say so",
             where="ansible_connection, ansible_shell_type",
-            hint="Set these variables in the inventory, so that the machine's files and paths are planned for Windows",
+            hint="Set these variables in the inventory, so that the host's files and paths are planned for Windows",
         )
     _prefetch(host, machine)
     with host.keep_answers():
@@ -250,7 +250,7 @@ def _check_temporary_disk(host: WindowsHost, directory: str) -> Problem | None:
         return None
     return Problem(
         "temporary-disk",
-        f"{directory} is on the temporary disk of an Azure machine, which loses all data when the machine is resized "
+        f"{directory} is on the temporary disk of an Azure VM, which loses all data when the VM is resized "
         f"or moved: {warning} exists",
         "Set eventstore_data_dir to a directory on a data disk",
     )
@@ -358,7 +358,7 @@ def _check_services(machine: InspectedMachine) -> Problems:
     if machine["provider"] not in ("auto", "windows"):
         yield Problem(
             "not-linux",
-            f"eventstore_service_provider is {machine['provider']}, but this machine is Windows",
+            f"eventstore_service_provider is {machine['provider']}, but this host is Windows",
             "Set eventstore_service_provider: auto",
         )
     version = ntpath.basename(machine["software"]["home"])
@@ -380,7 +380,7 @@ def _check_services(machine: InspectedMachine) -> Problems:
         yield Problem(
             "not-for-windows",
             f"eventstore_user is {machine['user']}, but on Windows it is {' or '.join(services.ACCOUNTS)}",
-            "Leave it out for Windows machines: the services then run as LOCAL SERVICE",
+            "Leave it out for Windows hosts: the services then run as LOCAL SERVICE",
         )
     for variable, given in (
         ("eventstore_group", machine["group"]),
@@ -390,7 +390,7 @@ def _check_services(machine: InspectedMachine) -> Problems:
             yield Problem(
                 "not-for-windows",
                 f"{variable} is set, but is not supported for Windows services",
-                "Leave it out for Windows machines; the service has the machine's environment",
+                "Leave it out for Windows hosts; the service has the host's environment",
             )
 
 
@@ -412,7 +412,7 @@ def _check_addresses_and_ports(host: WindowsHost, machine: InspectedMachine, *, 
         if ip not in own and ip != "0.0.0.0" and not ip.startswith("127."):
             yield Problem(
                 "address-absent",
-                f"{ip} is not an address of this machine, which has {', '.join(own) or 'none'}",
+                f"{ip} is not an address of this host, which has {', '.join(own) or 'none'}",
                 "Fix eventstore_int_ip or eventstore_ext_ip, or enable the interface",
             )
     if runs:  # the owner of the process is unknown, but the service is there and so are its ports
@@ -505,8 +505,8 @@ def _check_data(host: WindowsHost, machine: InspectedMachine, texts: t.Mapping[s
             "data-left-behind",
             f"the data of {node['name']} would be left behind: they are in {before.db}, and "
             f"{'MemDb is true' if now.in_memory else f'Db is {now.db}'} now",
-            f"To keep them, set {'MemDb' if now.in_memory else 'Db'} back; or stop the machine, move {before.db} to "
-            "its new place and run it again. To start this machine without its data, if the other nodes have quorum, "
+            f"To keep them, set {'MemDb' if now.in_memory else 'Db'} back; or stop the host, move {before.db} to "
+            "its new place and run it again. To start this host without its data, if the other nodes have quorum, "
             f"stop it and rename {before.db}",
         )
 
@@ -533,14 +533,14 @@ def _resolve(host: WindowsHost, name: str, **_nameservers: object) -> list[str]:
     where = f"DNS name {name}"
     said = host.say(script.resolve_addresses(name), where=where)
     if said.kind == "ERROR":
-        raise HostError(said.value, where=where, hint="Add one A record for each machine")
+        raise HostError(said.value, where=where, hint="Add one A record for each host")
     return [ip for ip in said.value.split() if ":" not in ip]
 
 
 def _collect_notes(host: WindowsHost, machine: InspectedMachine) -> t.Iterator[str]:
     yield from machine["notes"]
     if machine["dns"] and machine["dns"]["nameservers"]:
-        yield "eventstore_nameservers has no effect on Windows, because programs use the machine's name servers"
+        yield "eventstore_nameservers has no effect on Windows, because programs use the host's name servers"
     shown = host.run(*urlacl.SHOW)
     for path in _list_trusted_directories(machine):
         said = host.say(script.query_permissions(path), where=path)

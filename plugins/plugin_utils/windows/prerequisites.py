@@ -75,8 +75,8 @@ def check_runtime(host: WindowsHost, machine: MachinePlan, *, installed: bool) -
             yield Problem(
                 "no-runtime",
                 f"version {ntpath.basename(machine['software']['home'])} needs the Visual C++ runtime, and the "
-                f"machine has no {RUNTIME}",
-                "Install Microsoft's Visual C++ Redistributable for x64 on the machine: vc_redist.x64.exe /install "
+                f"host has no {RUNTIME}",
+                "Install Microsoft's Visual C++ Redistributable for x64 on the host: vc_redist.x64.exe /install "
                 "/quiet /norestart. Or use 26.1.0 or later, which does not need it",
             )
 
@@ -91,7 +91,7 @@ def warn_of_installer(machine: MachinePlan) -> t.Iterator[str]:
         command = format_command_line(*services.install(manager["program"], manager["service"], manager["config"]))
         yield (
             "Before 5.0.0 the installer of the vendor's manager may do nothing in a remote session. If playbook site "
-            f"then stops, log on to each machine as an administrator, run {command} and run the playbook again."
+            f"then stops, log on to each host as an administrator, run {command} and run the playbook again."
         )
 
 

@@ -49,7 +49,7 @@ def install(host: WindowsHost, program: Program) -> None:
     if found != program.checksum:
         host.forget(new)
         raise DistributionError(
-            f"was damaged in transfer: expected {program.checksum}, found {found or 'no file'}",
+            f"was corrupted in transfer: expected {program.checksum}, found {found or 'no file'}",
             where=f"{host.name}, {new}",
             hint="Run the task again. If a virus scanner removes the file, exclude it there",
         )

@@ -390,7 +390,7 @@ def _require_service(start: Start) -> foreign.Service:
             f"process {start.process.pid} is a database node that does not belong to a service; it may have been "
             "started from a console or a scheduled task",
             where=start.program,
-            hint="Run it as a service first, for example with NSSM, on one machine at a time",
+            hint="Run it as a service first, for example with NSSM, on one host at a time",
         )
     return start.service
 

@@ -73,7 +73,7 @@ def refuse_unsupported(params: Params) -> None:
     version, is_node = params["version"], params["kind"] == "database"
     traits = server_traits.traits(version)
     if params["provider"] not in ("auto", "windows"):
-        problem = f"provider is {params['provider']}, but this machine is Windows"
+        problem = f"provider is {params['provider']}, but this host is Windows"
     elif params["user"] and params["user"] not in services.ACCOUNTS:
         problem = f"user is {params['user']}, but on Windows it is {' or '.join(services.ACCOUNTS)}"
     elif params["state"] == "reloaded" and not is_node:
@@ -262,7 +262,7 @@ class WindowsService:
         taken = ", ".join(self._server.taken(files))
         return taken and (
             f"the service does not run, but the ports of its database nodes are in use: {taken}. If a node of an "
-            "earlier manager still runs, stop it first: two nodes damage the same data"
+            "earlier manager still runs, stop it first: two nodes corrupt the same data"
         )
 
     def _refuse_taken(self, files: servers.Files) -> None:

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Check the certificates of all machines
+- name: Check the certificates of all hosts
   eventstore.cluster.es_certificates:
     state: checked
   when: preflight_plan.hosts.values() | selectattr('certificates') | length > 0
   run_once: true
   register: certificates_checked
 
-- name: Check that the private key exists on this machine
+- name: Check that the private key exists on this host
   eventstore.cluster.es_certificates:
     part: authorities # the present certificate stays
   check_mode: true

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Install the certificates of this machine's nodes
+- name: Install the certificates of this host's nodes
   eventstore.cluster.es_certificates:
     part: "{{ certificates_part }}"
     renew_days: "{{ certificates_renew_days }}"

@@ -5,8 +5,8 @@
     name: eventstore.cluster.preflight
     tasks_from: plan
 
-- name: Check the certificates of all machines
+- name: Check the certificates of all hosts
   ansible.builtin.import_tasks: check.yml
 
-- name: Install the certificates of this machine's nodes
+- name: Install the certificates of this host's nodes
   ansible.builtin.import_tasks: lay.yml

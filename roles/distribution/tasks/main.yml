@@ -5,5 +5,5 @@
     name: eventstore.cluster.preflight
     tasks_from: plan
 
-- name: Install the software of this machine
+- name: Install the software of this host
   ansible.builtin.import_tasks: install.yml

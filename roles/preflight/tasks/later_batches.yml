@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # With serial, a new node may start only if no planned node has data. Each machine gets its full check in its own batch.
-- name: Inspect the machines of later batches
+- name: Inspect the hosts of later batches
   eventstore.cluster.es_preflight:
     plan: "{{ preflight_plan.hosts[item] | combine({'dns': none, 'provider': preflight_plan.provider, 'version': preflight_plan.version}) }}"
   loop: "{{ ansible_play_hosts | difference(ansible_play_batch) | intersect(preflight_plan.hosts | list) }}"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Collect the state of each machine
+- name: Collect the state of each host
   eventstore.cluster.es_preflight:
     plan: "{{ preflight_plan.hosts[inventory_hostname] | combine(preflight_cluster) }}"
     certificates: "{{ preflight_certificates | default(false) }}"

@@ -3,14 +3,14 @@
 - name: Plan the cluster
   ansible.builtin.import_tasks: plan.yml
 
-- name: Find out whether the machines of later batches have data
+- name: Find out whether the hosts of later batches have data
   ansible.builtin.include_tasks: later_batches.yml
   when: ansible_play_hosts | difference(ansible_play_batch) | length > 0
 
-- name: Check the machines
+- name: Check the hosts
   ansible.builtin.import_tasks: machines.yml
 
-- name: Show advice about the machines
+- name: Show advice about the hosts
   eventstore.cluster.es_report:
     outcome: "{{ preflight_advice }}"
   vars:

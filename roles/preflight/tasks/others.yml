@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Before a stop or a reload: a node that another service runs would answer on as before, and the play would say that it is stopped or renewed.
-- name: Collect the state of each machine
+- name: Collect the state of each host
   ansible.builtin.import_tasks: look.yml
 
 - name: Check that no node runs outside the managed services

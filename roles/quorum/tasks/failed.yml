@@ -3,7 +3,7 @@
 # For the rescue of a machine's turn: shows the cluster, and on which machines quorum_done is true (quorum_reached), and fails with what has failed.
 # Not end.yml: a task with run_once would fail for the other machines of the play, and count as rescued for this one.
 # With any_errors_fatal, also that of the task below, Ansible sends the other machines of the batch into the rescue too.
-- name: End the play for a machine that has not failed itself
+- name: End the play for a host that has not failed itself
   ansible.builtin.meta: end_host
   when: ansible_failed_task is undefined or (ansible_failed_task.name == 'Pass the failure on' and services_failure.task == '')
 

@@ -11,7 +11,7 @@
   eventstore.cluster.es_refuse:
     msg: >-
       {{ preflight_plan.cluster_name }} has quorum and can lose {{ ansible_facts.es_gossip.can_lose }} of its nodes in sync, but this play would
-      stop {{ quorum_stopped | length }}: {{ quorum_stopped | map(attribute='name') | join(', ') }}. Nothing was stopped. Stop fewer machines with --limit.
+      stop {{ quorum_stopped | length }}: {{ quorum_stopped | map(attribute='name') | join(', ') }}. Nothing was stopped. Stop fewer hosts with --limit.
     remedies:
       - purpose: To stop them on purpose, type the cluster's name
         commands: [{again: true, variables: {stop_cluster: "{{ preflight_plan.cluster_name }}"}}]

@@ -16,7 +16,7 @@ argument_specs:
         type: bool
         default: false
       break_lease:
-        description: The owner of a stale lease to release, as shown in the error of a refused stop.
+        description: The owner of a stale restart lock to release, as shown in the error of a refused stop.
   check:
     short_description: Start stopped services, and find pending restarts
     description: Fails if a changed option requires stopping all nodes.

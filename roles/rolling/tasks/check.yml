@@ -16,7 +16,7 @@
     await_election: true
   run_once: true
 
-- name: Check that the restarts can be done one machine at a time
+- name: Check that the restarts can be done one host at a time
   eventstore.cluster.es_refuse:
     msg: "{{ __rolling_plan.refusal }}"
   when: __rolling_plan.refusal != ''

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # In the last turn, more than one machine is left only if another node became leader in the meantime.
-- name: Take over this machine
+- name: Take over this host
   block:
-    - name: Restart this machine
+    - name: Restart this host
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: in_turn

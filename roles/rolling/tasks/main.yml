@@ -4,7 +4,7 @@
   ansible.builtin.include_tasks: check.yml
   when: services_results is undefined
 
-- name: Restart this machine if required, unless it must go last
+- name: Restart this host if required, unless it must go last
   ansible.builtin.import_role:
     name: eventstore.cluster.services
     tasks_from: in_turn
@@ -12,7 +12,7 @@
     services_state: restarted
     services_only: "{{ __rolling_wanted if __rolling_turn else [] }}"
 
-- name: Add the machine that is left until last to the group rolling_last
+- name: Add the host that is left until last to the group rolling_last
   ansible.builtin.group_by:
     key: rolling_last
   changed_when: false

@@ -5,7 +5,7 @@
   ansible.builtin.meta: end_play
   when: __rolling_plan.wanted.values() | select | length == 0
 
-- name: Restart this machine if a restart is pending and it does not run the leader
+- name: Restart this host if a restart is pending and it does not run the leader
   ansible.builtin.import_tasks: last.yml
   vars:
     rolling_services: "{{ __rolling_wanted if __rolling_turn else [] }}"

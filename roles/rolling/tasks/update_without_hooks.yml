@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Take over this machine
+- name: Take over this host
   block:
-    - name: Update this machine
+    - name: Update this host
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: update_machine

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # What runs tells where the cluster is, so that an interrupted play continues there.
-- name: Collect the state of each machine
+- name: Collect the state of each host
   ansible.builtin.import_role:
     name: eventstore.cluster.preflight
     tasks_from: look.yml

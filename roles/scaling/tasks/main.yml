@@ -1,19 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Record the lost machines
+- name: Record the lost hosts
   ansible.builtin.set_fact:
     scaling_left_out: "{{ preflight_plan.lost }}"
   when: preflight_plan.lost | default([]) | length > 0
   run_once: true
 
-- name: Plan the cluster, with the machines that leave
+- name: Plan the cluster, with the hosts that leave
   ansible.builtin.import_role:
     name: eventstore.cluster.preflight
     tasks_from: known
   vars:
     preflight_with_leaving: true
 
-- name: Leave out the lost machines # noqa: var-naming[no-role-prefix] (the plan is that of role preflight)
+- name: Leave out the lost hosts # noqa: var-naming[no-role-prefix] (the plan is that of role preflight)
   ansible.builtin.set_fact:
     preflight_plan: "{{ preflight_plan | combine({'lost': scaling_left_out}) }}"
   when: scaling_left_out is defined
@@ -24,7 +24,7 @@
   ansible.builtin.import_tasks: choose.yml
 
 # After the look at the machines, whose fence says which common name counts.
-- name: Check the certificates of all machines
+- name: Check the certificates of all hosts
   ansible.builtin.import_role:
     name: eventstore.cluster.certificates
     tasks_from: check
@@ -33,7 +33,7 @@
   eventstore.cluster.es_refuse:
     msg: >-
       Nothing was changed. A change of all nodes of {{ preflight_plan.cluster_name }} waits in staged files, and a node that got it alone would not find the
-      others. Use the inventory with the present machines for either way.
+      others. Use the inventory with the present hosts for either way.
     remedies:
       - purpose: To deploy it, while no client can read or write
         commands: [{playbook: stop, variables: {stop_cluster: "{{ preflight_plan.cluster_name }}"}}, {playbook: start}]
@@ -54,14 +54,14 @@
   run_once: true
 
 # The machines that run must let a new one in before it starts.
-- name: Open the firewall to all machines, on Windows
+- name: Open the firewall to all hosts, on Windows
   eventstore.cluster.es_firewall:
   when:
     - preflight_plan.hosts[inventory_hostname].firewall is mapping
     - inventory_hostname not in scaling_step.left
 
 # An interrupted play can have stopped a node whose service would start again with its machine.
-- name: Remove the services of machines that have left
+- name: Remove the services of hosts that have left
   ansible.builtin.include_role:
     name: eventstore.cluster.services
     tasks_from: service
@@ -75,7 +75,7 @@
     - scaling_step.action != ''
     - not ansible_check_mode
 
-- name: Remove the timers and the exporter of machines that have left
+- name: Remove the timers and the exporter of hosts that have left
   ansible.builtin.include_role:
     name: eventstore.cluster.services
     tasks_from: remove_jobs

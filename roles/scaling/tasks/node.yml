@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Only on the machine of the step.
-- name: Install the software on a new machine, and write the configuration with the new ClusterSize
+- name: Install the software on a new host, and write the configuration with the new ClusterSize
   eventstore.cluster.es_machine:
     parts: "{{ ['software', 'certificates', 'files'] if scaling_step.action == 'start' else ['files'] }}"
   when: scaling_step.action != 'stop'

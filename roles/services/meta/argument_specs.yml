@@ -53,9 +53,9 @@ argument_specs:
       stop_cluster: &stop_cluster
         description: Set this to the cluster name to stop nodes even if that breaks quorum.
       break_lease: &break_lease
-        description: The owner of a stale lease to release, as shown in the error of a refused stop.
+        description: The owner of a stale restart lock to release, as shown in the error of a refused stop.
       stop_wait: &stop_wait
-        description: Seconds to wait for the lease, and for the cluster to be ready for the stop. The default is 15.
+        description: Seconds to wait for the restart lock, and for the cluster to be ready for the stop. The default is 15.
         type: float
   remove:
     short_description: Remove the services, the configuration and the manager of one host

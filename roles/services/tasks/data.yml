@@ -11,11 +11,11 @@
   when: database_remove_data | default('') not in ['', preflight_plan.cluster_name]
   run_once: true
 
-- name: Check that the removal succeeded on every machine
+- name: Check that the removal succeeded on every host
   ansible.builtin.fail:
     msg: >-
       No data were removed, because the removal failed before on {{ services_failed | join(', ') }}. Fix the cause and run it again, or exclude these
-      machines with --limit.
+      hosts with --limit.
   vars:
     services_failed: "{{ ansible_play_hosts_all | difference(ansible_play_hosts) }}"
   when:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Write the files and start the services of this machine
+- name: Write the files and start the services of this host
   eventstore.cluster.es_machine:
     parts: "{{ services_parts | default(['files', 'services']) }}"
     cluster: "{{ __services_cluster }}"

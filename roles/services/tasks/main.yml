@@ -3,7 +3,7 @@
 - name: Plan the cluster
   ansible.builtin.import_tasks: plan.yml
 
-- name: Write the files and start the services of this machine
+- name: Write the files and start the services of this host
   ansible.builtin.import_tasks: deploy.yml
 
 - name: Show which restarts are pending

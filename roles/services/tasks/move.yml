@@ -7,7 +7,7 @@
     version: "{{ preflight_plan.version }}"
   register: services_patched
 
-- name: Write the configuration of this machine
+- name: Write the configuration of this host
   ansible.builtin.import_tasks: files.yml
 
 - name: Point the timers at the new directories

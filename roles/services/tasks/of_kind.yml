@@ -4,7 +4,7 @@
 - name: Plan the cluster
   ansible.builtin.import_tasks: plan.yml
 
-- name: Manage this machine's services of the requested kind
+- name: Manage this host's services of the requested kind
   when: (__services_host.manager is mapping) == ('eventstore.cluster.manager' in ansible_parent_role_names)
   block:
     - name: Apply the requested state

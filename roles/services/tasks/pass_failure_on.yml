@@ -10,12 +10,12 @@
       codes: "{{ services_failed.results | default([services_failed]) | map(attribute='codes', default=[]) | flatten | unique }}"
   vars:
     # With any_errors_fatal, Ansible also sends machines into a rescue that have not failed themselves.
-    services_failed: "{{ ansible_failed_result | default({'failed': true, 'msg': 'another machine has failed'}) }}"
+    services_failed: "{{ ansible_failed_result | default({'failed': true, 'msg': 'another host has failed'}) }}"
   when: ansible_failed_task.name | default('') != 'Pass the failure on'
 
 - name: Pass the failure on
   ansible.builtin.fail:
     msg: "{{ services_what }} has failed. Its error is above.{{ services_where | default('') }}{{ services_codes }}"
   vars:
-    services_what: "{{ \"The task '\" ~ services_failure.task ~ \"'\" if services_failure.task else 'Another machine' }}"
+    services_what: "{{ \"The task '\" ~ services_failure.task ~ \"'\" if services_failure.task else 'Another host' }}"
     services_codes: "{{ ' [' ~ services_failure.codes | join(', ') ~ ']' if services_failure.codes else '' }}" # for an operator's rescue

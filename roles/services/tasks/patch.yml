@@ -9,7 +9,7 @@
 
 - name: Run maintenance while the services are stopped
   block:
-    - name: Stop the services of this machine, if all other nodes are in sync
+    - name: Stop the services of this host, if all other nodes are in sync
       ansible.builtin.import_tasks: service.yml
       vars:
         services_state: stopped
@@ -21,7 +21,7 @@
     - name: Start the services again, and report the failure
       ansible.builtin.import_tasks: start_after_failure.yml
 
-- name: Start the services of this machine
+- name: Start the services of this host
   ansible.builtin.import_tasks: service.yml
   vars:
     services_state: started

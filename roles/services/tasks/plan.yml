@@ -6,7 +6,7 @@
     tasks_from: plan
 
 # A node without data starts a new cluster only if no machine has any.
-- name: Collect the state of each machine
+- name: Collect the state of each host
   ansible.builtin.include_role:
     name: eventstore.cluster.preflight
     tasks_from: look

@@ -6,7 +6,7 @@
     tasks_from: plan
 
 # First, because the stop can be refused: the node must then keep its backups.
-- name: Remove the services of this machine
+- name: Remove the services of this host
   ansible.builtin.import_tasks: service.yml
   vars:
     services_state: absent
@@ -45,7 +45,7 @@
     state: absent
   when: __services_host.manager is mapping
 
-- name: Remove the built-in manager, unless another cluster on this machine uses it
+- name: Remove the built-in manager, unless another cluster on this host uses it
   vars:
     services_program: "{{ (__services_host.manager or __services_host.exporter or {}).program | default(__services_host.software.root ~ '/es-manager.pyz') }}"
   when:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # What runs beside the services of a machine, after they have been removed.
-- name: Remove the timers of this machine
+- name: Remove the timers of this host
   eventstore.cluster.es_timers:
     schedules: {}
   when: __services_has_timers or __services_may_have_timers

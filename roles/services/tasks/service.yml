@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # services_trial: the caller runs this in check mode, to learn whether a later stop would be refused.
-- name: "{{ ('Check that the services of this machine could be ' if services_trial | default(false)
-    else 'Make sure that the services of this machine are ') ~ services_state }}"
+- name: "{{ ('Check that the services of this host could be ' if services_trial | default(false)
+    else 'Make sure that the services of this host are ') ~ services_state }}"
   eventstore.cluster.es_service:
     name: "{{ item }}"
     kind: "{{ __services_one.kind }}"

@@ -12,7 +12,7 @@
 - name: Decide whether the staged changes are deployed
   ansible.builtin.set_fact:
     services_obstacle: >-
-      {{ 'not all machines are in the play' if preflight_plan.hosts | list | difference(ansible_play_hosts + preflight_plan.lost | default([]))
+      {{ 'not all hosts are in the play' if preflight_plan.hosts | list | difference(ansible_play_hosts + preflight_plan.lost | default([]))
       else 'servers still run' if services_machines | map(attribute='preflight_look.running') | select | list
       else 'they differ from the inventory' if services_machines | rejectattr('services_compared.already_staged') | list else '' }}
   vars:

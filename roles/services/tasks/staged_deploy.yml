@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Write the files on all machines
+- name: Write the files on all hosts
   any_errors_fatal: true # no node starts unless all machines have their files
   block:
-    - name: Check the machines as playbook site does
+    - name: Check the hosts as playbook site does
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: machines

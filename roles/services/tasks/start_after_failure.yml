@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Start this machine's services again if it is reachable
+- name: Start this host's services again if it is reachable
   ansible.builtin.import_tasks: service.yml
   vars:
     services_state: started

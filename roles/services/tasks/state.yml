@@ -3,5 +3,5 @@
 - name: Plan the cluster
   ansible.builtin.import_tasks: plan.yml
 
-- name: Start, stop or restart the services of this machine
+- name: Start, stop or restart the services of this host
   ansible.builtin.import_tasks: service.yml

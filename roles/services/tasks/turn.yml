@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # The turn of a machine in a roll, with what eventstore_turn asks for. What fails here fails the machine, and no other one is stopped.
-- name: Run maintenance and its hooks on this machine
+- name: Run maintenance and its hooks on this host
   block:
     - name: Check that the cluster acknowledges writes, before the stop
       eventstore.cluster.es_canary: &canary
@@ -16,7 +16,7 @@
       loop_control:
         loop_var: services_file
 
-    - name: Restart this machine's services, or run its maintenance tasks
+    - name: Restart this host's services, or run its maintenance tasks
       ansible.builtin.include_tasks: "{{ services_middle | default('service.yml') }}"
 
     - name: Check that the cluster acknowledges writes, after the restart

@@ -19,14 +19,14 @@
     services_whole: true
   when: services_patched.reboot | length > 0
 
-- name: Reboot the machine
+- name: Reboot the host
   ansible.builtin.reboot:
     reboot_timeout: "{{ patch_reboot_timeout | default(600) }}"
   when:
     - services_patched.reboot | length > 0
     - __services_host.platform == 'linux'
 
-- name: Reboot a Windows machine
+- name: Reboot a Windows host
   ansible.builtin.include_tasks: reboot_windows.yml
   when:
     - services_patched.reboot | length > 0

@@ -5,5 +5,5 @@
     name: eventstore.cluster.preflight
     tasks_from: plan
 
-- name: Write the configuration of this machine
+- name: Write the configuration of this host
   ansible.builtin.import_tasks: files.yml

@@ -45,7 +45,7 @@ argument_specs:
         type: bool
         default: false
       break_lease:
-        description: The owner of a stale lease to release, as shown in the error of a refused stop.
+        description: The owner of a stale restart lock to release, as shown in the error of a refused stop.
   stop:
     short_description: Stop all nodes that are not on the target version, the leader last
     description: Requires a healthy cluster, unless an interrupted run has already stopped some of its nodes.

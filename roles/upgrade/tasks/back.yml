@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Start stopped machines in the new version
+- name: Start stopped hosts in the new version
   ansible.builtin.include_tasks: bring.yml
   vars:
     upgrade_brought: "{{ [] if ansible_check_mode else __upgrade_status.stopped }}"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Start machines in the new version, and record each failure
+- name: Start hosts in the new version, and record each failure
   when: inventory_hostname in upgrade_brought
   block:
     - name: Remove the services of the previous version
@@ -25,13 +25,13 @@
         tasks_from: service
       when: inventory_hostname not in __upgrade_status.upgrading
 
-    - name: Record that this machine is done
+    - name: Record that this host is done
       ansible.builtin.set_fact:
         upgrade_done: true
   rescue:
     - name: Record why the start failed
       ansible.builtin.set_fact:
-        upgrade_failure: "{{ ansible_failed_result | default({'failed': true, 'msg': 'another machine has failed'}) | eventstore.cluster.es_problems }}"
+        upgrade_failure: "{{ ansible_failed_result | default({'failed': true, 'msg': 'another host has failed'}) | eventstore.cluster.es_problems }}"
 
-- name: Check that no machine has failed
+- name: Check that no host has failed
   ansible.builtin.include_tasks: status.yml

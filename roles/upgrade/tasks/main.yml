@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Check the plan and every machine
+- name: Check the plan and every host
   ansible.builtin.import_role:
     name: eventstore.cluster.preflight
     tasks_from: main.yml
@@ -15,7 +15,7 @@
     name: eventstore.cluster.quorum
     tasks_from: health
 
-- name: Check the certificates of all machines for the new version
+- name: Check the certificates of all hosts for the new version
   ansible.builtin.import_role:
     name: eventstore.cluster.certificates
     tasks_from: check

@@ -25,10 +25,10 @@
   when: upgrade_hop | length > 0 and __upgrade_left | length > 0 and __upgrade_status.stopped | length == 0
   run_once: true
 
-- name: End the play if all machines run
+- name: End the play if all hosts run
   ansible.builtin.meta: end_play
   when: __upgrade_status.stopped | length == 0 and __upgrade_status.problems | length == 0
 
 # An interrupted run may have left a machine stopped: until it runs, no other node can be stopped.
-- name: Start stopped machines
+- name: Start stopped hosts
   ansible.builtin.import_tasks: back.yml

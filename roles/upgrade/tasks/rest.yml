@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For a play with serial: 1, after one with next.yml.
-- name: End the play if no machine is left
+- name: End the play if no host is left
   ansible.builtin.meta: end_play
   when: __upgrade_left | length == 0
 
-- name: Upgrade this machine, unless it is done
+- name: Upgrade this host, unless it is done
   ansible.builtin.import_tasks: next.yml

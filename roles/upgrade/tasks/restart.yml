@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Take over this machine
+- name: Take over this host
   block:
     - name: Restart the services in the new version
       ansible.builtin.import_role:

@@ -5,16 +5,16 @@
     cluster: "{{ preflight_plan.cluster }}"
   run_once: true
 
-- name: Check that every machine is reachable and no node runs the previous version
+- name: Check that every host is reachable and no node runs the previous version
   ansible.builtin.include_tasks: status.yml
 
 # Alone it cannot elect a leader or accept writes. If it fails, the other machines can return to the old version.
-- name: Start the first machine alone
+- name: Start the first host alone
   ansible.builtin.include_tasks: bring.yml
   vars:
     upgrade_brought: "{{ __upgrade_status.first }}"
 
-- name: Start the other machines
+- name: Start the other hosts
   ansible.builtin.include_tasks: bring.yml
   vars:
     upgrade_brought: "{{ ansible_play_hosts_all | difference(__upgrade_status.first) }}"

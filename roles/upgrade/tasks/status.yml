@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Collect the state of the machines again if the upgrade cannot continue
+- name: Collect the state of the hosts again if the upgrade cannot continue
   ansible.builtin.include_role:
     name: eventstore.cluster.preflight
     tasks_from: look.yml

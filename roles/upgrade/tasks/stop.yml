@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-- name: Check that no machine is left out
+- name: Check that no host is left out
   eventstore.cluster.es_refuse:
     msg: "{{ __upgrade_status.left_out }}"
   when: __upgrade_status.left_out != ''
@@ -18,7 +18,7 @@
     - not __upgrade_status.begun
 
 # One machine that refuses its stop would leave the others down.
-- name: Check that the services of all machines can be stopped, and started again
+- name: Check that the services of all hosts can be stopped, and started again
   ansible.builtin.include_role:
     name: eventstore.cluster.services
     tasks_from: service
@@ -61,7 +61,7 @@
     - __upgrade_on_windows
 
 # Uses the plan of the running version, which also finds nodes whose manager has exited.
-- name: Stop the services of the previous version on all machines except the leader's
+- name: Stop the services of the previous version on all hosts except the leader's
   ansible.builtin.include_role: &stop
     name: eventstore.cluster.services
     tasks_from: service
@@ -71,7 +71,7 @@
     - inventory_hostname in __upgrade_status.upgrading
     - not __upgrade_is_master
 
-- name: Stop the services of the leader's machine
+- name: Stop the services of the leader's host
   ansible.builtin.include_role: *stop
   vars: *previous
   when:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # For a play with serial: 1, as its last role.
-- name: Skip this machine if it has nothing to upgrade
+- name: Skip this host if it has nothing to upgrade
   ansible.builtin.meta: end_batch
   when: ansible_check_mode or not __upgrade_waits
 
@@ -11,13 +11,13 @@
     await_election: true
   when: not upgrade_last_turn
 
-- name: Skip this machine if it runs the leader
+- name: Skip this host if it runs the leader
   ansible.builtin.meta: end_batch
   when: not upgrade_last_turn and __upgrade_is_master
 
-- name: Upgrade this machine
+- name: Upgrade this host
   ansible.builtin.import_tasks: restart.yml
 
-- name: Record that this machine is done
+- name: Record that this host is done
   ansible.builtin.set_fact:
     upgrade_done: true

@@ -96,7 +96,7 @@ def test_a_node_starts_with_a_backup_that_was_made_while_chunks_rolled_over(
         assert again["copied"] < again["size"] - CHUNK_BYTES
         first = Path(task["data"], "chunk-000000.000000")
         archived = first.rename(tmp_path / first.name)
-        assert "the log on this machine begins with chunk 1" in run_module("es_backup", task)["msg"]
+        assert "the log on this host begins with chunk 1" in run_module("es_backup", task)["msg"]
         archived.rename(first)
         late = str(uuid.uuid4())
         assert append(HTTP, late, *USER) == 201

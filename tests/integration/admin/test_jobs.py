@@ -75,7 +75,7 @@ def test_a_machine_does_its_turn_and_trusts_no_other_that_gives_no_signal(
         return code, results.read_results(data)[job]
 
     code, result = run("backup", "es2/database")
-    assert (code, "no other machine has signalled a backup" in result["text"]) == (1, True)
+    assert (code, "no other host has signalled a backup" in result["text"]) == (1, True)
     assert not (tmp_path / "backups").exists()
     code, result = run("backup")
     assert code == 0, result

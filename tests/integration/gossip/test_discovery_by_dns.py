@@ -29,7 +29,7 @@ def test_a_name_that_the_server_does_not_know():
     with DnsServer(Endpoint.parse(SERVER), {NAME: ["10.0.0.9"]}), pytest.raises(GossipError) as caught:
         discovery.resolve("cluster2.eventstore.local", nameservers=[SERVER])
     text = str(caught.value)
-    assert text.startswith("DNS name cluster2.eventstore.local: expected an address for each machine of the cluster")
+    assert text.startswith("DNS name cluster2.eventstore.local: expected an address for each host of the cluster")
     assert f"got from {SERVER}: The DNS query name does not exist" in text
 
 

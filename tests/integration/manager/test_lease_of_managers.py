@@ -120,7 +120,7 @@ def test_work_that_has_lost_it_says_so(managers, monkeypatch):
         monkeypatch.setattr(job_lock, "time", types.SimpleNamespace(monotonic=lambda: later))
         keep()
     (warning,) = scavenge.warnings
-    assert "the lease was lost" in warning
+    assert "the restart lock was lost" in warning
     assert "bob" in warning
 
 
@@ -172,11 +172,12 @@ def test_it_is_renewed_while_a_majority_remembers_it(managers):
 
 def test_a_refusal_is_told_in_the_manager_s_own_words(managers):
     async def refuse(_request):
-        return Response.of_text("10.0.0.9 is not permitted to use the lease", 403)
+        return Response.of_text("10.0.0.9 is not permitted to use the restart lock", 403)
 
     managers.run(answers=dict.fromkeys(IPS, refuse))
     with pytest.raises(
-        LeaseHeld, match=r"3 of 3 managers grant no lease: .*10\.0\.0\.9 is not permitted to use the lease"
+        LeaseHeld,
+        match=r"3 of 3 managers grant no restart lock: .*10\.0\.0\.9 is not permitted to use the restart lock",
     ):
         LeaseClient(ALL, "alice", cluster="c1").take(60)
 
@@ -206,7 +207,7 @@ def test_a_release_does_not_overtake_what_a_slow_manager_was_asked_before(manage
 
 def test_a_minority_of_managers_lends_nothing_that_stays(managers):
     managers.run(IPS[0])
-    with pytest.raises(LeaseHeld, match=r"2 of 3 managers grant no lease.*127.0.63.[23]"):
+    with pytest.raises(LeaseHeld, match=r"2 of 3 managers grant no restart lock.*127.0.63.[23]"):
         LeaseClient(ALL, "alice", cluster="c1").take(60)
     assert owner_at(IPS[0]) == ""
 

@@ -297,7 +297,7 @@ def test_an_address_of_another_machine_is_refused_and_no_node_started(machine):
     machine.configure(machine.node(), ExtIp="192.0.2.1")
     code, err = machine.refused()
     assert code == 1
-    assert "ExtIp: 192.0.2.1 is not an address of this machine" in err
+    assert "ExtIp: 192.0.2.1 is not an address of this host" in err
     assert machine.starts() == []
 
 

@@ -121,7 +121,7 @@ def test_one_with_options_in_a_file_of_all_nodes_is_neither_started_nor_stopped(
     (place.path / "config/mine.json").write_text('{"EventStore": {"ClusterSize": 3}}')
     before = place.processes()
     refused = place.run(args, "restarted")
-    assert f"{place.path}/config/mine.json, ClusterSize: every node of this machine reads" in refused["msg"]
+    assert f"{place.path}/config/mine.json, ClusterSize: every node of this host reads" in refused["msg"]
     assert place.processes() == before != []
 
 

@@ -442,7 +442,7 @@ def test_a_restart_that_cannot_work_stops_nothing(place):
     (place.path / "database.yaml").write_text("IntIp: 203.0.113.9\nExtIp: 203.0.113.9\n")
     result = place.run(args, "restarted")
     assert result["failed"]
-    assert "203.0.113.9 (ExtIp) is not an address of this machine" in result["msg"]
+    assert "203.0.113.9 (ExtIp) is not an address of this host" in result["msg"]
     assert [each.pid for each in place.processes()] == [pid]
 
 
@@ -538,7 +538,7 @@ def test_all_problems_are_told_at_once(place):
     for part in (
         "user nobody-here does not exist",
         f"{place.path}/eventstored is not executable",
-        "203.0.113.9 (IntIp) is not an address of this machine",
+        "203.0.113.9 (IntIp) is not an address of this host",
         f"{place.ip}:1113 is held by",
         f"{place.ip}:2113 is held by",
         "Nothing was changed",
@@ -554,8 +554,8 @@ REFUSED = [
     pytest.param({}, {"ExtHttpPort": 0}, "ExtHttpPort is 0", id="port 0"),
     pytest.param({}, {"ExtHttpPort": 1113}, "ExtTcpPort and ExtHttpPort are both", id="one port twice"),
     pytest.param({"name": "../x"}, {}, "name: expected letters, digits", id="name"),
-    pytest.param({"provider": "windows"}, {}, "this machine is not Windows", id="windows"),
-    pytest.param({"enabled": True}, {}, "a plain process cannot start with the machine", id="enabled"),
+    pytest.param({"provider": "windows"}, {}, "this host is not Windows", id="windows"),
+    pytest.param({"enabled": True}, {}, "a plain process cannot start with the host", id="enabled"),
     pytest.param({"environment": {"A": "x\ny"}}, {}, "the value of A has a line break", id="environment"),
     pytest.param({"user": "a b"}, {}, "'a b' is not the name of a user", id="user"),
     pytest.param({"version": "6.0.0"}, {}, "version '6.0.0' is not supported", id="version"),

@@ -69,7 +69,7 @@ def test_check_run_again_change_restart_stop_absent(place, world):
     checked = place.run(args, check=True, diff=True)
     assert checked["changed"]
     assert f"ExecStart={place.path}/eventstored --config" in checked["diff"]["after"]
-    assert "starts with the machine:\nTrue" in checked["diff"]["after"]
+    assert "starts with the host:\nTrue" in checked["diff"]["after"]
     assert world.calls() == []
     assert world.files() == []
 
@@ -318,14 +318,14 @@ def test_a_masked_unit_is_refused(place, world):
     (world.etc / "es-database.service").symlink_to("/dev/null")
     result = place.run(place.database(provider="systemd"))
     assert result["failed"]
-    assert "es-database.service is masked (on this machine `systemctl unmask es-database.service`)" in result["msg"]
+    assert "es-database.service is masked (on this host `systemctl unmask es-database.service`)" in result["msg"]
 
 
 def test_a_machine_without_systemd_is_told(place, monkeypatch):
     monkeypatch.setenv("PATH", "/nowhere")
     result = place.run(place.database(provider="systemd"))
     assert result["failed"]
-    assert result["msg"] == "provider systemd: systemctl is not installed on this machine. Use provider: process"
+    assert result["msg"] == "provider systemd: systemctl is not installed on this host. Use provider: process"
 
 
 def test_auto_is_systemd_where_the_machine_was_booted_with_it(place, world, monkeypatch):

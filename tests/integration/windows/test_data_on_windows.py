@@ -226,7 +226,7 @@ def test_a_damaged_backup_replaces_nothing_and_is_not_linked_again(windows: Dire
         stream.write(b"damage")
     node.write(10)
     before = of_node(node.path)
-    with pytest.raises(EventStoreError, match=r"backups\\orders\\1-es2-database: db/chunk-000001.000000 is damaged"):
+    with pytest.raises(EventStoreError, match=r"backups\\orders\\1-es2-database: db/chunk-000001.000000 is corrupt"):
         put(windows, cluster, first.name)
     assert before.items() <= of_node(node.path).items()
     assert (second.parent / f".notes/{second.name}.failed").read_text() == "db/chunk-000001.000000\n"
@@ -272,7 +272,7 @@ def test_data_that_a_node_has_open_are_not_replaced(windows: Direct, node: Datab
         ({"index": "d:\\empty"}, "but the node has it in d:"),
         ({"index": DATA}, "an Index that differs from Db"),
         ({"config": "c:\\config\\absent.yaml"}, "no node of this cluster is known to have used it"),
-        ({"backup": "mistyped"}, "there is no backup mistyped. This machine has: 0-es2-database"),
+        ({"backup": "mistyped"}, "there is no backup mistyped. This host has: 0-es2-database"),
         ({"path": "/backup"}, "not an absolute path with a drive"),
     ],
 )

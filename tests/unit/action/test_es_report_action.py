@@ -219,7 +219,7 @@ def test_a_dead_host_is_one_problem_and_no_failure_of_the_playbook(ended, shown,
     down = pages.renamed(pages.failed(), "host{}")
     symptoms = [
         {"code": "no-answer", "text": "host2/database does not answer", "hint": "Look", "where": ""},
-        {"code": "not-looked-at", "text": "the machine could not be inspected", "hint": "Look", "where": "host2"},
+        {"code": "not-looked-at", "text": "the host could not be inspected", "hint": "Look", "where": "host2"},
     ]
     gossip = {**down, "problems": symptoms}
     silent = {"host2": {"status_services": {"is_silent": True}}}

@@ -184,7 +184,7 @@ def test_an_inspection_needs_no_password(run: Run, systemd: Systemd, password: s
 def test_a_file_that_a_power_cut_has_emptied_is_reported(tmp_path: Path, run: Run, name: str) -> None:
     run()
     (tmp_path / name).write_text("")
-    assert list_mismatches(run) == [f"the scheduled jobs will fail: {tmp_path / name} is missing or damaged"]
+    assert list_mismatches(run) == [f"the scheduled jobs will fail: {tmp_path / name} is missing or corrupt"]
 
 
 @pytest.mark.parametrize(("job", "left"), [("send", {}), ("backup", {"eventstore_backup_schedule": ""})])

@@ -91,6 +91,6 @@ def test_a_scavenge_that_waits_for_hours_says_so_once(monkeypatch):
     with explanations.report_to(lines.append):
         jobs.scavenge_nodes({"cluster": {"tls": None}, "nodes": [{"name": "es1/database"}]})
     assert lines == [
-        "no backup before the scavenge: this machine has no eventstore_backup_schedule",
+        "no backup before the scavenge: this host has no eventstore_backup_schedule",
         "es1/database waits for its turn: es3 is scavenged",
     ]

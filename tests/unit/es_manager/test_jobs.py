@@ -157,13 +157,13 @@ def test_a_skipped_backup_is_not_reported_as_made(tmp_path: Path, settings, monk
 def test_a_corrupt_node_is_copied_only_if_no_other_host_takes_over(
     tmp_path: Path, settings, monkeypatch, maker, attempts
 ):
-    skipped = {"corrupt_file": "chunk", "warnings": ["chunk is damaged"]}
+    skipped = {"corrupt_file": "chunk", "warnings": ["chunk is corrupt"]}
     run = MagicMock(side_effect=[skipped, {"directory": "made", "position": 1, "seconds": 1}])
     make_log(tmp_path / "data", b"order-1")
     monkeypatch.setattr(jobs.node_backup, "run", run)
     monkeypatch.setattr(jobs, "signals", MagicMock(await_backup=lambda *_arguments: maker))
     monkeypatch.setattr(jobs, "_split_addresses", lambda *_arguments: ([], ["es2"]))
-    assert ("chunk is damaged" in jobs.back_up(settings)) == bool(maker)
+    assert ("chunk is corrupt" in jobs.back_up(settings)) == bool(maker)
     assert [call.args[0].get("skip_corrupt") for call in run.call_args_list] == attempts
 
 

@@ -24,8 +24,8 @@ from tests.doubles.database import Database, back_up, sign
         ("1-es2-database", "5.0.11", None),  # may start with these data
         ("1-es2-database", "24.10.4", "the backup is of version 4.1.4.0, and 24.10.4 may not start with its data"),
         ("1-es2-database", "3.4.0", "3.4.0 may not start"),
-        ("2-es2-database", "4.1.4", "no backup 2-es2-database. This machine has: 1-es2-database"),
-        ("", "4.1.4", "no backup was named. This machine has: 1-es2-database"),
+        ("2-es2-database", "4.1.4", "no backup 2-es2-database. This host has: 1-es2-database"),
+        ("", "4.1.4", "no backup was named. This host has: 1-es2-database"),
     ],
 )
 def test_a_backup_has_to_be_there_and_fit_to_the_version(

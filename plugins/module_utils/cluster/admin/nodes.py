@@ -124,7 +124,7 @@ def check_restart_elects(cluster: view.ClusterView, wanted: t.Sequence[view.Serv
         return Problem(
             "no-priority",
             f"{names} might not win the election: its NodePriority is not the highest among the remaining nodes",
-            "Set NodePriority: 1 in the eventstore_database_options of that machine only",
+            "Set NodePriority: 1 in the eventstore_database_options of that host only",
             remedies=[Remedy("Then", Playbook("site"), Playbook("rolling_restart"), Again())],
         )
     return None

@@ -40,9 +40,9 @@ def compare_records(found: t.Iterable[str], expected: t.Iterable[str]) -> tuple[
 
 def _build_not_found_error(name: str, asked: str, reason: str) -> GossipError:
     return GossipError(
-        f"expected an address for each machine of the cluster, got from {asked}: {reason}",
+        f"expected an address for each host of the cluster, got from {asked}: {reason}",
         where=f"DNS name {name}",
-        hint="Add one A record for each machine, or set a name server that has them",
+        hint="Add one A record for each host, or set a name server that has them",
     )
 
 

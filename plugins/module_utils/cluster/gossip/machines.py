@@ -26,7 +26,7 @@ UNREACHABLE = "unreachable"
 _ADDRESS = "Set the external HTTP address of a running manager or database node"
 _UNREACHED = (
     "This inventory plugin must reach a server's HTTP port from the controller: check the address and the firewall. "
-    "If only SSH is allowed, list the machines in an inventory file; the playbooks then need no other port"
+    "If only SSH is allowed, list the hosts in an inventory file; the playbooks then need no other port"
 )
 _REMEDIES = {
     tls.UNTRUSTED: "Set ca to the CA that signed the nodes' certificates: their TrustedRootCertificatesPath",

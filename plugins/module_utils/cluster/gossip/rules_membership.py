@@ -82,7 +82,7 @@ def _find_dead_managers(cluster: ClusterView) -> dict[Endpoint, _DeadManager]:
     for seed in cluster.seeds:  # after 30 minutes it is forgotten, and a node that was restarted has never known it
         if seed.host in alone and cluster.node_at(seed) is None and _is_manager_seed(cluster, seed):
             node = alone[seed.host]
-            dead[seed] = _DeadManager(f"{node.name} did not reach {seed}, the manager of its machine", node)
+            dead[seed] = _DeadManager(f"{node.name} did not reach {seed}, the manager of its host", node)
     return dead
 
 
@@ -102,13 +102,13 @@ def check_unresolved_seeds(cluster: ClusterView) -> Findings:
         return
     there = [server.key for server in cluster.servers if server.key.host in {seed.host for seed in seeds}]
     is_port = there and {seed.port for seed in seeds}.isdisjoint(server.key.port for server in cluster.servers)
-    which = f"these machines have {join_names(map(str, there))}" if there else "no given endpoint has these addresses"
+    which = f"these hosts have {join_names(map(str, there))}" if there else "no given endpoint has these addresses"
     reporters, places = _describe_reporters(cluster, seeds)
     yield Problem(
         "gossip-port" if is_port else "unresolved-seed",
         f"{reporters} could not reach the gossip seeds {join_names(map(str, seeds))} yet; {which}",
         f"If a manager or a node should be there, start it, and check the network to it from {places}. If not, correct "
-        "GossipSeed on these machines, or ClusterGossipPort and the records of ClusterDns",
+        "GossipSeed on these hosts, or ClusterGossipPort and the records of ClusterDns",
     )
 
 
@@ -162,7 +162,7 @@ def check_missing_member(cluster: ClusterView) -> Findings:
         if node.view not in cluster.trusted or is_listed or all(view is node.view for view in others):
             continue
         if node in cluster.managers:
-            hint = f"the node on the same machine must have {node.key} in GossipSeed"
+            hint = f"the node on the same host must have {node.key} in GossipSeed"
         else:
             reach = f"that other servers can reach {node.key}"
             hint = f"check its GossipSeed, or ClusterDns and ClusterGossipPort, and {reach}"
@@ -255,7 +255,7 @@ def check_unexpected_member(cluster: ClusterView) -> Findings:
             yield Problem(
                 "old-member",
                 f"{node.label} is still listed ({describe_liveness(node)}), but no given endpoint has this address",
-                "If you have removed this machine, wait: a dead member is dropped after 30 minutes",
+                "If you have removed this host, wait: a dead member is dropped after 30 minutes",
             )
 
 

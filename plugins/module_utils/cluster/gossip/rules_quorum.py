@@ -65,8 +65,8 @@ def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
         QUORUM_UNKNOWN,
         f"whether the cluster has quorum is not known: {join_names(node.name for node in unreached)} cannot be reached"
         + "".join(f"; {detour}" for detour in detours),
-        "The nodes may be working: recover nothing yet. Check that the machines are up, and that the controller can "
-        "reach the nodes' HTTP port or log in to a machine (ansible -m ping). eventstore_query_from selects which is "
+        "The nodes may be working: recover nothing yet. Check that the hosts are up, and that the controller can "
+        "reach the nodes' HTTP port or log in to a host (ansible -m ping). eventstore_query_from selects which is "
         "used",
     )
 
@@ -299,7 +299,7 @@ def check_clock_skew(cluster: ClusterView) -> Findings:
         "clock-skew",
         f"the clocks differ by {cluster.clock_skew_s:.0f} s: {clocks[0][1]} has the slowest, {clocks[-1][1]} the "
         "fastest",
-        f"Enable time synchronisation on these machines; at {members.ALLOWED_SKEW_S} s or more, servers log an error "
+        f"Enable time synchronisation on these hosts; at {members.ALLOWED_SKEW_S} s or more, servers log an error "
         "for every gossip message",
     )
 

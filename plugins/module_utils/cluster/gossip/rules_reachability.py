@@ -157,8 +157,8 @@ def check_wildcard_address(cluster: ClusterView) -> Findings:
         if view.gossip and is_any(view.gossip.server.host):
             yield Problem(
                 "wildcard-address",
-                f"{view.target.label} advertises {view.gossip.server}, which no other machine can reach",
-                f"On {view.target.place} set IntIp to the machine's address, or IntIpAdvertiseAs to the address at "
+                f"{view.target.label} advertises {view.gossip.server}, which no other host can reach",
+                f"On {view.target.place} set IntIp to the host's address, or IntIpAdvertiseAs to the address at "
                 "which other servers reach it",
             )
 
@@ -173,7 +173,7 @@ def check_impostor(cluster: ClusterView) -> Findings:
             f"the server at {view.target.label} advertises {server}, {_explain_wrong_address(cluster, view, server)}; "
             "its answer is ignored",
             "Check address and internal of this endpoint, and that there is no proxy, port forwarding or second "
-            "machine with the same address. With *AdvertiseAs options, internal is the advertised address",
+            "host with the same address. With *AdvertiseAs options, internal is the advertised address",
         )
 
 
@@ -223,7 +223,7 @@ _FAULTS = {
     sweep.UNRESOLVED: Problem(
         "name-unresolved",
         "{label} cannot be queried: {why}",
-        "Correct the name, its DNS records, or /etc/hosts on the querying machine; or use the IP address",
+        "Correct the name, its DNS records, or /etc/hosts on the querying host; or use the IP address",
     ),
     sweep.IS_TLS: Problem(
         "tls-expected",
@@ -253,12 +253,12 @@ _FAULTS = {
         "{label} is not trusted, its certificate has expired: {why}",
         "If the certificate has expired, install a new one on {place} and reload. Do not restart first: open "
         "connections between nodes keep working, but a restart fails. Otherwise check the expiry of the CA "
-        "certificate and the clock of the querying machine",
+        "certificate and the clock of the querying host",
     ),
     tls.NOT_YET_VALID: Problem(
         "certificate-not-yet-valid",
         "{label} is not trusted, its certificate is not valid yet: {why}",
-        "Check the clocks of {place} and of the querying machine; if they are right, install a certificate that is "
+        "Check the clocks of {place} and of the querying host; if they are right, install a certificate that is "
         "valid now",
     ),
     tls.HANDSHAKE: Problem(
@@ -272,7 +272,7 @@ _FAULTS = {
         "it does not start, check its log"
     ),
     sweep.UNREACHABLE: _build_no_answer(
-        "There is no route to {ip} from the querying machine: check address and network, and that {place} is up"
+        "There is no route to {ip} from the querying host: check address and network, and that {place} is up"
     ),
     sweep.CLOSED: _build_no_answer(
         "Check the {kind}'s log on {place}: it is stopping, or a proxy or firewall closes connections"

@@ -107,7 +107,7 @@ PLAYBOOKS = {
         "Moves the data to another directory or disk, one host at a time.",
         ALL - {DIRECTORY, LOG},
         STOPS,
-        on_windows="Stop one machine at a time, move its directories, and deploy that machine",
+        on_windows="Stop one host at a time, move its directories, and deploy that host",
     ),
     "move_leader": Rules(
         "Switchover: makes another node the leader.",

@@ -274,7 +274,7 @@ def _check_names(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         yield Problem(
             DENIED,
             f"the other nodes connect to {', '.join(missing) or 'it'}, which its {node.leaf.certificate} does not name",
-            "Use a certificate with every name and address as a subject alternative name (SAN); or have each machine "
+            "Use a certificate with every name and address as a subject alternative name (SAN); or have each host "
             "advertise a name that it covers, such as es1.example.org with *.example.org (eventstore_advertise_host)",
         )
 
@@ -295,7 +295,7 @@ def _check_client_names(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
             CLIENTS,
             f"clients are told to connect to {', '.join(addresses)}, which the {node.leaf.certificate} does not "
             "cover, so clients that verify it will reject it",
-            "Set AdvertiseHostToClientAs to a name of each machine that the certificate covers",
+            "Set AdvertiseHostToClientAs to a name of each host that the certificate covers",
         )
 
 

@@ -66,7 +66,7 @@ def current(module: AnsibleModule, path: str, check: t.Callable[[str | None], ob
             raise
         if not module.params["force"]:
             raise explain_damaged(error) from None
-        module.warn(f"The damaged file is replaced: {error}")
+        module.warn(f"The corrupt file is replaced: {error}")
         return None, True
     return text, False
 
@@ -243,7 +243,7 @@ def explain_damaged(error: EventStoreError) -> EventStoreError:
     return type(error)(
         error.problem,
         where=error.where,
-        hint="The damaged file was not changed: fix it, remove it, or replace it with force: true",
+        hint="The corrupt file was not changed: fix it, remove it, or replace it with force: true",
     )
 
 

@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicio
 
 Params = t.Mapping[str, t.Any]
 
-DAMAGED = "# Not shown: the file is damaged.\n"
+DAMAGED = "# Not shown: the file is corrupt.\n"
 
 
 @dataclass(frozen=True)

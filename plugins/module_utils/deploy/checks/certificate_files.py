@@ -24,7 +24,7 @@ def check_certificate_files(machine: InspectedMachine) -> t.Iterator[Problem]:
         owner = f"the account {machine['user']} (create it if it is not there)" if machine["user"] else "the nodes"
         yield Problem(
             "no-certificate-files",
-            f"the options of its nodes name {', '.join(missing)}, which this machine does not have",
+            f"the options of its nodes name {', '.join(missing)}, which this host does not have",
             f"Put them there, readable by {owner}. Or remove {', '.join(OPTIONS)} from the inventory, and let the "
             "collection install the certificates of eventstore_certificates",
         )
@@ -51,7 +51,7 @@ def advise_to_fetch_cas(directory: str, looks: t.Mapping[str, t.Mapping[str, t.A
                 "no-ca",
                 f"the controller has no {directory}, and cannot query the nodes without their CA certificate",
                 "Nothing was changed. Set eventstore_certificates to the folder that contains it. Or fetch it from a "
-                f"machine (add your inventory to the command) and run the playbook again: {', then '.join(commands)}",
+                f"host (add your inventory to the command) and run the playbook again: {', then '.join(commands)}",
             )
     return None
 

@@ -98,7 +98,7 @@ def _check_file_limit(machine: InspectedMachine) -> Problems:
     if not systemd.runs(machine["provider"]) and files != resource.RLIM_INFINITY and files < LEAST_FILES:
         yield Problem(
             "few-files",
-            f"a process may open {files} files on this machine, and a node does not start with less than {LEAST_FILES}",
+            f"a process may open {files} files on this host, and a node does not start with less than {LEAST_FILES}",
             "Raise nofile in /etc/security/limits.conf",
         )
 

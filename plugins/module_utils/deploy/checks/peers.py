@@ -50,7 +50,7 @@ def _check_addresses(refusals: t.Mapping[Endpoint, int]) -> t.Iterator[Problem]:
         own = programs.said("hostname", "-I").split()
         yield Problem(
             "address-absent",
-            f"{ip} is not an address of this machine, which has {', '.join(own) or 'others'}",
+            f"{ip} is not an address of this host, which has {', '.join(own) or 'others'}",
             "Fix eventstore_int_ip or eventstore_ext_ip, or enable the interface",
         )
 
@@ -132,14 +132,14 @@ def check_cluster_dns(
     own = {Endpoint.parse(text).host for service in list_machine_servers(machine) for text in service["listen"]}
     missing, extra = compare_records(found, expected)
     for ip in [ip for ip in missing if ip in own or not fence or ip not in list_blocked(fence)]:
-        whose = "this machine" if ip in own else "a machine of the plan"
+        whose = "this host" if ip in own else "a host of the plan"
         text = f"DNS name {name} has no record for {ip}, {whose}"
         yield Problem("dns-missing", text, f"Add: {name} A {ip}", subject=ip)
     for ip in extra:
         yield Problem(
             "dns-extra",
-            f"DNS name {name} has a record for {ip}, which is not a planned machine",
-            f"Remove: {name} A {ip}; or put the machine into the inventory",
+            f"DNS name {name} has a record for {ip}, which is not a planned host",
+            f"Remove: {name} A {ip}; or put the host into the inventory",
         )
 
 
@@ -160,9 +160,8 @@ def check_peer_names(machine: InspectedMachine, resolved: Addresses) -> t.Iterat
         if isinstance(found, names.Unresolved):
             yield Problem(
                 "name-unresolved",
-                f"{name}, by which nodes find {host}, has no address on this machine: {found.text}",
-                "Add the name to the DNS that this machine asks, or to its /etc/hosts; or fix "
-                "eventstore_advertise_host",
+                f"{name}, by which nodes find {host}, has no address on this host: {found.text}",
+                "Add the name to the DNS that this host asks, or to its /etc/hosts; or fix eventstore_advertise_host",
             )
 
 
@@ -192,9 +191,8 @@ def find_unreachable_peers(
         why = " and ".join(dict.fromkeys(reasons))
         problem = Problem(
             "peer-unreachable",
-            f"{', '.join(places)} of {host} cannot be reached from this machine: {why}",
-            f"Open these ports to this machine in the firewall of {host} or of the network; the play changes no "
-            "firewall",
+            f"{', '.join(places)} of {host} cannot be reached from this host: {why}",
+            f"Open these ports to this host in the firewall of {host} or of the network; the play changes no firewall",
         )
         yield {"host": host, **problem.facts()}
 

@@ -77,16 +77,15 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
     absent = sorted(InspectedMachine.__required_keys__ - set(machine))
     if absent:
         raise TopologyError(
-            f"the plan of the machine lacks {', '.join(absent)}",
+            f"the plan of the host lacks {', '.join(absent)}",
             where="plan",
             hint="Set plan to hosts[inventory_hostname] of the plan, plus dns and provider of the whole plan",
         )
     if machine["platform"] != "linux":
         raise TopologyError(
-            "this machine is not Windows, but its variables say so",
+            "this host is not Windows, but its variables say so",
             where="ansible_connection, ansible_shell_type",
-            hint="Remove these variables from the inventory, so that the machine's files and paths are planned for "
-            "Linux",
+            hint="Remove these variables from the inventory, so that the host's files and paths are planned for Linux",
         )
     resolved = peers.resolve_peer_names(machine)
     running = {
@@ -176,13 +175,13 @@ def _check_provider(machine: InspectedMachine) -> Problems:
     if machine["provider"] == "systemd" and not systemd.BOOTED.is_dir():
         yield Problem(
             "no-systemd",
-            "eventstore_service_provider is systemd, but this machine was not booted with systemd",
+            "eventstore_service_provider is systemd, but this host was not booted with systemd",
             "Set eventstore_service_provider: process, or auto",
         )
     if machine["provider"] == "windows":
         yield Problem(
             "not-windows",
-            "eventstore_service_provider is windows, but this machine is not Windows",
+            "eventstore_service_provider is windows, but this host is not Windows",
             "Set eventstore_service_provider: auto",
         )
 
@@ -217,7 +216,7 @@ def _check_account(machine: InspectedMachine, absent_user: str | None, absent_gr
     if absent_user or absent_group:
         yield Problem(
             "no-account",
-            f"this machine has no {'user ' + absent_user if absent_user else f'group {absent_group}'}, and the account "
+            f"this host has no {'user ' + absent_user if absent_user else f'group {absent_group}'}, and the account "
             f"{accounts.get_own_account().pw_name} cannot create it",
             "Run the playbook with --become, or set eventstore_user and eventstore_group to existing ones",
         )
@@ -310,7 +309,7 @@ def _check_software(machine: InspectedMachine, *, installed: bool) -> Problems:
     if not installed and software["package"] and not vendor.program():
         yield Problem(
             "no-repositories",
-            "eventstore_archive is package, and this machine has neither apt-get nor dnf",
+            "eventstore_archive is package, and this host has neither apt-get nor dnf",
             "Set eventstore_archive to the path or URL of the vendor's Debian package: it works on any distribution",
         )
     if not installed and not software["archive"] and not software["package"]:
@@ -438,7 +437,7 @@ def _find_tight_disks(nodes: t.Iterable[NodePlan]) -> Problems:
 
 def format_space_note(tight: Problem) -> str:
     """Format a full or nearly full disk as advice for a play that goes on."""
-    left_out = ". Until then playbook rolling_restart leaves this machine out" if tight.code == space.FULL else ""
+    left_out = ". Until then playbook rolling_restart leaves this host out" if tight.code == space.FULL else ""
     return f"{tight.text}. {tight.hint}{left_out}"
 
 
@@ -472,14 +471,14 @@ def _collect_notes(machine: InspectedMachine) -> t.Iterator[str]:
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
     if machine["provider"] == "process" and files < FEW_FILES:
         yield (
-            f"a process may open {files} files on this machine, and a busy node needs more: raise nofile in limits.conf"
+            f"a process may open {files} files on this host, and a busy node needs more: raise nofile in limits.conf"
         )
     for node in machine["nodes"]:
         key = str(node["options"].get("CertificatePrivateKeyFile", ""))
         with contextlib.suppress(OSError):
             if os.stat(key).st_mode & stat.S_IROTH:
                 close = Shell("", f"chmod o-r {shlex.quote(key)}")
-                yield f"every user of this machine can read {key}, and so can control every node: {close}"
+                yield f"every user of this host can read {key}, and so can control every node: {close}"
         with contextlib.suppress(EventStoreError):  # _check_data says so
             place = planned.locate_data(node)
             yield from () if place.in_memory else warn_of_linked_index(place.index)

@@ -29,12 +29,12 @@ def explain_failed_look(reason: str, output: str) -> Problem:
     faults = group_by_statement((fault, place) for fault, _blank, place in lines if fault in _FAULTS)
     if not faults:
         hint = (
-            "Check the machine, the login and the sudo password. Until then, status cannot tell why a node does not "
+            "Check the host, the login and the sudo password. Until then, status cannot tell why a node does not "
             "run there, or which database it has"
         )
-        return Problem("not-looked-at", f"the machine could not be inspected: {reason}", hint)
+        return Problem("not-looked-at", f"the host could not be inspected: {reason}", hint)
     found = "; ".join(_FAULTS[fault][0].format(", ".join(places)) for fault, places in faults.items())
-    text = f"the machine answers, but could not be inspected: {found} ({reason.partition('. ')[0]})"
+    text = f"the host answers, but could not be inspected: {found} ({reason.partition('. ')[0]})"
     hint = ". ".join(_FAULTS[fault][1] for fault in faults)
     return Problem("not-looked-at", text, hint, remedies=[Remedy("Then, if its node is down", Playbook("start"))])
 

@@ -104,7 +104,7 @@ def _list_unplanned(
             continue
         state = "runs" if node["running"] else "starts at the next boot"
         if machine["leaving"]:
-            yield Change(LEAVING, host, node["name"], f"{state}, and its machine has eventstore_leaving")
+            yield Change(LEAVING, host, node["name"], f"{state}, and its host has eventstore_leaving")
         elif new:
             yield Change(NAME, host, node["name"], f"{state}, and eventstore_nodes has {', '.join(new)} in its place")
         else:
@@ -250,7 +250,7 @@ def check_found_addresses(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
         if machine.get("is_address_found") and deployed not in (None, machine["int_ip"]):
             yield Problem(
                 ADDRESS_MOVES,
-                f"{node['name']} is deployed at {deployed}, and the machine's name now leads to {machine['int_ip']}",
+                f"{node['name']} is deployed at {deployed}, and the host's name now leads to {machine['int_ip']}",
                 f"Nothing was changed. Set eventstore_int_ip of {host} to the one that it is to have",
                 host,
             )
@@ -273,7 +273,7 @@ def _advise(change: Change, playbook: str, plan: Plan, look: t.Mapping[str, t.An
     finish, site = "To finish the change", Playbook("site")
     back = f"To run {playbook} first, take the change out of the inventory until then"
     if change.kind == LEAVING:
-        stay = Remedy(f"To run {playbook} with this machine", Again({"eventstore_leaving": "false"}))
+        stay = Remedy(f"To run {playbook} with this host", Again({"eventstore_leaving": "false"}))
         return "", [Remedy(finish, Playbook("scale")), stay]
     if change.kind in (NAME, DROPPED):
         return (
@@ -285,7 +285,7 @@ def _advise(change: Change, playbook: str, plan: Plan, look: t.Mapping[str, t.An
     if change.kind == DIRECTORY and not _has_planned_data(look, change.server):
         return back, [Remedy(finish, Playbook("move_data"))]
     if change.kind == NEW:
-        return back, [Remedy("To add a machine to the cluster", Playbook("scale")), Remedy("To deploy it", site)]
+        return back, [Remedy("To add a host to the cluster", Playbook("scale")), Remedy("To deploy it", site)]
     if change.kind in OF_ALL_NODES and change.option:
         stop = Playbook("stop", {"stop_cluster": plan["cluster_name"]})
         return back, [Remedy(f"{finish}, with an outage", stop, site)]

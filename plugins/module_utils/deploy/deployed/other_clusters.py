@@ -22,8 +22,8 @@ def check_reboots(looks: Looks) -> t.Iterator[Problem]:
             yield Problem(
                 SHARED_MACHINE,
                 f"{service} runs a node of another cluster, which a reboot could cost its quorum",
-                "Nothing was changed. Stop that node with its cluster's inventory, patch this machine alone, and start "
-                "the node again, for one machine at a time",
+                "Nothing was changed. Stop that node with its cluster's inventory, patch this host alone, and start "
+                "the node again, for one host at a time",
                 host,
                 [
                     Remedy(

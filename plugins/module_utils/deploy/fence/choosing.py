@@ -100,7 +100,7 @@ def _make_fence(plan: Plan, looks: Looks, request: Request, earlier: Fence | Non
     }
     if request.kind == record.FIREWALL and not all(lost.values()):
         text = f"the address of {', '.join(host for host in lost if not lost[host])} is not known, so no rule names it"
-        return Problem(NO_FENCE, text, "Nothing was changed. Set eventstore_int_ip of each lost machine")
+        return Problem(NO_FENCE, text, "Nothing was changed. Set eventstore_int_ip of each lost host")
     if request.kind:
         return fence
     names, ports = _list_known_names(plan, looks, fence), _list_known_ports(looks, fence)
@@ -208,7 +208,7 @@ def _refuse(plan: Plan, looks: Looks, fence: Fence, names: set[str], ports: set[
         port = str(keeping.choose_port(plan, ports))
         purpose = (
             f"For a port other than {', '.join(map(str, sorted(ports)))}, which clients then need too, set "
-            f"eventstore_node_port: {port} for all machines in the inventory (NodePort among the options overrides it)."
+            f"eventstore_node_port: {port} for all hosts in the inventory (NodePort among the options overrides it)."
             " Until then"
         )
         remedies.append(Remedy(purpose, Again({"eventstore_node_port": port})))
@@ -216,8 +216,8 @@ def _refuse(plan: Plan, looks: Looks, fence: Fence, names: set[str], ports: set[
         rules = firewall.build_commands(record.list_blocked(fence), add=True)
         commands: list[Shell | Again] = [*(Shell(host, rules) for host in looks), Again({"fence": record.FIREWALL})]
         purpose = (
-            "For rules on the machines, which must survive a reboot and also cover any other address or NAT gateway "
-            "of the lost machines (the same rules in nft count too)"
+            "For rules on the hosts, which must survive a reboot and also cover any other address or NAT gateway "
+            "of the lost hosts (the same rules in nft count too)"
         )
         remedies.append(Remedy(purpose, *commands))
     lost = ", ".join(fence["against"])

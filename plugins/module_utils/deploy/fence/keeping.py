@@ -88,7 +88,7 @@ def check_readable(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
     for host, look in looks.items():
         if look.get("deployed", {}).get("fence", True) is None:
             path = record.locate_fence(plan["hosts"][host]["config_dir"])
-            hint = "Nothing was changed. Copy the file from another machine of the cluster, readable by all"
+            hint = "Nothing was changed. Copy the file from another host of the cluster, readable by all"
             yield Problem(UNREADABLE, f"{path} cannot be read as the record of a fence", hint, host)
 
 
@@ -101,7 +101,7 @@ def refuse_outside(plan: Plan, looks: Looks, fence: Fence, outside: t.Sequence[s
         f"has a node from before the promotion of {fence['time']}, and lacks its fence "
         f"({record.describe_fence(fence)}). With new files it would join the two sites, and one of them would delete "
         "all its events since then",
-        f"Nothing was changed. To leave these machines out, use --limit {','.join(inside) or 'with the others'}",
+        f"Nothing was changed. To leave these hosts out, use --limit {','.join(inside) or 'with the others'}",
         ", ".join(outside),
         [Remedy("With the roles of that promotion in the inventory, to take them back or to finish it", promote)],
     )
@@ -122,9 +122,9 @@ def check_all_seen(plan: Plan, looks: Looks, changes: t.Mapping[str, str]) -> t.
             OUTSIDE,
             f"{change}, but {', '.join(unseen)} were not checked. If they were promoted behind this port or name, the "
             "two sites would join, and one of them would delete all its events since then",
-            "Nothing was changed. Take machines that never return out of the inventory",
+            "Nothing was changed. Take hosts that never return out of the inventory",
             host,
-            [Remedy("When all machines answer", Again(without_limit=True))],
+            [Remedy("When all hosts answer", Again(without_limit=True))],
         )
 
 
@@ -177,8 +177,8 @@ def _check_name(host: str, machine: MachinePlan, fence: Fence) -> t.Iterator[Pro
 
 
 def _explain_lifting(machine: MachinePlan) -> str:
-    remove = Shell("each machine", f"rm {shlex.quote(record.locate_fence(machine['config_dir']))}")
-    return f"Only when all lost machines have returned or are wiped, the fence can be given up: {remove}"
+    remove = Shell("each host", f"rm {shlex.quote(record.locate_fence(machine['config_dir']))}")
+    return f"Only when all lost hosts have returned or are wiped, the fence can be given up: {remove}"
 
 
 __all__ = [

@@ -71,7 +71,7 @@ def read_fence(directory: str) -> Fence | None:
         found = None
     if isinstance(found, dict) and all(isinstance(found.get(key), kind) for key, kind in _TYPES.items()):
         return t.cast("Fence", found)
-    raise ServiceError("is not the record of a fence", where=path, hint="Copy it from another machine of the cluster")
+    raise ServiceError("is not the record of a fence", where=path, hint="Copy it from another host of the cluster")
 
 
 def format_fence(fence: Fence | None) -> str:
@@ -139,7 +139,7 @@ def describe_fence(fence: Fence) -> str:
     return {
         NAME: f"node certificates with the common name {fence['value']}",
         PORT: f"the port {fence['value']} in place of {', '.join(map(str, fence['former_ports']))}",
-        FIREWALL: "firewall rules on each machine",
+        FIREWALL: "firewall rules on each host",
     }.get(fence["kind"], "a firewall in the network")
 
 

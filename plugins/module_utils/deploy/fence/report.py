@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence im
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import Fence
 
 _OF_NETWORK = (
-    "This was NOT checked. Keep it closed, and let only the controller reach those machines: when they return, "
+    "This was NOT checked. Keep it closed, and let only the controller reach those hosts: when they return, "
     "playbook promote stops their nodes, and asks you to open it only then."
 )
 
@@ -39,7 +39,7 @@ def warn_of_other_addresses(fence: Fence | None) -> list[str]:
 def advise_on_fence(fence: Fence) -> str:
     """Describe a fence, and say what the operator must do to keep it."""
     advice = {
-        record.NAME: "Later runs keep the name. Never give such a certificate to one of those machines by hand.",
+        record.NAME: "Later runs keep the name. Never give such a certificate to one of those hosts by hand.",
         record.PORT: "The inventory must have this port, or later runs refuse. Clients need it too.",
         record.FIREWALL: "Whether the rules survive a boot was NOT checked: save them now, as with "
         "`netfilter-persistent save`.",
@@ -72,7 +72,7 @@ def report_old_records(fence: Fence, resolved: t.Mapping[str, t.Sequence[str] | 
                 "write events that the new site never gets."
             )
         elif found is None:
-            lines.append(f"DNS: {name} cannot be resolved. Check that it leads to no lost machine.")
+            lines.append(f"DNS: {name} cannot be resolved. Check that it leads to no lost host.")
     return lines
 
 

@@ -51,7 +51,7 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
         if servers:
             machines[host] = packaged.convert_servers_to_deployed(servers, name or _DEFAULTS["cluster_name"])
         else:
-            unknown.append(f"{host}: no server was found here, and the inventory leaves the machine out")
+            unknown.append(f"{host}: no server was found here, and the inventory leaves the host out")
     if not machines:
         return {"eventstore": {"hosts": {}}}, unknown
     hosts = {host: _read_variables(servers) for host, servers in machines.items()}
@@ -97,7 +97,7 @@ def _list_unknown_variables(hosts: t.Mapping[str, Values], machines: Found) -> t
     else:
         yield "eventstore_archive and its checksum: without them site installs no software, and an upgrade needs them"
         if any("eventstore_tls" not in values and _has_tls(values) for values in hosts.values()):
-            yield "eventstore_certificates: where this computer has the CA and the machines' certificates"
+            yield "eventstore_certificates: where this computer has the CA and the hosts' certificates"
     if any(map(on_windows.needs_wrapper, machines.values())):
         yield "eventstore_windows_wrapper and its checksum: where this computer has nssm.exe, which runs the nodes"
     processes = [values for values in hosts.values() if values.get("eventstore_service_provider") == "process"]

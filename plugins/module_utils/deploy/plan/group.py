@@ -33,15 +33,15 @@ def check_group(
     way = f"with the extra variable {VARIABLE}"
     if not machines:
         found = ", ".join(sorted(set(groups) - _EVERYBODY)) or "none"
-        state = "has no machine" if name in groups else "is not in the inventory"
+        state = "has no host" if name in groups else "is not in the inventory"
         text = f"the group {name} {state}. Groups of the inventory: {found}"
         hint = f"Nothing was changed. Set the inventory with -i, or the group of the cluster {way}"
         yield Problem("no-machines", text, hint)
     elif only and others:
-        text = f"not in the group {name}, whose machines are {', '.join(machines)}"
+        text = f"not in the group {name}, whose hosts are {', '.join(machines)}"
         yield Problem("not-in-group", text, f"A play works on one cluster. Set its group {way} only", ", ".join(others))
     elif not only and set(machines).isdisjoint(hosts):
-        text = f"--limit excludes all machines of the group {name}: {', '.join(machines)}"
+        text = f"--limit excludes all hosts of the group {name}: {', '.join(machines)}"
         hint = f"Nothing was changed. Use one of them in --limit, or set another cluster's group {way}"
         yield Problem("no-machines", text, hint)
 
@@ -53,7 +53,7 @@ def check_single_cluster(inventory: t.Sequence[HostVariables]) -> t.Iterator[Pro
     groups = {group: sorted(hosts) for group, hosts in groups.items() if len(hosts) < len(inventory)}
     if len(names) > 1:
         shown = "; ".join(f"{name} on {', '.join(hosts)}" for name, hosts in names.items())
-        text = f"{NAME} differs between the machines: {shown}"
+        text = f"{NAME} differs between the hosts: {shown}"
         own = [group for hosts in names.values() for group, members in groups.items() if sorted(hosts) == members]
         own = own if len(own) >= len(names) else []
     else:
@@ -62,7 +62,7 @@ def check_single_cluster(inventory: t.Sequence[HostVariables]) -> t.Iterator[Pro
     if own or len(names) > 1:
         way = "" if own else f": give each cluster its own group, and select one in the extra variable {VARIABLE}"
         remedies = [Remedy(f"For {group}", Again({VARIABLE: group})) for group in own]
-        one = f"If this is one cluster, set {NAME} once for all machines"
+        one = f"If this is one cluster, set {NAME} once for all hosts"
         yield Problem(
             "several-clusters", text, f"Nothing was changed. A play works on one cluster{way}. {one}", remedies=remedies
         )

@@ -98,13 +98,13 @@ def _check_cluster_size(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Pr
     size = plan["cluster_size"]
     if size == 0:
         text = "the cluster has no voting node, so it cannot elect a leader"
-        yield Problem("no-voting-node", text, "Remove eventstore_role from three machines")
+        yield Problem("no-voting-node", text, "Remove eventstore_role from three hosts")
     elif size == 1 and server_traits.traits(plan["version"]).managers:
         yield Problem(
             "cluster-of-one",
             "the cluster has one database node, which with ClusterSize 1 does not open its internal ports and never "
             "answers GET /gossip, so its state cannot be checked",
-            "Add machines to the group until there are three, or three nodes to eventstore_nodes",
+            "Add hosts to the group until there are three, or three nodes to eventstore_nodes",
         )
     elif size % 2 == 0:
         text = (
@@ -157,7 +157,7 @@ def _check_wildcards(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Probl
                 "wildcard-address",
                 f"{' and '.join(wrong)}: {addresses.ANY_IP} is not an address that other servers can connect to",
                 "Set eventstore_advertise_host, or up to 5.x IntIpAdvertiseAs and ExtIpAdvertiseAs in "
-                "eventstore_database_options; or the machine's own address in eventstore_int_ip and eventstore_ext_ip",
+                "eventstore_database_options; or the host's own address in eventstore_int_ip and eventstore_ext_ip",
                 server.label,
             )
 
@@ -176,15 +176,15 @@ def _check_addresses(plan: Plan, inventory: t.Sequence[HostVariables]) -> Proble
     loopback = {ip: ipaddress.ip_address(ip).is_loopback for ip in options if is_ip(ip)}
     for ip, hosts in options.items():
         if loopback.get(ip) and len(inventory) > 1 and not all(loopback.values()):
-            text = f"{next(iter(hosts.values()), '')} is {ip}, which the other machines cannot reach"
-            hint = "Set eventstore_int_ip or eventstore_ext_ip to an address of the machine"
+            text = f"{next(iter(hosts.values()), '')} is {ip}, which the other hosts cannot reach"
+            hint = "Set eventstore_int_ip or eventstore_ext_ip to an address of the host"
             yield Problem("loopback-address", text, hint, ", ".join(hosts))
         elif len(hosts) > 1 and (ip in shared or not all(option.endswith("AdvertiseAs") for option in hosts.values())):
             yield Problem(
                 "address-twice",
                 f"{' and '.join(hosts)} have the same address {ip} ({' and '.join(dict.fromkeys(hosts.values()))})",
-                "Set a different eventstore_int_ip or eventstore_advertise_host for each machine, or a different port "
-                "behind one address; list several nodes of one machine in its eventstore_nodes",
+                "Set a different eventstore_int_ip or eventstore_advertise_host for each host, or a different port "
+                "behind one address; list several nodes of one host in its eventstore_nodes",
             )
 
 
@@ -271,7 +271,7 @@ def _check_gossip_ports(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Pr
     ).items():
         if str(port) not in ports:
             text = f"its servers are found at port {', '.join(ports)}, but with a DNS name all are asked at {port}"
-            hint = "Use the same port on all machines, or set eventstore_discovery: seeds"
+            hint = "Use the same port on all hosts, or set eventstore_discovery: seeds"
             yield Problem("gossip-ports-differ", text, hint, host)
 
 
@@ -310,7 +310,7 @@ def _check_shared_files(plan: Plan, inventory: t.Sequence[HostVariables]) -> Pro
                     "service-twice" if shown.startswith("the service") else "file-twice",
                     f"{other} and {host} are on one computer and would both write {shown}",
                     "Set a different eventstore_config_dir, eventstore_run_dir and eventstore_service_name for each "
-                    "machine; with eventstore_service_provider: process, the last one may be the same",
+                    "host; with eventstore_service_provider: process, the last one may be the same",
                 )
 
 
@@ -324,7 +324,7 @@ def _check_shared_data(plan: Plan, inventory: t.Sequence[HostVariables]) -> Prob
         for other_computer, other, other_path in used:
             if computer == other_computer and (is_within(path, other_path) or is_within(other_path, path)):
                 text = f"{other} and {server.label} would keep their data in one directory, {server.options['Db']}"
-                hint = "Set a different eventstore_data_dir for each machine, or data_dir in eventstore_nodes"
+                hint = "Set a different eventstore_data_dir for each host, or data_dir in eventstore_nodes"
                 yield Problem("data-twice", text, hint)
         used.append((computer, server.label, path))
 
@@ -337,19 +337,19 @@ def _check_indexes(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problem
 def _check_roles(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     for server in _list_servers(plan, "database") if plan["cluster_size"] == 1 else ():
         if server.role != "voting":
-            hint = "Configure three voting machines, or set eventstore_leaving: true for this one"
+            hint = "Configure three voting hosts, or set eventstore_leaving: true for this one"
             yield Problem("no-start", "a cluster of one voter cannot have a replica", hint, server.label)
     archivers = [server.label for server in _list_servers(plan, "database") if server.role == "archiver"]
     if len(archivers) > 1:
         text = f"{' and '.join(archivers)} are archivers, but a cluster can have only one"
-        yield Problem("archiver-twice", text, "Set eventstore_role: archiver for one machine")
+        yield Problem("archiver-twice", text, "Set eventstore_role: archiver for one host")
     without = []
     for server, service in list_planned_servers(plan["hosts"]) if archivers else ():
         if not licence.read_planned_settings(plan["version"], service).read_section("Archive"):
             without.append(server.label)
     if without:
         text = f"{archivers[0]} is an archiver, but there is no section Archive in the options of {', '.join(without)}"
-        yield Problem("archive-unset", text, "Set Archive once for all machines in eventstore_database_options")
+        yield Problem("archive-unset", text, "Set Archive once for all hosts in eventstore_database_options")
 
 
 RULES: tuple[Rule, ...] = (

@@ -91,14 +91,14 @@ def _check_names(plan: Plan, request: Request) -> Problem | None:
         return Problem(
             "lost-unknown",
             f"lost is set, and only these playbooks read it: {', '.join(list_playbooks_with(LOST))}",
-            "Nothing was changed. Run this one without lost, and leave machines out with --limit",
+            "Nothing was changed. Run this one without lost, and leave hosts out with --limit",
         )
     unknown = [name for name in request.lost if name not in plan["hosts"]]
     if get_rules(request.playbook).lost_by_address:
         unknown = [name for name in unknown if "." not in name and ":" not in name]
     if not unknown:
         return None
-    text = f"lost names {', '.join(unknown)}, but the machines are {', '.join(plan['hosts'])}"
+    text = f"lost names {', '.join(unknown)}, but the hosts are {', '.join(plan['hosts'])}"
     return Problem("lost-unknown", text, "Nothing was changed. Use the names of the inventory, with commas")
 
 
@@ -108,8 +108,8 @@ def _check_silent(plan: Plan, request: Request, probes: Probes) -> Problem | Non
     if not silent:
         return None
     reasons = "; ".join(f"{host}: {probes.silent[host]}" for host in silent)
-    text = f"playbook {request.playbook} needs all machines, and {', '.join(silent)} cannot be reached ({reasons})"
-    hint, lost = "Nothing was changed. Switch the machines on, and run the playbook again", [*request.lost, *silent]
+    text = f"playbook {request.playbook} needs all hosts, and {', '.join(silent)} cannot be reached ({reasons})"
+    hint, lost = "Nothing was changed. Switch the hosts on, and run the playbook again", [*request.lost, *silent]
     majority = _check_majority(plan, request, lost)
     if majority:
         hint += "" if _may_promote(plan, request, lost) else f". If they never return: {majority.hint}"
@@ -139,12 +139,12 @@ def _check_gone(
         [Remedy("If that is a mistake", request.repeat(others))] if others or request.playbook != "replace" else []
     )
     if any(plan["hosts"][host]["leaving"] for host in there):
-        remedies.append(Remedy("To remove the node of a machine that leaves", Playbook("scale")))
+        remedies.append(Remedy("To remove the node of a host that leaves", Playbook("scale")))
     elif all(host in probes.deployed for host in there):
         remove = Playbook("remove", {"stop_cluster": plan["cluster_name"]}, there)
         remedies.append(Remedy("To remove the node and keep its files", remove, request.repeat(request.lost)))
     what = "its node runs" if running.intersection(there) else "it answers, and its node could start"
-    hint = "Nothing was changed. A lost machine must be switched off, or have no node"
+    hint = "Nothing was changed. A lost host must be switched off, or have no node"
     return Problem("lost-node-runs", f"declared lost, but {what}", hint, ", ".join(there), remedies)
 
 
@@ -162,7 +162,7 @@ def _check_old_site(plan: Plan, request: Request, reached: t.Sequence[str], aliv
         ),
         Remedy("If the link between the sites is down for long", stop, request.repeat(request.lost), discards=cost),
     ]
-    text = "declared lost, but the machine answers, and its node runs"
+    text = "declared lost, but the host answers, and its node runs"
     return Problem("lost-node-runs", text, "Nothing was changed", ", ".join(running), remedies)
 
 
@@ -185,11 +185,11 @@ def _check_majority(plan: Plan, request: Request, lost: t.Sequence[str]) -> Prob
     )
     if _may_promote(plan, request, lost):
         return Problem("majority-lost", text, "Nothing was changed", remedies=[advise_promotion(plan, lost)])
-    remedies = [Remedy("With new machines, to see which data are left and how to go on", Playbook("recover"))]
+    remedies = [Remedy("With new hosts, to see which data are left and how to go on", Playbook("recover"))]
     if any(machine["leaving"] and host not in lost for host, machine in plan["hosts"].items()):
         again = request.repeat(lost, eventstore_leaving="false")
-        remedies.insert(0, Remedy("If the machines that are to leave still have their nodes", again))
-    hint = "Install new machines under the names of lost ones, until a majority is there"
+        remedies.insert(0, Remedy("If the hosts that are to leave still have their nodes", again))
+    hint = "Install new hosts under the names of lost ones, until a majority is there"
     return Problem("majority-lost", text, hint, remedies=remedies)
 
 
@@ -205,13 +205,13 @@ def _check_limit(plan: Plan, request: Request, lost: t.Sequence[str]) -> Problem
     """Refuse a --limit that leaves only lost machines, or keeps a restore of all from looking at a lost one."""
     present = [host for host in plan["hosts"] if host not in lost]
     if lost and not any(host in request.hosts for host in present):
-        text = f"--limit leaves only machines that are declared lost: {', '.join(lost)}"
+        text = f"--limit leaves only hosts that are declared lost: {', '.join(lost)}"
         return Problem("no-machines", text, f"Nothing was changed. Use one of these in --limit: {', '.join(present)}")
     unasked = [host for host in lost if host not in request.hosts]
     if request.playbook != "restore" or not unasked or not all(host in request.hosts for host in present):
         return None
     text = "declared lost, but --limit keeps the playbook from checking that its node cannot start with the old data"
-    remedy = Remedy("To check that and restore all other machines", request.repeat(request.lost))
+    remedy = Remedy("To check that and restore all other hosts", request.repeat(request.lost))
     return Problem("lost-node-runs", text, "Nothing was changed", ", ".join(unasked), [remedy])
 
 
@@ -222,9 +222,9 @@ def _check_successor(plan: Plan, request: Request, lost: t.Sequence[str]) -> Pro
         return None
     return Problem(
         "machine-unreachable",
-        f"no new machine answers under the name {', '.join(staying)}",
+        f"no new host answers under the name {', '.join(staying)}",
         "Nothing was changed. Install one with the same address, and run the playbook again. For another address, "
-        "add the new machine to the inventory, and set eventstore_leaving: true for the lost one",
+        "add the new host to the inventory, and set eventstore_leaving: true for the lost one",
     )
 
 
@@ -235,12 +235,12 @@ def advise_on_lost(plan: Plan) -> list[str]:
     if not lost:
         return []
     lines = [
-        f"LOST: {', '.join(lost)}. Wipe the disks, or disconnect the network, before such a machine is switched on: "
+        f"LOST: {', '.join(lost)}. Wipe the disks, or disconnect the network, before such a host is switched on: "
         "its node starts at boot, and could be elected with its old data."
     ]
     if staying:
         replace = Playbook("replace", {LOST: ",".join(staying)})
-        lines.append(str(Remedy("When a new machine has its name and address", replace)))
+        lines.append(str(Remedy("When a new host has its name and address", replace)))
     return lines
 
 

@@ -45,9 +45,9 @@ def choose(
         else:
             found[host] = Problem(
                 "wrong-value",
-                f"{NOT_SET}, {names[host]!r} is a name, and the machine cannot be asked for its address: {down[host]}",
-                "Set eventstore_int_ip to the machine's address inside the cluster. If the cluster is deployed, the "
-                "other machines have it in GossipSeed",
+                f"{NOT_SET}, {names[host]!r} is a name, and the host cannot be asked for its address: {down[host]}",
+                "Set eventstore_int_ip to the host's address inside the cluster. If the cluster is deployed, the "
+                "other hosts have it in GossipSeed",
                 host,
             )
     return found
@@ -61,7 +61,7 @@ def _choose_own_address(host: str, said: Said, resolved: t.Container[str]) -> st
     return Problem(
         "wrong-value",
         f"{NOT_SET}, and the host name does not identify one of its IPv4 addresses: {', '.join(own) or 'it has none'}",
-        "Set eventstore_int_ip of this host to the one at which the other machines reach it",
+        "Set eventstore_int_ip of this host to the one at which the other hosts reach it",
         host,
     )
 

@@ -87,7 +87,7 @@ def check_service(where: str, planned: MachinePlan, node: NodePlan, server: Fact
     if server["user"] not in services.ACCOUNTS:
         text = f"it runs as {server['user']}, and a service of this collection as {' or '.join(services.ACCOUNTS)}"
         change = Shell(where.partition("/")[0], f'sc.exe config "{unit}" obj= LocalSystem')
-        hint = "Change its account, and restart the service, on one machine at a time"
+        hint = "Change its account, and restart the service, on one host at a time"
         yield Problem("other-account", text, hint, where, [Remedy("To change it", change)])
     if server["dependent_services"]:
         text = f"Windows would stop {', '.join(server['dependent_services'])} together with {unit}, permanently"
@@ -109,7 +109,7 @@ def _check_data(where: str, planned: MachinePlan, server: Facts) -> t.Iterator[P
         yield Problem("other-data", text, "Set the absolute path of Db in the options of the node", where)
     elif "/chocolatey/lib/" in data:
         text = f"it has its data in {server['data']}, which Chocolatey deletes when it removes the package"
-        yield Problem("other-data", text, f"{_MOVE}, on one machine at a time", where)
+        yield Problem("other-data", text, f"{_MOVE}, on one host at a time", where)
     elif is_within(data, _normalize(home)):
         text = f"it has its data in {server['data']}, inside the planned directory of the software, {home}"
         yield Problem("other-data", text, "Set another eventstore_root", where)

@@ -69,8 +69,8 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
     """
     if not machines:
         raise TopologyError(
-            "there is no machine to plan a cluster for",
-            hint="Put the machines into the group eventstore of the inventory",
+            "there is no host to plan a cluster for",
+            hint="Put the hosts into the group eventstore of the inventory",
         )
     wrong_versions = list(requested_version.check_requested_version(machines, MODERN))
     if wrong_versions:
@@ -80,7 +80,7 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
     problems += [*check_single_cluster(inventory)] or check_cluster_wide_variables(inventory)
     problems += check_environment(inventory)
     if all(variables["leaving"] for variables in inventory):
-        text = "eventstore_leaving is true for all machines, so that no cluster would be left"
+        text = "eventstore_leaving is true for all hosts, so that no cluster would be left"
         remove = Remedy("To remove the cluster", Playbook("remove", {"eventstore_leaving": "false"}))
         problems.append(Problem("wrong-value", text, "", remedies=[remove]))
     cluster = inventory[0]

@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
 
 FINISH_MOVE = Remedy("To give the nodes the roles of the inventory", Playbook("promote"))
 PUT_LOST_BACK = (
-    "If the voters never return, put their machines back into the inventory, with eventstore_role: read_only. "
+    "If the voters never return, put their hosts back into the inventory, with eventstore_role: read_only. "
     "A promotion needs their names, and this message then has its command"
 )
 
@@ -28,7 +28,7 @@ def advise_promotion(plan: Plan, lost: t.Sequence[str]) -> Remedy:
         rising = ", ".join(successors) if are_all_needed else "a replica for each lost voter"
         purpose += (
             f"first exchange the roles in the inventory, so that eventstore_role is voting on {rising} "
-            "and read_only on the lost machines. Then promote the replicas"
+            "and read_only on the lost hosts. Then promote the replicas"
         )
     command = Playbook("promote", {"lost": ",".join(lost), "stop_cluster": plan["cluster_name"]})
     return Remedy(purpose, command, discards="the writes that no replica has received")
@@ -37,7 +37,7 @@ def advise_promotion(plan: Plan, lost: t.Sequence[str]) -> Remedy:
 def advise_return(plan: Plan, valid: t.Sequence[str], old: t.Sequence[str]) -> Remedy:
     """Return the way to take back the machines that have missed a promotion. ``valid``: those that have not."""
     voting = {name.partition("/")[0] for name in list_voting_nodes(plan)}
-    purpose = f"To put the data of {', '.join(old)} aside, and let these machines copy those of the valid site"
+    purpose = f"To put the data of {', '.join(old)} aside, and let these hosts copy those of the valid site"
     if voting.isdisjoint(valid):
         purpose = (
             "This inventory is from before the promotion: first exchange the roles in it, so that eventstore_role is "

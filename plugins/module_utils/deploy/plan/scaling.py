@@ -105,7 +105,7 @@ def check_size_change(voters: t.Sequence[Voter]) -> Problem | None:
             "single-node",
             "a single node cannot become a cluster, or a cluster a single node, while writes go on: the first node "
             "with the other ClusterSize would have no leader with data next to it",
-            "Make a backup, stop all nodes, and restore the backup on each planned machine",
+            "Make a backup, stop all nodes, and restore the backup on each planned host",
         )
     if max(sizes) - min(sizes) > HOP:
         text = f"the ClusterSize would change from {min(sizes)} to {max(sizes)}, by more than {HOP} nodes"
@@ -242,7 +242,7 @@ def _check_gaps(plan: Plan, voters: t.Sequence[Voter]) -> Problem | None:
     return Problem(
         "not-healthy",
         f"the new ClusterSize {plan['cluster_size']} counts the nodes of {', '.join(staying)}, which are lost",
-        "Set eventstore_leaving: true for these machines, or first replace them, with the inventory as it was",
+        "Set eventstore_leaving: true for these hosts, or first replace them, with the inventory as it was",
     )
 
 
@@ -345,7 +345,7 @@ def _check_lost_nodes(
     ]
     for address in [*alive, *filter(_find_unplanned_voters(gossip).get, lost)]:
         text = f"the node at {address} was declared lost, but the others see it alive"
-        again = Remedy("Switch its machine off, or disable its service, and then", Again())
+        again = Remedy("Switch its host off, or disable its service, and then", Again())
         yield Problem("lost-node-runs", text, "", remedies=[again])
     if way and way[0].action == START and not _takes_own_place(gossip, way[0].names[0], lost):
         sizes = [voter.size for voter in way[0].after if voter.size]

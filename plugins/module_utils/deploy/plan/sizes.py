@@ -32,7 +32,7 @@ class SeenNode(t.TypedDict):
 
 Nodes = t.Mapping[str, SeenNode]  # by their names in gossip, of the machines that were checked
 
-ON_ALL_MACHINES = Remedy("To check every machine", Again(without_limit=True))
+ON_ALL_MACHINES = Remedy("To check every host", Again(without_limit=True))
 _SCALE = Remedy("To change the size of the cluster", Playbook("scale"))
 
 
@@ -42,7 +42,7 @@ def check_size_is_kept(plan: Plan, nodes: Nodes) -> Problems:
     other = {name: size for name, size in sizes.items() if size != plan["cluster_size"]}
     if other:
         hint = (
-            "Nothing was changed. If you took machines out of the inventory, put them back with eventstore_leaving: "
+            "Nothing was changed. If you took hosts out of the inventory, put them back with eventstore_leaving: "
             "true first"
         )
         text = f"the plan has {plan['cluster_size']} voting nodes, but {_describe_sizes(other)}"

@@ -249,7 +249,7 @@ def _report_difference(where: str, difference: Difference, accept: Remedy) -> Pr
     name, running, planned, variable = difference
     remedies = []
     if name == "ClusterSize":
-        hint = "List exactly the machines of this cluster in the inventory"
+        hint = "List exactly the hosts of this cluster in the inventory"
     elif name == "Insecure":
         hint = f"Set eventstore_tls: {'insecure' if running else 'certificates'}"
     elif variable not in (OPTIONS, ENVIRONMENT):

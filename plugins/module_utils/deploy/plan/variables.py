@@ -298,7 +298,7 @@ def _derive(given: t.Container[str], values: dict[str, t.Any], *, windows: bool)
     if "eventstore_int_ip" not in given and _check_ip(address, False):
         kind = "an IPv6 address" if _is_ipv6(address) else "a name"
         text = f"eventstore_int_ip is not set, and {address!r}, to which Ansible connects, is {kind}"
-        hint = "Set eventstore_int_ip to the machine's address inside the cluster, for example 192.168.1.11"
+        hint = "Set eventstore_int_ip to the host's address inside the cluster, for example 192.168.1.11"
         yield Problem("wrong-value", text, hint)
     traits = server_traits.traits(version)
     has_account = not windows and values["eventstore_service_provider"] != "process"
@@ -365,7 +365,7 @@ def _read_nodes(items: t.Any, windows: bool, problems: list[Problem]) -> list[di
             problems.append(Problem("wrong-value", f"{place} has no name", "Add a name, for example name: database"))
         elif name and name.lower() in (other["name"].lower() for other in nodes):
             text = f"eventstore_nodes has two nodes named {name!r}"
-            problems.append(Problem("node-twice", text, "Set a different name for each node of a machine"))
+            problems.append(Problem("node-twice", text, "Set a different name for each node of a host"))
         if name:
             nodes.append(node)
     return nodes
@@ -445,7 +445,7 @@ def check_cluster_wide_variables(inventory: t.Sequence[HostVariables]) -> t.Iter
         hosts_by_value = group_by_statement((str(variables.values[name]), variables.host) for variables in inventory)
         if len(hosts_by_value) > 1:
             shown = "; ".join(f"{value} on {', '.join(hosts)}" for value, hosts in hosts_by_value.items())
-            text = f"{name} differs between the machines: {shown}"
+            text = f"{name} differs between the hosts: {shown}"
             yield Problem("not-cluster-wide", text, "Set the variable once, in the group variables")
 
 

@@ -49,7 +49,7 @@ def report_unfinished_scaling(nodes: t.Mapping[str, Facts], *, is_shrinking: boo
         abandon = Remedy("To abandon it", Playbook("scale", {"eventstore_leaving": "false"}))
     else:  # nothing on the machines says which of them are the new ones
         hint = ""
-        abandon = Remedy("To abandon it, set eventstore_leaving for the new machines, and then", Playbook("scale"))
+        abandon = Remedy("To abandon it, set eventstore_leaving for the new hosts, and then", Playbook("scale"))
     text = f"scaling has not finished: ClusterSize is {shown}"
     yield Problem("scale-unfinished", text, hint, remedies=[Remedy("To finish it", Playbook("scale")), abandon])
 

@@ -163,7 +163,7 @@ def format_cluster_table(gossip: ClusterFacts, plan: Plan, *, brief: bool = Fals
     )
     shown = build_overview_rows(gossip)
     address = "address" if server_traits.traits(plan["version"]).one_http_port else "external"
-    head = ("machine", "role", "state", address, "lag", "free", "version", "manager")
+    head = ("host", "role", "state", address, "lag", "free", "version", "manager")
     known = map_node_roles(plan)
     cells = [_format_cells(row, {} if set(known.values()) == {"voting"} else known) for row in shown]
     wanted = [name not in ("role", "free", "manager") or any(column) for name, *column in zip(head, *cells)]
@@ -241,7 +241,7 @@ def _shorten_address(address: str, node: MemberFacts | None) -> str:
 
 def format_certificate_table(results: t.Mapping[str, t.Mapping[str, t.Any]], now: float) -> list[str]:
     """Format each machine's certificate and the nodes that accept it. ``results``: of es_certificates, state tried."""
-    cells = [("machine", "days left", "certificate", "accepted by")]
+    cells = [("host", "days left", "certificate", "accepted by")]
     refusals = []
     for machine, result in results.items():
         shown, answers = result.get("certificate"), result.get("refused_by", {})

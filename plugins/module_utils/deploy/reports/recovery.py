@@ -113,7 +113,7 @@ def check_new_nodes(
     if not problem or not copy:
         return None if is_typed else problem
     if not is_typed:
-        return Problem(problem.code, problem.text, "Bring back the missing machines", remedies=[RECOVER_FIRST, copy])
+        return Problem(problem.code, problem.text, "Bring back the missing hosts", remedies=[RECOVER_FIRST, copy])
     return _report_outvoting(plan, with_data, empty, copy)
 
 
@@ -151,7 +151,7 @@ def plan_recovery(
     lines = [
         f"{name} {'may have' if is_hidden(gossip) else 'has'} no quorum: {needed} of {size} nodes must be in sync",
         *(_describe_position(position, states, survey.ranked[0]) for position in survey.ranked),
-        *(f"{node}: MISSING, its machine is unreachable" for node in survey.missing),
+        *(f"{node}: MISSING, its host is unreachable" for node in survey.missing),
     ]
     lines += [
         f"{_describe_position(replica, states, replica)}; a replica, which may be missing acknowledged writes"
@@ -241,7 +241,7 @@ def _report_replicas(plan: Plan, names: t.Sequence[str], reached: t.Container[st
 
 
 def _report_writes_at_risk(plan: Plan, survey: Survey, size: int) -> Problem:
-    others = [f"{name} (machine unreachable)" for name in survey.missing]
+    others = [f"{name} (host unreachable)" for name in survey.missing]
     others += [f"{position.name} (no data)" for position in survey.empty]
     hint, remedies = _advise_on_replicas(plan, survey) or _advise(plan, survey, size)
     return Problem(
@@ -284,9 +284,7 @@ def _advise_on_replicas(plan: Plan, survey: Survey) -> tuple[str, list[Remedy]] 
     if best is None or not best.has_data or (left and max(left) >= (best.epoch, best.writer)):
         return None
     kept = _list_hosts(survey.replicas)
-    hint = (
-        f"{'Start these machines' if survey.missing else 'Mount their disks'}. Of the nodes that are left, the replica "
-    )
+    hint = f"{'Start these hosts' if survey.missing else 'Mount their disks'}. Of the nodes that are left, the replica "
     hint += f"{best.name} has the longest log"
     if survey.ranked:
         hint += f". Before a promotion, stop the nodes on {', '.join(_list_hosts(survey.ranked))}"
@@ -295,7 +293,7 @@ def _advise_on_replicas(plan: Plan, survey: Survey) -> tuple[str, list[Remedy]] 
 
 def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     """Return the hint and the remedies for too few nodes with data. If some have data, none is a new cluster."""
-    back = f"{'Start these machines' if survey.missing else 'Mount their disks'}, or restore a backup on all machines"
+    back = f"{'Start these hosts' if survey.missing else 'Mount their disks'}, or restore a backup on all hosts"
     if not survey.with_data:
         return _advise_on_new_cluster(plan, survey, size)
     full, empty = ([position.name for position in part] for part in (survey.with_data, survey.empty))
@@ -333,13 +331,13 @@ def _advise_on_new_cluster(plan: Plan, survey: Survey, size: int) -> tuple[str, 
     if not survey.missing:
         return hint, [Remedy("To start a new cluster", Playbook("site"), discards=cost)]
     if _count_voters(plan, hosts) < quorum(size):
-        return "Start these machines, or reinstall them under the same names, until a majority is reachable", []
+        return "Start these hosts, or reinstall them under the same names, until a majority is reachable", []
     site = Playbook("site", {"quorum_until": "quorum", "new_cluster": name}, hosts)
     lost = ",".join(_list_machines(survey.missing))
     restore = Playbook("restore", {"backup_name": "latest", "stop_cluster": name, "lost": lost})
     purpose = "If they are permanently lost, to start a new cluster without them and restore the latest backup"
     remedy = Remedy(purpose, site, restore, discards=f"the data on {lost}, and {cost}")
-    return "Start these machines, or restore a backup", [remedy]
+    return "Start these hosts, or restore a backup", [remedy]
 
 
 def _count_voters(plan: Plan, hosts: t.Collection[str]) -> int:

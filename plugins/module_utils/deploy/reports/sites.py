@@ -179,7 +179,7 @@ def _report_only_replicas(nodes: t.Sequence[_Node], plan: Plan, looks: Looks) ->
         return None
     present = {node.host for node in answering} | {host for host, look in looks.items() if look.get("nodes")}
     lost = [host for host in plan["hosts"] if host not in present]
-    hint, remedies = "", [Remedy("If the voting machines can be brought back, power them on", Playbook("start"))]
+    hint, remedies = "", [Remedy("If the voting hosts can be brought back, power them on", Playbook("start"))]
     if any(node.votes for node in nodes):  # a voter's machine is there, and can have more than any replica
         remedies.append(Remedy("If too few can be brought back, to see what data is left", Playbook("recover")))
     elif lost:

@@ -39,7 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 
 Facts = t.Mapping[str, t.Any]
 
-RESTART = f"{Remedy('To do the pending restarts, one machine at a time', Playbook('rolling_restart'))}."
+RESTART = f"{Remedy('To do the pending restarts, one host at a time', Playbook('rolling_restart'))}."
 
 
 class Summary(t.TypedDict):

@@ -84,10 +84,10 @@ def _report_down_nodes(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequen
         if name not in silent or node["running"] or node.get("hold") or "deployed" not in looks[host]:
             continue
         if name not in deployed and node["has_data"] is False:
-            text = "the machine has neither a configuration nor data"
+            text = "the host has neither a configuration nor data"
             yield Problem("not-deployed", text, _MOUNT, name, _advise_on_empty_machine(gossip, plan, looks, name))
         elif name not in deployed:
-            text = f"the machine has no configuration{', but has the data' if node['has_data'] else ''}"
+            text = f"the host has no configuration{', but has the data' if node['has_data'] else ''}"
             yield Problem("not-deployed", text, "", name, [Remedy("To deploy and start it", Playbook("site"))])
         elif node.get("is_data_missing"):
             mounted = Remedy("If their disk is not mounted, mount it, and then", start)
@@ -116,7 +116,7 @@ def _advise_on_empty_machine(gossip: Facts, plan: Plan, looks: Looks, name: str)
     if _runs_with_other_size(plan, looks) or any(machine["leaving"] for machine in plan["hosts"].values()):
         return [Remedy("To add it to the cluster", Playbook("scale"))]
     host = name.rpartition("/")[0]
-    return [Remedy("If the machine is new, to replicate all events to it", Playbook("replace", {LOST: host}))]
+    return [Remedy("If the host is new, to replicate all events to it", Playbook("replace", {LOST: host}))]
 
 
 def _runs_with_other_size(plan: Plan, looks: Looks) -> bool:
@@ -129,7 +129,7 @@ def _report_silent_leavers(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
     hosts = [host for host, look in looks.items() if look.get("is_silent") and plan["hosts"][host]["leaving"]]
     if hosts and _runs_with_other_size(plan, looks):
         never = Remedy("If they are permanently lost", Playbook("scale", {LOST: ",".join(hosts)}))
-        text = "the machines being removed do not answer, and the other nodes still count them as members"
+        text = "the hosts being removed do not answer, and the other nodes still count them as members"
         yield Problem("machine-unreachable", text, "Switch them on", ", ".join(hosts), [never])
 
 
@@ -150,9 +150,7 @@ def _report_silent_machines(gossip: Facts, plan: Plan, looks: Looks, silent: t.S
         return
     lost = {LOST: ",".join(hosts)}
     remedies = [
-        Remedy(
-            "If it is permanently lost, install a new machine with the same name, and then", Playbook("replace", lost)
-        )
+        Remedy("If it is permanently lost, install a new host with the same name, and then", Playbook("replace", lost))
     ]
     if len(_list_voters_left(plan, hosts)) < plan["quorum_size"]:
         is_unknown = any(problem["code"] == QUORUM_UNKNOWN for problem in gossip["problems"])
@@ -163,7 +161,7 @@ def _report_silent_machines(gossip: Facts, plan: Plan, looks: Looks, silent: t.S
     elif not gossip["has_quorum"]:
         without = Remedy("To start the other nodes without it", Playbook("start", lost))
         remedies = [without, *remedies] if _has_majority_of_data(gossip, plan, looks) else [_RECOVER]
-    text = "neither the machine nor its node answers"
+    text = "neither the host nor its node answers"
     hint = "Switch it on, or repair its network" + (
         ". The cluster still accepts writes" if gossip["has_quorum"] else ""
     )

@@ -48,7 +48,7 @@ _OTHER_FORMATS = {
     b"\xed\xab\xee\xdb": (
         "an rpm package",
         "Use the vendor's Debian package of this version, which is unpacked on any distribution. Or put the rpm "
-        "into a repository of the machines, and set eventstore_archive: package",
+        "into a repository of the hosts, and set eventstore_archive: package",
     ),
     b"\xd0\xcf\x11\xe0": ("a Windows installer", "Use the vendor's zip archive of this version"),
     b"\x28\xb5\x2f\xfd": ("packed with zstd", _REPACK),

@@ -13,7 +13,7 @@ import struct
 from pathlib import Path
 
 HEAD_BYTES = 4096
-REMEDY = "Use the vendor's build for this machine's system and processor"
+REMEDY = "Use the vendor's build for this host's system and processor"
 # Emulators, such as QEMU, register there for programs of other processors.
 EMULATORS = Path("/proc/sys/fs/binfmt_misc")
 
@@ -31,10 +31,10 @@ def explain_misfit(head: bytes) -> str:
         return ""
     built_for, own = _PROCESSORS.get(int.from_bytes(head[18:20], "little")), os.uname().machine
     if built_for and built_for != own:
-        return "" if _is_emulated(head) else f"is a program for {built_for}, and this machine is {own}"
+        return "" if _is_emulated(head) else f"is a program for {built_for}, and this host is {own}"
     loader = _read_loader(head)
     if loader and not os.path.exists(loader):
-        return f"needs the C library with {loader}, which this machine does not have"
+        return f"needs the C library with {loader}, which this host does not have"
     return ""
 
 

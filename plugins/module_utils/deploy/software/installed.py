@@ -75,7 +75,7 @@ def read_marker(content: bytes, *, where: str, home: str) -> str:
     try:
         return str(parse_json(content)["checksum"])
     except (ValueError, KeyError, TypeError) as error:
-        raise DistributionError(f"is damaged: {error}", where=where, hint=f"Move {home} away, and run again") from error
+        raise DistributionError(f"is corrupt: {error}", where=where, hint=f"Move {home} away, and run again") from error
 
 
 def require_room(size: int, free: int, *, where: str) -> None:

@@ -62,7 +62,7 @@ def find_updates(run: Run) -> Updates:
     if by == "dnf":
         return _ask_dnf(run, "--refresh")
     raise DistributionError(
-        "there is neither apt-get nor dnf on this machine",
+        "there is neither apt-get nor dnf on this host",
         where="updates",
         hint="Nothing was changed. Set the hook patch in eventstore_turn to task files that update it",
     )
@@ -119,7 +119,7 @@ def install(run: Run) -> None:
         raise DistributionError(
             f"succeeded, but has not installed {', '.join(left)}",
             where=f"{program()} upgrade",
-            hint="Run that command on the machine to see why. Correct it, or exclude these packages, and run it again",
+            hint="Run that command on the host to see why. Correct it, or exclude these packages, and run it again",
         )
 
 
@@ -163,7 +163,7 @@ def _run_checked(command: t.Sequence[str], run: Run) -> str:
 
 def _explain_failure(command: str, output: str, errors: str) -> DistributionError:
     return DistributionError(
-        (errors or output).strip(), where=command, hint="Correct this on the machine, and run it again"
+        (errors or output).strip(), where=command, hint="Correct this on the host, and run it again"
     )
 
 

@@ -40,9 +40,9 @@ def fetch(package: str, folder: str, run: Run) -> str:
         if status:
             failures[step[1]] = (errors or output).strip()
     raise DistributionError(
-        f"{by or 'this machine'} cannot get it: {'; '.join(failures.values())}",
+        f"{by or 'this host'} cannot get it: {'; '.join(failures.values())}",
         where=package,
-        hint="Nothing was unpacked. Add the repository with this version to the machine"
+        hint="Nothing was unpacked. Add the repository with this version to the host"
         f"{_WHICH.get(name, '')}, or set an archive",
     )
 

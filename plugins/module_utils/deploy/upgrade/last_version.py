@@ -69,7 +69,7 @@ def advise_on_other_version(found: str, planned: str) -> tuple[str, list[Remedy]
 
     keep = Remedy("To keep the version", Again({"eventstore_version": found}))
     if is_newer(found, planned):
-        return "The inventory is older than the machine", [keep]
+        return "The inventory is older than the host", [keep]
     start, end = parse_release(found), parse_release(planned)
     edge = matrix.find_edge(start, end) if start and end else None
     playbook = "full_stop_upgrade" if edge and edge.mode == matrix.STOP_ALL else "rolling_upgrade"

@@ -222,7 +222,7 @@ CROSSINGS: tuple[Crossing, ...] = (
     Crossing(
         span("5.0.0", "6.0.0"),
         "measured on 5.0.11",
-        note="When the leader's machine loses power, writes can stop for a minute or more (3 to 67 s; 4.1.4: 4 "
+        note="When the leader's host loses power, writes can stop for a minute or more (3 to 67 s; 4.1.4: 4 "
         "to 5 s), because an unresponsive leader is retried once before another one is elected",
     ),
     Crossing(
@@ -270,7 +270,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         _GUIDE.format("24.10"),
         one_way="23.10.7 and older do not find the checkpoints that it writes for persistent subscriptions",
         going_back="to 23.10.8 or later, so upgrade to that first if you may need to roll back; on 23.10.6, a "
-        "persistent subscription began at event 0 again. A machine that fails in the upgrade after a node "
+        "persistent subscription began at event 0 again. A host that fails in the upgrade after a node "
         "of 24.10 became leader stays stopped",
         prepared=span("23.10.8", "24.0.0"),
         by_leader=True,

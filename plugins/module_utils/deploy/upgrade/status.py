@@ -81,8 +81,8 @@ def refuse_left_out_machines(plan: Plan, looks: t.Collection[str]) -> str:
     """Return the refusal of an upgrade that would leave out machines; "" if ``looks`` has all of them."""
     missing = ", ".join(list_left_out_machines(plan, looks))
     return missing and (
-        f"Not upgraded: {missing} would be left out, and an upgrade must include all machines. No node was stopped. "
-        "Run it without --limit, when every machine is reachable."
+        f"Not upgraded: {missing} would be left out, and an upgrade must include all hosts. No node was stopped. "
+        "Run it without --limit, when every host is reachable."
     )
 
 

@@ -54,7 +54,7 @@ DEFECTS = (
         "messages",
         (span("25.1.0", "26.0.4"), span("26.1.0", "26.1.2")),
     ),
-    Defect("a user who may read $all can read files of the machine (GHSA-r8vq-5875-cq97)", (span("26.1.0", "26.1.1"),)),
+    Defect("a user who may read $all can read files of the host (GHSA-r8vq-5875-cq97)", (span("26.1.0", "26.1.1"),)),
     Defect(
         "a scavenge fails on RHEL 8 and Ubuntu 20.04, and the schema registry can miss new schemas",
         (span("26.2.0", "26.2.1"),),

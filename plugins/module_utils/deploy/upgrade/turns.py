@@ -25,7 +25,7 @@ Facts = t.Mapping[str, t.Any]
 
 # The variable in which the role services registers the result of es_service for each service.
 REGISTERED = "services_results"
-HEAD = ("machine", "stop to caught up", "copied", "leader then", "what else happened")
+HEAD = ("host", "stop to caught up", "copied", "leader then", "what else happened")
 _NOTHING = "nothing"
 _UNMEASURED = "whether clients could write was not measured (set eventstore_turn: {canary: true} to measure it)"
 

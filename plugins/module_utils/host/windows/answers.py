@@ -101,7 +101,7 @@ def decode_content(value: str) -> bytes:
     try:
         return base64.b64decode(value, validate=True)
     except (ValueError, binascii.Error) as error:
-        raise HostError(f"the content of a file came damaged: {error}") from None
+        raise HostError(f"the content of a file arrived corrupt: {error}") from None
 
 
 def split_strings(value: str) -> list[str]:

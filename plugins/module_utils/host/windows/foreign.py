@@ -103,7 +103,7 @@ def parse_record(content: bytes, *, where: str) -> Replaced:
         return Replaced(*(str(found[name]) for name in Replaced._fields))
     except (ValueError, KeyError, TypeError) as error:
         hint = "Remove the file. The node can then be returned to its former service only by hand"
-        raise ServiceError(f"is damaged: {error}", where=where, hint=hint) from None
+        raise ServiceError(f"is corrupt: {error}", where=where, hint=hint) from None
 
 
 __all__ = [

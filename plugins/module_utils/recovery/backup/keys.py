@@ -95,7 +95,7 @@ def require_keys(name: str, needed: Keys, settings: Settings, read_present: t.Ca
         Problem(
             "backup-key",
             f"backup {name} is encrypted with master key {', '.join(needed)}, and {finding}",
-            "Nothing was changed. Put the keys of that backup on all machines, and set EncryptionAtRest and "
+            "Nothing was changed. Put the keys of that backup on all hosts, and set EncryptionAtRest and "
             "Licensing in eventstore_database_options",
             remedies=[Remedy("Then", Playbook("site"), Again())],
         )

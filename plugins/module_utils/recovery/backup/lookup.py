@@ -150,7 +150,7 @@ def check_latest(places: Places) -> Problem | None:
     if places.unread:
         finding = f"{', '.join(places.unread)} did not answer, and may have a newer one"
     elif places.can_receive and places.away is None and not any(places.stores) and not places.stored:
-        finding = "no machine has one, and without eventstore_backup_list those in other storage are not known"
+        finding = "no host has one, and without eventstore_backup_list those in other storage are not known"
     else:
         return None
     return Problem("backup-unknown", f"the latest backup is not known: {finding}", _advise_on_names(places))

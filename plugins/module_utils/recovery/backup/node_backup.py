@@ -416,7 +416,7 @@ def _list_warnings(
         )
     ahead = [entry.name for entry in backups.all() if entry.time > new.time]
     if ahead:
-        yield f"{new.name} is the newest backup, but {ahead[-1]} has a later date. Check the clock of this machine"
+        yield f"{new.name} is the newest backup, but {ahead[-1]} has a later date. Check the clock of this host"
 
 
 def copy_with_retries(
@@ -449,7 +449,7 @@ def copy_with_retries(
         except node_copy.Moved as moved:
             is_gap = isinstance(moved.__cause__, contents.MissingChunk)
             if is_gap and source.machine.has_archive(source.data_dirs[DB], new.version):
-                raise build_archive_error(new.node, f"{moved} on this machine") from None
+                raise build_archive_error(new.node, f"{moved} on this host") from None
             if attempt == ATTEMPTS and isinstance(moved.__cause__, contents.BadChunk):
                 raise node_copy.Corrupt(source.data_dirs[DB], str(moved)) from None
             if attempt == ATTEMPTS:
@@ -466,7 +466,7 @@ def require_unarchived_log(name: str, db: str) -> None:
     """Raise ServiceError if scavenges have moved the beginning of the log to the archive."""
     first = contents.find_first_chunk(os.listdir(db))
     if first:
-        raise build_archive_error(name, f"the log on this machine begins with chunk {first}")
+        raise build_archive_error(name, f"the log on this host begins with chunk {first}")
 
 
 def build_archive_error(name: str, finding: str) -> ServiceError:
@@ -486,7 +486,7 @@ def require_running_without_scavenge(name: str, source: Source) -> None:
         raise ServiceError(
             f"no process has the database in {source.data_dirs[DB]} open",
             where=name,
-            hint="Run the task on the machine of the node, as root, with its Db. After a change of Db restart the node",
+            hint="Run the task on the host of the node, as root, with its Db. After a change of Db restart the node",
         )
     if is_scavenged:
         raise ServiceError(

@@ -381,9 +381,9 @@ def condemn_if_unreadable(backup: Backup) -> t.Iterator[None]:
 
 def _explain_damage(names: t.Sequence[str], directory: Path, reason: str) -> CorruptionError:
     """Return the error for the damaged files of a backup. ``reason``: what is wrong with the first one."""
-    more = f". Also damaged: {join_names(names[1:])}" if names[1:] else ""
+    more = f". Also corrupt: {join_names(names[1:])}" if names[1:] else ""
     return CorruptionError(
-        f"{names[0]} is damaged: {reason}{more}",
+        f"{names[0]} is corrupt: {reason}{more}",
         where=str(directory),
         hint="Use another backup or copy, and check the disk. The next backup copies this file from the node again",
     )

@@ -45,7 +45,7 @@ def rank(gossip: ClusterFacts, hosts: t.Collection[str]) -> list[MemberFacts]:
     # A leader that was just cut off takes itself for in sync, and lacks what the others have acknowledged since.
     if not there or not gossip["has_quorum"]:
         states = ", ".join(f"{member['name']} {member['state'] or 'silent'}" for member in gossip["members"])
-        reason = f"no node of the machines {', '.join(hosts)} is in sync" if gossip["has_quorum"] else "no quorum"
+        reason = f"no node of the hosts {', '.join(hosts)} is in sync" if gossip["has_quorum"] else "no quorum"
         codes = [] if gossip["has_quorum"] else ["no-quorum"]
         if any(problem["code"] == QUORUM_UNKNOWN for problem in gossip.get("problems", ())):
             reason, codes = "it is not known whether the cluster has quorum", [QUORUM_UNKNOWN]
@@ -91,11 +91,11 @@ def require_backup(backups: Store, name: str) -> Backup:
         for damaged in backups.describe_unlisted(name) if name else ():
             raise ServiceError(damaged, hint="Nothing was changed", remedies=[LIST_BACKUPS])
         there = ", ".join(entry.name for entry in backups.all()) or "none"
-        copy = "No other machine of the play has it, nor the directory eventstore_backup_fetch of the controller"
+        copy = "No other host of the play has it, nor the directory eventstore_backup_fetch of the controller"
         raise ServiceError(
-            f"{f'there is no backup {name}' if name else 'no backup was named'}. This machine has: {there}",
+            f"{f'there is no backup {name}' if name else 'no backup was named'}. This host has: {there}",
             where=str(backups.path),
-            hint=f"Nothing was changed. {copy if name else 'Set backup_name to one that every machine has'}",
+            hint=f"Nothing was changed. {copy if name else 'Set backup_name to one that every host has'}",
             remedies=[LIST_BACKUPS],
         )
     return backup
@@ -107,7 +107,7 @@ def require_no_archive(settings: Settings, node: str) -> None:
     if is_on is False:
         return
     finding = f"has an archive (section Archive, in {where})"
-    hint = "To restore one node, add --limit. To go back, turn the archive off on all machines; later use a new bucket"
+    hint = "To restore one node, add --limit. To go back, turn the archive off on all hosts; later use a new bucket"
     if is_on is None:
         finding, hint = (
             f"may have an archive, because of {where}",
@@ -149,7 +149,7 @@ def require_restorable(cluster: ClusterView, host: str, position: int) -> None:
                 host,
                 [
                     Remedy(
-                        "If the backup is right and the cluster is not, restore all machines",
+                        "If the backup is right and the cluster is not, restore all hosts",
                         Again(without_limit=True),
                         discards="the cluster's events that the backup lacks",
                     )

@@ -28,7 +28,7 @@ if t.TYPE_CHECKING:
 
 def format_logs(sites: Sites) -> list[str]:
     """Return the table of the nodes, the best log first."""
-    rows: list[tuple[str, ...]] = [("machine", "state", "planned", "epoch", "log up to", "last event")]
+    rows: list[tuple[str, ...]] = [("host", "state", "planned", "epoch", "log up to", "last event")]
     for node in (*sites.current, *rank(sites.returning)):
         log, last = node.log, node.log["kept"]["last"] if node.log["kept"] else None
         event = f"{last['time']}  {last['number']}@{messages.format_name(last['stream'], 30)}" if last else "-"
@@ -117,7 +117,7 @@ def format_end(plan: Plan, history: str) -> list[str]:
         return lines
     back = Playbook(PLAYBOOK, {"stop_cluster": plan["cluster_name"]})
     alone = (
-        "A cluster of one has no replicas: set eventstore_leaving: true for the lost machines. When they answer again, "
+        "A cluster of one has no replicas: set eventstore_leaving: true for the lost hosts. When they answer again, "
         "take that off, and give two of them a vote"
     )
     present = [host for host in plan["hosts"] if host not in list_lost(plan)]
@@ -126,9 +126,7 @@ def format_end(plan: Plan, history: str) -> list[str]:
         f"The old site ({', '.join(old)}) can still acknowledge writes, until all clients are moved. The cluster never "
         "gets these events",
         f"Positions from {fork} on are used again: reset each subscriber whose checkpoint is there or later",
-        str(
-            Remedy(alone if plan["cluster_size"] == 1 else "When its machines answer again, with the same roles", back)
-        ),
+        str(Remedy(alone if plan["cluster_size"] == 1 else "When its hosts answer again, with the same roles", back)),
         str(Remedy("To begin the backups of the new history", Playbook("backup", limit=present))),
     ]
 

@@ -57,7 +57,7 @@ def check_request(plan: Plan, request: Request, hosts: t.Container[str]) -> Prob
         upgrade = Remedy("To see the way to such a version", Playbook("upgrade_plan", {"upgrade_to": MEASURED}))
         return Problem("promote-unsupported", text, UNCHANGED, remedies=[upgrade])
     if crowded:
-        text = "playbook promote needs one node on each machine, as the nodes of a machine get their files together"
+        text = "playbook promote needs one node on each host, as the nodes of a host get their files together"
         return Problem(
             "promote-unsupported", text, f"{UNCHANGED}. {get_rules('promote').on_windows}", ", ".join(crowded)
         )
@@ -65,7 +65,7 @@ def check_request(plan: Plan, request: Request, hosts: t.Container[str]) -> Prob
         text = f"stop_cluster is {typed}, but the cluster is {request.cluster}"
         return Problem("promote-unconfirmed", text, f"{UNCHANGED}. Check that this is the inventory that you mean")
     if unknown:
-        text = f"start_empty names {', '.join(unknown)}, but the machines that are not lost are {', '.join(present)}"
+        text = f"start_empty names {', '.join(unknown)}, but the hosts that are not lost are {', '.join(present)}"
         return Problem("lost-unknown", text, f"{UNCHANGED}. Use the names of the inventory, with commas")
     if left_out:
         text = f"--limit leaves out {', '.join(left_out)}, whose nodes may vote, or have the best log"
@@ -137,7 +137,7 @@ def _check_one_database(sites: Sites, request: Request) -> Problems:
     others = [node for node in sites.current if own and node.log["database"] not in ("", own)]
     if others:
         text = f"{join_hosts(others)} has another database than the other nodes"
-        hint = f"{UNCHANGED}. Check that these machines belong to {request.cluster}"
+        hint = f"{UNCHANGED}. Check that these hosts belong to {request.cluster}"
         yield Problem(identity.TWO, text, hint, remedies=[advise_to_give_up(request, others)])
 
 
@@ -210,7 +210,7 @@ def _check_old_node_replaces_no_absent_voter(sites: Sites, request: Request) -> 
     fenced = request.lost if not sites.leader and plan_fork(sites, now=0) else ()
     if old and set(request.absent_voters) - set(fenced):
         text = f"the inventory gives a vote to {old}, and {', '.join(request.absent_voters)} may return as a voter too"
-        hint = f"{UNCHANGED}. Leave the vote with that machine, and let {old} return as a replica first"
+        hint = f"{UNCHANGED}. Leave the vote with that host, and let {old} return as a replica first"
         yield Problem("promote-leader-alive", text, hint, remedies=[Remedy("Then", repeat(request))])
 
 
@@ -230,7 +230,7 @@ def _check_no_other_leader(sites: Sites, request: Request) -> Problems:
     elif other in request.given_up:
         hint, again = UNCHANGED, Remedy("To move without a loss", repeat(request, start_empty="", stop_cluster=""))
     else:
-        hint = f"{UNCHANGED}. The inventory must have all machines of both sites"
+        hint = f"{UNCHANGED}. The inventory must have all hosts of both sites"
         again = SEE_STATUS
     yield Problem("promote-leader-alive", text, hint, remedies=[again])
 
@@ -259,7 +259,7 @@ def _check_inventory_has_all_voters(sites: Sites, request: Request) -> Problems:
             "promote-voters-unknown",
             f"the replicas belong to a cluster of {size} voters, and the inventory has {known + len(request.lost)} of "
             "them. The others may only be cut off",
-            f"{UNCHANGED}. Put their machines back into the inventory, with eventstore_role: read_only",
+            f"{UNCHANGED}. Put their hosts back into the inventory, with eventstore_role: read_only",
             remedies=[Remedy("Then", repeat(request))],
         )
 
@@ -289,7 +289,7 @@ def _check_lost_have_no_vote(sites: Sites, request: Request) -> Problems:
     if request.size > max(size, sum(node.is_to_vote for node in planned)) and size > 1:
         yield Problem(
             "cluster-size-changes",
-            f"the inventory has {request.size} voters, lost machines among them, and the cluster had {size}",
+            f"the inventory has {request.size} voters, lost hosts among them, and the cluster had {size}",
             f"{UNCHANGED}. Set eventstore_role: read_only for {', '.join(request.lost)}",
             remedies=[Remedy("Then", repeat(request))],
         )
@@ -303,7 +303,7 @@ def _check_archive_is_closed(sites: Sites, request: Request) -> Problems:
             "promote-archive",
             "both sites use one archive, which no fence covers. A node that starts replaces the end of its log with "
             "newer chunks from the archive, so either site could overwrite the other's events",
-            f"{UNCHANGED}. Revoke the lost machines' permission to read and to write the archive. Then check that it "
+            f"{UNCHANGED}. Revoke the lost hosts' permission to read and to write the archive. Then check that it "
             f"has no chunk that ends after position {sites.current[0].log['end']}",
             join_hosts(using),
             [Remedy("When they can neither read nor write it", repeat(request, archive_closed=request.cluster))],
@@ -376,7 +376,7 @@ def _check_size_unchanged(sites: Sites, request: Request) -> Problems:
             "cluster-size-changes",
             f"the inventory has {request.size} voters, and the leader runs with ClusterSize {size}",
             f"{UNCHANGED}. Exchange the roles of as many voters as replicas. For another size, set the roles back, let "
-            "the machines leave with eventstore_leaving, and add them again in their new role",
+            "the hosts leave with eventstore_leaving, and add them again in their new role",
             remedies=[Remedy("For each of these two changes", Playbook("scale"))],
         )
 

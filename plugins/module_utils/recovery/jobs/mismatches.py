@@ -17,7 +17,7 @@ _DEPLOY = Remedy("To set up the jobs as in the inventory", Playbook("site"))
 _SETTINGS = {
     "cluster": "the addresses, size or TLS of the cluster",
     "nodes": "the files of the nodes",
-    "peers": "the machines that make backups",
+    "peers": "the hosts that make backups",
     "path": "eventstore_backup_dir",
     "keep": "eventstore_backup_keep",
     "send": "eventstore_backup_send",
@@ -76,7 +76,7 @@ def compare_settings(planned: t.Mapping[str, t.Any], stored: t.Mapping[str, t.An
 
 def report_unusable_file(path: str) -> Problem:
     """Return the problem that a file which the scheduled jobs need is missing or damaged."""
-    return _report(f"the scheduled jobs will fail: {path} is missing or damaged", _DEPLOY)
+    return _report(f"the scheduled jobs will fail: {path} is missing or corrupt", _DEPLOY)
 
 
 def report_unknown(reason: str) -> Problem:

@@ -102,7 +102,7 @@ def read_results(data: str | Path) -> dict[str, dict[str, t.Any]]:
             continue
         if isinstance(result, dict) and isinstance(result.get("code"), str):
             if result.get("running") and is_of_earlier_boot(result):
-                result.update(code=INTERRUPTED, text="the machine went down during the run", running=False)
+                result.update(code=INTERRUPTED, text="the host went down during the run", running=False)
             by_job[job] = result
     return by_job
 

@@ -18,13 +18,13 @@ JOBS = (*_SINGLE_RUNS, PROOF, CONTINUOUS)
 RESUME = "resume"
 _TITLES = {
     RESUME: "Start the jobs that were interrupted or left out",
-    BACKUP: "Back up a node of the cluster, if it is this machine's turn",
-    CONTINUOUS: "Upload the committed log, while a node of this machine is the leader",
-    SEND: "Take the last backup away from this machine",
-    SCAVENGE: "Scavenge the node of this machine, when it is its turn",
-    VERIFY: "Verify the data files of this machine",
+    BACKUP: "Back up a node of the cluster, if it is this host's turn",
+    CONTINUOUS: "Upload the committed log, while a node of this host is the leader",
+    SEND: "Take the last backup away from this host",
+    SCAVENGE: "Scavenge the node of this host, when it is its turn",
+    VERIFY: "Verify the data files of this host",
     PROOF: "Verify the backup repository",
-    CERTIFICATES: "Let the node of this machine load its new certificate",
+    CERTIFICATES: "Let the node of this host load its new certificate",
 }
 # The exit code of a verification that has found corruption. The unit fails, and does not read everything again.
 FOUND_CORRUPTION = 2

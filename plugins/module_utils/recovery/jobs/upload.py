@@ -123,7 +123,7 @@ class Outbox:
             raise ServiceError(
                 f"eventstore_backup_send exited with {outcome.code}: {outcome.last_line}",
                 where=entry.name,
-                hint=f"The backup is still on this machine, and the command will be run again{steps}",
+                hint=f"The backup is still on this host, and the command will be run again{steps}",
             )
 
 

@@ -282,7 +282,7 @@ def _stage_last_chunk(db: Path, file: Chunk, target: Path, end: int) -> None:
         if not has_replacement:
             disk.copy_file(source, target, piece.used, like=db)
     except disk.Corrupt as error:  # a new plan cuts before a sector that has failed since this one
-        raise _report_outdated_plan(f"{file.name} is damaged: {error.reason}") from None
+        raise _report_outdated_plan(f"{file.name} is corrupt: {error.reason}") from None
     os.truncate(target, piece.used)
     exchange.hand_over(target, db, piece.size)
 

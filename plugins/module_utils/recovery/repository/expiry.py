@@ -84,7 +84,7 @@ def _delete_expired(repository: Repository, keep_days: int, outcome: Outcome) ->
     if plan.overdue:
         outcome.warnings.append(
             f"{len(plan.overdue)} backups from {plan.overdue[0]} on are kept beyond eventstore_backup_keep_days: the "
-            "later ones are damaged, or a restore has left their log. The playbook backup_verify names damaged ones"
+            "later ones are corrupt, or a restore has left their log. The playbook backup_verify names corrupt ones"
         )
     if plan.backups:
         repository.rclone.delete(layout.locate_manifest(name) for name in plan.backups)

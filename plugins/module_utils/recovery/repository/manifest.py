@@ -69,7 +69,7 @@ def parse(content: bytes, *, with_files: bool = True) -> Manifest:
     """Read a stored manifest; raise FormatError if it is incomplete, damaged or of another format."""
     body = content[: -len(_make_last_line(b""))]
     if not body or content != body + _make_last_line(body):
-        raise FormatError("the manifest is incomplete or damaged")
+        raise FormatError("the manifest is incomplete or corrupt")
     first, _newline, rest = body.partition(b"\n")
     head = parse_json(first)
     try:

@@ -250,7 +250,7 @@ def _read_with_retries(
             return _read_log(running, db, new, _read_index(running, source.data_dirs[INDEX], faults))
         except (FileNotFoundError, FormatError, node_copy.Moved) as error:
             if isinstance(error, contents.MissingChunk) and source.machine.has_archive(db, new.version):
-                raise node_backup.build_archive_error(new.node, f"{error.problem} on this machine") from None
+                raise node_backup.build_archive_error(new.node, f"{error.problem} on this host") from None
             if attempt == node_backup.ATTEMPTS:
                 raise _explain_last_attempt(error, source, new.node) from None
             explanations.explain(f"starting again after attempt {attempt} of {node_backup.ATTEMPTS}: {error}")

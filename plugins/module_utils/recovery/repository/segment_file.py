@@ -52,7 +52,7 @@ class Content(t.NamedTuple):
 def read(path: Path) -> Content:
     """Read a downloaded segment. Raise CorruptionError if it is damaged, and FormatError for another format."""
     line, _newline, records = path.read_bytes().partition(b"\n")
-    damaged = CorruptionError("the segment is damaged", where=path.name, hint="Restore to a time before it")
+    damaged = CorruptionError("the segment is corrupt", where=path.name, hint="Restore to a time before it")
     try:
         head = parse_json(line)
         stated_format = head["format"]

@@ -84,7 +84,7 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
     damaged_copies = [each for each in damaged if isinstance(each, layout.Copy)]
     for copy in damaged_copies:
         repository.note_damage(copy)
-        report.warnings.append(f"{copy.path} is damaged")
+        report.warnings.append(f"{copy.path} is corrupt")
     if damaged or _list_backup_faults(inventory):
         # An expiry may have deleted a backup and its files meanwhile.
         inventory = _read_selection(repository, backup)
@@ -93,7 +93,7 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
     if not backup and _has_lost_manifests(repository, inventory):
         report.faults.append(f"the repository has files of backups, but every manifest in {layout.BACKUPS} is gone")
     report.faults += _list_log_faults(inventory, [each for each in listed if each not in damaged], listed)
-    report.warnings += [f"{each.path} is damaged" for each in damaged if each not in damaged_copies]
+    report.warnings += [f"{each.path} is corrupt" for each in damaged if each not in damaged_copies]
     if report.read_bytes < report.stored_bytes:
         try:
             place.advance(share[-1])
@@ -119,7 +119,7 @@ def _list_backup_faults(inventory: Inventory) -> list[str]:
     faults = []
     for stored in reversed(inventory.backups):
         if own := lost.intersection(stored.needs):
-            faults.append(f"{stored.name} has {len(own)} missing or damaged files, such as {layout.OBJECTS}/{min(own)}")
+            faults.append(f"{stored.name} has {len(own)} missing or corrupt files, such as {layout.OBJECTS}/{min(own)}")
         elif stored.backup.corrupt:
             faults.append(f"{stored.name} was made of corrupt files, such as {stored.backup.corrupt[0]}")
     return faults + [f"{each.name} is unreadable: {each.reason}" for each in inventory.unreadable]
@@ -148,7 +148,7 @@ def _list_log_faults(
     if chain is None or chain.is_complete:
         return []
     end = chain.segments[-1].end if chain.segments else position
-    return [f"the log after {newest.name} has a missing or damaged segment at position {end}"]
+    return [f"the log after {newest.name} has a missing or corrupt segment at position {end}"]
 
 
 def _locate_in_rotation(file: Stored) -> str:

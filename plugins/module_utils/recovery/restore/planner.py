@@ -61,19 +61,19 @@ def _check_restore_of_some_hosts(request: RestoreRequest, gossip: ClusterFacts |
     """Raise Refusal unless --limit restores a whole backup of this cluster, and the other hosts keep quorum."""
     everywhere, others = Again(without_limit=True), ", ".join(request.other_hosts)
     if request.clone_of:
-        text = f"{request.nothing_was_done} All machines of {request.cluster} must get the same data."
+        text = f"{request.nothing_was_done} All hosts of {request.cluster} must get the same data."
         raise Refusal(text, Remedy("To clone to all of them", everywhere))
     stopping = [it for it in gossip["members"] if it["in_sync"] and it["host"] in request.hosts] if gossip else []
     if not gossip or not gossip["has_quorum"] or len(stopping) > gossip["can_lose"]:
         lost = Again({"lost": ",".join([*request.other_hosts, *request.lost_hosts])}, without_limit=True)
         raise Refusal(
-            f"{request.nothing_was_done} Without these machines {request.cluster} is not known to have quorum, and the "
+            f"{request.nothing_was_done} Without these hosts {request.cluster} is not known to have quorum, and the "
             f"nodes of {others} could replace the backup with what they have.",
-            Remedy("To restore all machines at once", everywhere),
+            Remedy("To restore all hosts at once", everywhere),
             Remedy("If the others never return", lost, discards=f"the data on {others}"),
         )
     if request.point is not None:
-        text = f"{request.nothing_was_done} The other nodes would give these machines all later events again."
+        text = f"{request.nothing_was_done} The other nodes would give these hosts all later events again."
         raise Refusal(text, Remedy("To take all nodes back", everywhere))
 
 

@@ -363,7 +363,7 @@ def _choose_among_witnesses(selection: _Selection, reference: Candidate, point: 
             f"a scavenge may have removed events that the database had at {point}, and a node would start without them",
             where=describe_source(reference.offer),
             hint=f"{REFUSED}. It takes a backup from between that point and the scavenge. If that is scavenged too, "
-            "the same machine needs one from before the point",
+            "the same host needs one from before the point",
             codes=[SCAVENGED],
             remedies=[_SPANS],
         )

@@ -96,7 +96,7 @@ def _explain_no_copy(surveys: t.Mapping[str, Survey], backup: str) -> str:
     for survey in surveys.values():
         if survey["unread"]:
             return survey["unread"][0]
-    return f"no machine has backup {backup} yet"
+    return f"no host has backup {backup} yet"
 
 
 def _find_longest_log(logs: t.Mapping[str, HostLogs]) -> NodeLog | None:

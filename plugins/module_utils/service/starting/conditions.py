@@ -327,7 +327,7 @@ def _is_compared_after_an_exchange(case: Case, node: Node) -> Problems:
             f"the data in {node.place.db} are not those with which it ran last, and those of "
             f"{', '.join(member.name for member in others)} were not seen. If they differ, one side deletes its events",
             EMPTY_HINT,
-            remedies=[Remedy("To compare the data of all machines, and start it", Playbook("start"))],
+            remedies=[Remedy("To compare the data of all hosts, and start it", Playbook("start"))],
         )
 
 
@@ -338,12 +338,12 @@ def _is_a_replica_of_the_voters(case: Case, node: Node) -> Problems:
     if may_be_all_voters and not node.place.votes and node.last.mark and not node.last.noted:
         yield Problem(
             "data-exchanged",
-            f"the machine has no record of the data in {node.place.db}, and those of {', '.join(unseen)} were not "
+            f"the host has no record of the data in {node.place.db}, and those of {', '.join(unseen)} were not "
             "seen. If they are from before a promotion, the replica deletes the events that only it has",
             "",
             remedies=[
-                Remedy("To compare the data of all machines", Again(without_limit=True)),
-                Remedy("If the machine is of a site that was lost, to see how it returns", Playbook("promote")),
+                Remedy("To compare the data of all hosts", Again(without_limit=True)),
+                Remedy("If the host is of a site that was lost, to see how it returns", Playbook("promote")),
             ],
         )
 
@@ -508,9 +508,9 @@ def check_empty_nodes(empty: t.Sequence[str], has_data: HasData, cluster: str) -
     if unknown:
         known.append(f"whether {', '.join(unknown)} {'have' if len(unknown) > 1 else 'has'} data is not known")
     if full:
-        hint, first = "Bring back the missing machines", RECOVER_FIRST
+        hint, first = "Bring back the missing hosts", RECOVER_FIRST
     else:
-        hint = "Switch on all planned machines"
+        hint = "Switch on all planned hosts"
         first = Remedy("To check each of them", Again(without_limit=True))
     at_risk = f"; and those of {', '.join(full)}, if the empty nodes elect one of their own" if full else ""
     give_up = Remedy(

@@ -61,7 +61,7 @@ class Hold(t.NamedTuple):
 
     def __str__(self) -> str:
         if self.operation == UNKNOWN:
-            return "it is held, and the file that says by which playbook is damaged"
+            return "it is held, and the file that says by which playbook is corrupt"
         return f"it is held by playbook {self.operation} of {self.owner} since {self.since}"
 
 

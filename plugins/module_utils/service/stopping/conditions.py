@@ -242,7 +242,7 @@ def _no_other_is_away(case: Case) -> t.Iterator[Problem]:
     if away:
         yield Problem(
             "others-away",
-            f"{', '.join(away)} {'is' if len(away) == 1 else 'are'} not in sync, and only one machine may be away",
+            f"{', '.join(away)} {'is' if len(away) == 1 else 'are'} not in sync, and only one host may be away",
             "Wait until all nodes are in sync",
             remedies=[SEE_STATUS],
         )

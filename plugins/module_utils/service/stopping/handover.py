@@ -100,7 +100,7 @@ def check_switchover(cluster: ClusterView, to: t.Collection[Endpoint]) -> Proble
     """Return the problem that prevents a switchover: it needs one agreed leader, and a node to succeed it."""
     if not cluster.is_modern:
         text = "nodes up to 5.x cannot resign"
-        return Problem("cannot-resign", text, "Restart the machine of the leader: another node becomes leader")
+        return Problem("cannot-resign", text, "Restart the host of the leader: another node becomes leader")
     if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
         text = "a switchover is not possible, because the nodes do not agree on one leader with quorum"
         return Problem("no-one-master", text, "", remedies=[SEE_STATUS])
@@ -142,7 +142,7 @@ def hand_over(
                 problem = Problem(
                     "master-stays",
                     f"{result.after} is leader after {ATTEMPTS} elections",
-                    "On an overloaded machine the same node can win each time: run it again later, or restart the "
+                    "On an overloaded host the same node can win each time: run it again later, or restart the "
                     "service of that node",
                     remedies=[Remedy("To try again", Again())],
                 )

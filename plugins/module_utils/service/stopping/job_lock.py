@@ -148,7 +148,9 @@ class Exclusive:
             try:
                 exclusion.extend(LEASE_S)
             except LeaseHeld as loss:
-                self._warn(f"{node.name}: the lease was lost, so that nodes could be stopped meanwhile: {loss.problem}")
+                self._warn(
+                    f"{node.name}: the restart lock was lost, so that nodes could be stopped meanwhile: {loss.problem}"
+                )
             if pause_s > LEASE_S:
                 self._warn(f"{node.name}: the work was paused, so that nodes could be stopped meanwhile")
 

@@ -110,13 +110,14 @@ class LeaseClient:
             return False
         self.release()
         other, silent = answers.other, answers.silent
-        where = f"lease of {self._cluster}"
+        where = f"restart lock of {self._cluster}"
         if other:
-            hint = f"Wait for it. If that run was killed and left its lease, set break_lease: '{other.owner}'"
+            hint = f"Wait for it. If that run was killed and left its restart lock, set break_lease: '{other.owner}'"
             raise LeaseHeld.of(
                 Problem("lease-held", f"{self._refused}: another stop is in progress: {other}", hint, where)
             )
-        text = f"{self._refused}: {len(silent)} of {len(self._managers)} managers grant no lease: {'; '.join(silent)}"
+        refusing = f"{len(silent)} of {len(self._managers)} managers grant no restart lock"
+        text = f"{self._refused}: {refusing}: {'; '.join(silent)}"
         hint = f"A majority of the managers, {self._needed}, must grant it: start them first"
         raise LeaseHeld.of(Problem("no-lease", text, hint, where))
 
@@ -165,12 +166,12 @@ def _post(manager: Endpoint, request: Request) -> tuple[int, Lease]:
     if answer.status not in (200, 409):
         # A manager says in words why it refuses, which address and which option.
         reason = make_printable(answer.body.decode("utf-8", "replace").strip(), 500)
-        raise GossipError(reason or f"expected a lease, got status {answer.status}", where=where)
+        raise GossipError(reason or f"expected a restart lock, got status {answer.status}", where=where)
     try:
         data = parse_json(answer.body)
         return answer.status, Lease(str(data["owner"]), float(data["held_s"]), float(data["left_s"]))
     except (ValueError, KeyError, TypeError):
-        raise GossipError("expected a lease, got something else", where=where) from None
+        raise GossipError("expected a restart lock, got something else", where=where) from None
 
 
 __all__ = ["LEASE_S", "MAX_S", "PATH", "Lease", "LeaseClient", "LeaseHeld", "Request"]

@@ -128,7 +128,8 @@ class ClusterPermission(Permission):
         try:
             if not self._reserve():
                 self.warnings.append(
-                    f"the managers of {self._peers.name} do not support leases: two controllers can stop nodes at once"
+                    f"the managers of {self._peers.name} do not support the restart lock: "
+                    "two controllers can stop nodes at once"
                 )
             yield
         finally:
@@ -178,9 +179,9 @@ class ClusterPermission(Permission):
             self.decide()
         problem = Problem(
             "paused",
-            f"not stopped: {ATTEMPTS} times the sweep of the cluster was more than {FRESH_S:g} s old, or the lease was "
-            "lost, before the stop could be sent: this process or its machine is paused again and again",
-            "Check the load of the machine that runs es_service, and run it again",
+            f"not stopped: {ATTEMPTS} times the last check of the cluster was more than {FRESH_S:g} s old, or the "
+            "restart lock was lost, before the stop could be sent: this process or its host is paused again and again",
+            "Check the load of the host that runs es_service, and run it again",
             self._where,
         )
         raise ServiceError.of(problem)

@@ -34,7 +34,7 @@ if t.TYPE_CHECKING:
 VARIABLE = "eventstore_query_from"
 AUTO, CONTROLLER, MACHINES = CHOICES = ("auto", "controller", "machines")
 # A third way beside CONTROLLER and MACHINES: only the server's own machine reaches it, as when the network is cut.
-OWN = "own machine"
+OWN = "own host"
 
 # A controller that connects sooner than this logs in nowhere.
 HEAD_START_S = 0.25
@@ -258,12 +258,12 @@ class Router:
             return f"only the controller may ask (from, or {VARIABLE})"
         hosts = [machine.host for machine in self._machines.relays(endpoints)]
         if not hosts:
-            return "the inventory has no other Linux machine of this cluster that could ask"
+            return "the inventory has no other Linux host of this cluster that could ask"
         reasons = group_by_statement((notes.read_down_reason(host), host) for host in hosts)
         if "" in reasons:
             return ""
         listed = "; ".join(f"{', '.join(names)}: {why}" for why, names in reasons.items())
-        return f"no machine could ask for the controller ({listed})"
+        return f"no host could ask for the controller ({listed})"
 
 
 def _sweep_from(machine: Relay, sweeper: Sweeper, requests: t.Sequence[Request], timeout_s: float) -> list[Result]:

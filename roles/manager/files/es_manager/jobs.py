@@ -200,17 +200,17 @@ def back_up(settings: Settings) -> str:
         if maker := signals.await_backup(here, place * TURN_S, is_empty):
             if is_empty and maker == signals.find_skipper(here):
                 return f"{AWAITS_RESTORE} on {maker}"
-            return f"the machine {maker} has made the backup"
-        print(f"no machine has signalled a backup for {place * TURN_S:g} s", flush=True)
+            return f"the host {maker} has made the backup"
+        print(f"no host has signalled a backup for {place * TURN_S:g} s", flush=True)
         _peers, order = _rank_nodes(settings)
     own = next((nodes_here[name] for name in order if name in nodes_here), None)
     if own is None:
         raise ServiceError(
-            "no backup was made: the node of this machine is not in sync, and no other machine has signalled a backup",
+            "no backup was made: the node of this host is not in sync, and no other host has signalled a backup",
             remedies=[SEE_STATUS],
         )
     if place:
-        explanations.explain(f"backing up {own['name']} instead: it is the first node of this machine in the order")
+        explanations.explain(f"backing up {own['name']} instead: it is the first node of this host in the order")
     return _copy_node(settings, own, here, others, len(order) * TURN_S)
 
 
@@ -235,7 +235,7 @@ def _copy_node(settings: Settings, own: Settings, here: list[Endpoint], others: 
             beacon.close()  # the next machine takes over when the signal ends
             print(made["warnings"][0], file=sys.stderr, flush=True)
             if maker := signals.await_backup(here, wait_s):
-                return f"the machine {maker} has made the backup. {made['warnings'][0]}"
+                return f"the host {maker} has made the backup. {made['warnings'][0]}"
             made = make_backup(task, check=False, alive=beacon.working)
         if is_local and (settings["send"] or settings.get("repository")):
             _open_store(settings).note(Path(made["directory"]).name, store.DUE)
@@ -302,7 +302,7 @@ def scavenge_nodes(settings: Settings) -> str:
     elif settings.get("scavenge_backup") is False:
         explanations.explain("no backup before the scavenge: eventstore_scavenge_backup is false")
     else:
-        explanations.explain("no backup before the scavenge: this machine has no eventstore_backup_schedule")
+        explanations.explain("no backup before the scavenge: this host has no eventstore_backup_schedule")
     return "; ".join(f"{node['name']}: {_scavenge_in_turn(settings, node)}" for node in settings["nodes"])
 
 
@@ -313,7 +313,7 @@ def _back_up_first(settings: Settings) -> None:
     has_backup = str(last.get("text")).startswith(BEFORE_SCAVENGE) and time.time() - last["time"] < EVERY_H * 3600
     is_due = any(scavenge.hours_since(Path(node["data"], LAST_SCAVENGE)) >= EVERY_H for node in settings["nodes"])
     if not is_due:
-        explanations.explain("no backup before the scavenge: no node of this machine is due for a scavenge")
+        explanations.explain("no backup before the scavenge: no node of this host is due for a scavenge")
     elif has_backup:
         explanations.explain("no backup before the scavenge: an earlier attempt of this job has made one")
     else:

@@ -175,7 +175,7 @@ def _measure_backup_loss(own: Node) -> Value:
 METRICS = (
     _one(
         "eventstore_cluster_size",
-        "ClusterSize of the nodes of this machine. Missing if it is 1, as such a node does not gossip.",
+        "ClusterSize of the nodes of this host. Missing if it is 1, as such a node does not gossip.",
         lambda facts: facts.cluster_size,
     ),
     _one(
@@ -199,7 +199,7 @@ METRICS = (
     ),
     _one(
         "eventstore_cluster_replicas_answering",
-        "Read-only replicas that answer this machine.",
+        "Read-only replicas that answer this host.",
         lambda facts: facts.standby["answering"] if facts.standby else None,
     ),
     _one(
@@ -277,13 +277,13 @@ METRICS = (
     ),
     _own(
         "eventstore_machine_backup_loss_seconds",
-        "Seconds of writes, at most, that a loss of all machines would cost now; the highest value of a cluster counts."
+        "Seconds of writes, at most, that a loss of all hosts would cost now; the highest value of a cluster counts."
         " Missing without continuous backup, and while the node is stopped.",
         _measure_backup_loss,
     ),
     _disk(
         "eventstore_machine_last_proof_timestamp_seconds",
-        "Unix time at which this machine last verified a backup or the repository.",
+        "Unix time at which this host last verified a backup or the repository.",
         lambda disk: disk.times.get(results.LAST_PROOF),
     ),
     _disk(

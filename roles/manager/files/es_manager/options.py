@@ -51,7 +51,7 @@ def check(effective: layers.Effective) -> None:
     value = effective.value
     for name in ("IntIp", "ExtIp"):
         if value(name) in ANY_IPS:
-            _refuse(effective, name, "is advertised, and other machines cannot reach it", "Set this machine's address")
+            _refuse(effective, name, "is advertised, and other hosts cannot reach it", "Set this host's address")
     for name, (least, hint) in _LEAST.items():
         if value(name) < least:
             _refuse(effective, name, f"is less than {least}", hint)

@@ -141,18 +141,18 @@ class GossipServer:
         try:
             asked = leases.parse(request.body)
         except ValueError as error:
-            return Response.of_text(f"Not a request for a lease: {error}", 400)
+            return Response.of_text(f"Not a request for the restart lock: {error}", 400)
         granted = self._leases.ask(asked)
         if granted:
             did = f"has for {asked.seconds:g} s" if asked.seconds else "lost" if asked.breaks else "gave back"
-            log.info("%s %s the lease on stopping nodes", asked.owner, did)
+            log.info("%s %s the restart lock", asked.owner, did)
         return Response.of_json(self._leases.holder().to_wire(), 200 if granted else 409)
 
 
 def _explain_no_lease(ip: str) -> str:
     return (
-        f"{ip} is not permitted to use the lease on stopping nodes: it is not this machine, a seed or an address of "
-        f"the DNS name of this manager, or in its option LeaseClients. If {ip} is a machine of the cluster, add it: "
+        f"{ip} is not permitted to use the restart lock: it is not this host, a seed or an address of "
+        f"the DNS name of this manager, or in its option LeaseClients. If {ip} is a host of the cluster, add it: "
         f"eventstore_environment: {{EVENTSTORE_LEASE_CLIENTS: {ip}}}"
     )
 
@@ -167,9 +167,9 @@ def _explain_listen_error(prefix: str, endpoint: Endpoint, error: OSError) -> Se
         )
     if error.errno == errno.EADDRNOTAVAIL:
         return ServiceError(
-            f"{endpoint.host} is not an address of this machine",
+            f"{endpoint.host} is not an address of this host",
             where=f"{prefix}Ip",
-            hint="Set an address of this machine",
+            hint="Set an address of this host",
         )
     return ServiceError(f"cannot listen on {endpoint}: {error.strerror}", where=f"{prefix}HttpPort")
 

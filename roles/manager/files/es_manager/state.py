@@ -79,7 +79,7 @@ class State:
         except OSError as error:
             raise _explain_access_error(self._path, "read", error) from None
         except (ValueError, KeyError, TypeError, AttributeError) as error:
-            log.warning("%s is damaged (%s); the manager finds nodes by their command line", self._path, error)
+            log.warning("%s is corrupt (%s); the manager finds nodes by their command line", self._path, error)
             return []
         return [record for record in records if procfs.is_running(record.pid, record.started)]
 

@@ -345,7 +345,7 @@ def _advise_on_port(node: Node) -> str:
     """Return a hint that names the process on the node's port, if this user may see it."""
     pid = procfs.find_holder(node.endpoint) if node.endpoint else None
     if pid is None:
-        return "Check which process uses its ports (ss -ltnp), and that its addresses are on this machine (ip addr)"
+        return "Check which process uses its ports (ss -ltnp), and that its addresses are on this host (ip addr)"
     return f"{node.endpoint} is held by process {pid} ({' '.join(procfs.read_masked_command(pid))}): stop that process"
 
 

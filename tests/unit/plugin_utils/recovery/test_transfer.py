@@ -162,11 +162,11 @@ def test_a_backup_comes_whole_and_the_next_one_only_with_what_is_new(connect, no
 def test_a_damaged_file_makes_no_backup_and_is_not_linked_again(connect, backup, tmp_path, damage):
     (backup.path / FIRST).chmod(0o600)
     damage(backup.path / FIRST)
-    with pytest.raises(CorruptionError, match=f"{FIRST} is damaged"):
+    with pytest.raises(CorruptionError, match=f"{FIRST} is corrupt"):
         transfer.fetch(Counted(connect), str(backup.path), str(tmp_path / "here"), 2, "es2")
     assert os.listdir(tmp_path / "here/orders") == []
     assert store.Store.around(backup.path).damaged_files(backup.name) == [FIRST]
-    with pytest.raises(CorruptionError, match=f"{FIRST} is damaged"):
+    with pytest.raises(CorruptionError, match=f"{FIRST} is corrupt"):
         send(transfer.Controller(), backup, tmp_path, connect)
     assert os.listdir(tmp_path / "there/orders") == []
 
@@ -255,7 +255,7 @@ def test_a_source_that_is_cut_off_meanwhile_is_not_asked_for_ever(backup, tmp_pa
         send(source, backup, tmp_path)
     (backup.path / FIRST).chmod(0o600)
     os.truncate(backup.path / FIRST, 1000)
-    with pytest.raises(ServiceError, match="is damaged"):
+    with pytest.raises(ServiceError, match="is corrupt"):
         send(transfer.Controller(), backup, tmp_path)
 
 

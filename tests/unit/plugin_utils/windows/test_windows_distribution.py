@@ -170,8 +170,8 @@ def test_a_wrong_checksum_and_another_kind_of_archive_are_refused(
             [kind(PROGRAM, "FILE"), content(MARKER, marked("0" * 64))],
             f"another archive: expected .*, found sha256:{'0' * 64}",
         ),
-        ([kind(PROGRAM, "FILE"), content(MARKER, "{")], "is damaged"),
-        ([kind(PROGRAM, "FILE"), content(MARKER, "[]")], "is damaged"),
+        ([kind(PROGRAM, "FILE"), content(MARKER, "{")], "is corrupt"),
+        ([kind(PROGRAM, "FILE"), content(MARKER, "[]")], "is corrupt"),
     ],
 )
 def test_what_is_there_and_is_something_else_stays(archive: pathlib.Path, steps: list[Step], why: str) -> None:

@@ -203,7 +203,7 @@ TEST_PROBLEMS: list[tuple[str, dict[str, t.Any], dict[str, list[Step]], str]] = 
     ("no-drive", {}, {"space": [said(script.query_free_bytes("d"), "ERROR:0|not ready"), free("c")]}, "not ready"),
     ("dns-missing", {}, {"dns": [dns("ADDRESSES:192.168.1.12 192.168.1.11")]}, "192.168.1.13"),
     ("dns-extra", {}, {"dns": [dns(f"ADDRESSES:{ALL_IPS} 10.0.0.1")]}, "10.0.0.1"),
-    ("dns-unresolved", {}, {"dns": [dns("ERROR:0|No such host")]}, "No such host Add one A record for each machine."),
+    ("dns-unresolved", {}, {"dns": [dns("ERROR:0|No such host")]}, "No such host Add one A record for each host."),
 ]  # fmt: skip
 
 

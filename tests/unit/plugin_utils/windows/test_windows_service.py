@@ -352,7 +352,7 @@ def test_a_node_that_outlived_its_manager_is_seen_before_a_second_one_is_started
         for wanted in ("started", "restarted"):
             with (
                 Scripted(*FOUND[:2], *NODES, NODE, *held) as there,
-                pytest.raises(ServiceError, match=r"are in use: .*\(process 99\).*two nodes damage the same data"),
+                pytest.raises(ServiceError, match=r"are in use: .*\(process 99\).*two nodes corrupt the same data"),
             ):
                 bring(there, wanted)
             assert there.commands == []

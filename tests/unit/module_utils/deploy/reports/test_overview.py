@@ -49,10 +49,10 @@ def test_a_cluster_in_order_is_one_line_for_each_machine():
     lines = format_cluster_table(cluster(3), planned("host1", "host2", "host3"))
     assert [line.text for line in lines] == [
         "orders has quorum, 3 of 3 nodes in sync, 2 needed, can lose 1",
-        "machine  state   external       lag  version  manager",
-        "host1    Master  10.0.0.1:2113  0 B  3.4.0.0  up :30778",
-        "host2    Slave   10.0.0.2:2113  0 B  3.4.0.0  up :30778",
-        "host3    Slave   10.0.0.3:2113  0 B  3.4.0.0  up :30778",
+        "host   state   external       lag  version  manager",
+        "host1  Master  10.0.0.1:2113  0 B  3.4.0.0  up :30778",
+        "host2  Slave   10.0.0.2:2113  0 B  3.4.0.0  up :30778",
+        "host3  Slave   10.0.0.3:2113  0 B  3.4.0.0  up :30778",
         "State of the cluster: curl http://10.0.0.1:30778/gossip?format=json",
         "Logs: /var/log/eventstore/manager /var/log/eventstore",
     ]
@@ -116,7 +116,7 @@ def test_the_common_domain_is_left_out(names, shown):
 
 def test_without_managers_there_is_no_column_for_them():
     lines = [line.text for line in format_cluster_table(cluster(3, managers=False), planned("host1", mode="nodes"))]
-    assert lines[1] == "machine  state   external       lag  version"
+    assert lines[1] == "host   state   external       lag  version"
     assert "State of the cluster: curl http://10.0.0.1:2113/gossip?format=json" in lines
 
 
@@ -128,11 +128,11 @@ def test_a_replica_has_its_role_and_is_in_order_though_it_does_not_vote():
     for member in facts["members"]:
         member["name"] = f"{member['host']}/database"
     facts["members"][2] |= {"state": "ReadOnlyReplica", "in_sync": False}
-    assert format_cluster_table(facts, plan)[1].text == "machine  state            address        lag  version"
+    assert format_cluster_table(facts, plan)[1].text == "host   state            address        lag  version"
     plan["hosts"]["host3"]["nodes"][0]["role"] = "read_only"
     lines = format_cluster_table(facts, plan)
-    assert lines[1].text == "machine  role       state            address        lag  version"
-    assert lines[4] == ("host3    read_only  ReadOnlyReplica  10.0.0.3:2113  0 B  3.4.0.0", PLAIN)
+    assert lines[1].text == "host   role       state            address        lag  version"
+    assert lines[4] == ("host3  read_only  ReadOnlyReplica  10.0.0.3:2113  0 B  3.4.0.0", PLAIN)
 
 
 @pytest.mark.parametrize(

@@ -392,7 +392,7 @@ def test_who_is_paused_again_and_again_does_not_stop(sweeps, lent, boottime):
                 yield True
 
         lent.renewals = pauses()
-        with pytest.raises(ServiceError, match="3 times the sweep of the cluster was more than 5 s old"):
+        with pytest.raises(ServiceError, match="3 times the last check of the cluster was more than 5 s old"):
             permitted.confirm()
 
 
@@ -407,7 +407,7 @@ def test_answers_from_before_a_pause_are_old(monkeypatch, boottime):
     monkeypatch.setattr(peers.query, "ask", ask)
     with (
         permission.permit(cluster(DATABASES + MANAGERS), NODE2, hold_s=10, check_mode=False) as permitted,
-        pytest.raises(ServiceError, match="3 times the sweep of the cluster was more than 5 s old"),
+        pytest.raises(ServiceError, match="3 times the last check of the cluster was more than 5 s old"),
     ):
         permitted.confirm()
 

@@ -177,7 +177,7 @@ def test_without_any_way_each_result_says_why(network):
     network.firewall(SILENT)
     for machine in network.machines.values():
         machine.fault = "Permission denied (publickey)"
-    why = "no machine could ask for the controller (es1, es2, es3: Permission denied (publickey))"
+    why = "no host could ask for the controller (es1, es2, es3: Permission denied (publickey))"
     assert [(result.is_unreached, result.detour) for result in network.task()] == [(True, why)] * 3
 
 
@@ -210,7 +210,7 @@ def test_a_controller_that_must_not_ask_does_not_where_no_machine_can(network):
     for machine in network.machines.values():
         machine.fault = "down"
     assert network.askers(router.MACHINES) == ["unreachable"] * 3
-    with pytest.raises(GossipError, match="no machine could ask"):
+    with pytest.raises(GossipError, match="no host could ask"):
         router.Router(network, router.MACHINES).send(RESIGN)
 
 
