@@ -160,7 +160,7 @@ def _damage_backup(cluster: Cluster, _step: Step) -> None:
         chunk.write(b"\xff\xfe")
     cluster.damaged |= {(other.machine, other.name) for other in cluster.open_backups() if other.damage}
     if not cluster.play("backup_verify", "--limit", backup.machine, "-e", f"backup_name={backup.name}"):
-        cluster.note([Finding("exit-code", f"backup_verify ends with 0, and {backup.name} is damaged")])
+        cluster.note([Finding("exit-code", f"backup_verify ends with 0, and {backup.name} is corrupt")])
     back_up(cluster)
 
 

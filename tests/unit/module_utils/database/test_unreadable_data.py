@@ -38,7 +38,7 @@ def db(tmp_path: Path) -> str:
 @pytest.mark.parametrize("name", ["writer.chk", "chunk-000000.000000"])
 def test_the_file_is_named(db: str, monkeypatch: pytest.MonkeyPatch, name: str, number: int) -> None:
     spoil(monkeypatch, name, number)
-    with pytest.raises(ServiceError, match=f"{name} is damaged: it cannot be read.*repair"):
+    with pytest.raises(ServiceError, match=f"{name} is corrupt: it cannot be read.*repair"):
         data_directory.find(db)
     found = data_directory.find(db, salvage=True)
     assert found

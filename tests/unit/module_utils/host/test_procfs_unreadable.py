@@ -21,7 +21,7 @@ def test_a_process_that_cannot_be_looked_at_is_not_one_that_has_ended(
 
     monkeypatch.setattr(procfs, "open", fail, raising=False)
     for look in (procfs.start_time, procfs.command_line, procfs.parent):
-        with pytest.raises(ServiceError, match="the processes of this machine cannot be read"):
+        with pytest.raises(ServiceError, match="the processes of this host cannot be read"):
             look(os.getpid())
     with pytest.raises(ServiceError):
         procfs.find(["/bin/true"])

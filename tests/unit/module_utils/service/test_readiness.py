@@ -101,7 +101,7 @@ def test_a_port_of_its_own_processes_is_no_obstacle_and_a_closed_connection_neit
 def test_an_address_of_another_machine_is_told_once():
     problems = obstacles("IntIp: 203.0.113.7\nExtIp: 203.0.113.7\n")
     assert len(problems) == 1
-    assert problems[0].startswith("203.0.113.7 (IntIp) is not an address of this machine")
+    assert problems[0].startswith("203.0.113.7 (IntIp) is not an address of this host")
 
 
 def test_two_ports_that_are_one():

@@ -52,7 +52,7 @@ def failed(kind: str, text: str) -> Result:
         (
             failed(sweep.UNREACHABLE, "No route to host"),
             "No route to host",
-            "There is no route to 10.0.0.3 from the querying machine",
+            "There is no route to 10.0.0.3 from the querying host",
         ),
         (failed(sweep.CLOSED, "the connection was reset"), "reset", "Check the database node's log on host3"),
         (
@@ -327,11 +327,11 @@ def test_cluster_gossip_port_left_at_the_managers():
     found = problem(facts, "gossip-port")
     assert found["text"] == (
         "n1, n2, n3 could not reach the gossip seeds 10.0.0.1:30777, 10.0.0.2:30777, 10.0.0.3:30777 yet; "
-        "these machines have 10.0.0.1:2112, 10.0.0.2:2112, 10.0.0.3:2112"
+        "these hosts have 10.0.0.1:2112, 10.0.0.2:2112, 10.0.0.3:2112"
     )
     # Nobody can tell from here whether there ever were managers.
     assert found["hint"].startswith("If a manager or a node should be there, start it, and check the network")
-    assert "correct GossipSeed on these machines, or ClusterGossipPort" in found["hint"]
+    assert "correct GossipSeed on these hosts, or ClusterGossipPort" in found["hint"]
     assert facts["unresolved_seeds"] == ["10.0.0.1:30777", "10.0.0.2:30777", "10.0.0.3:30777"]
 
 
@@ -339,7 +339,7 @@ def test_a_wrong_port_beside_a_manager_that_runs_is_a_wrong_port():
     words = {**HEALTHY, "10.0.0.1/m": "Manager", "10.0.0.1/seed": "Manager seed dead port=40777"}
     facts = judge(*(node(number, words) for number in (1, 2, 3)), manager(1, words))
     assert codes(facts) == {"gossip-port"}
-    assert "these machines have 10.0.0.1:2112, 10.0.0.1:30777" in problem(facts, "gossip-port")["text"]
+    assert "these hosts have 10.0.0.1:2112, 10.0.0.1:30777" in problem(facts, "gossip-port")["text"]
 
 
 MANAGED = {**HEALTHY, **{f"10.0.0.{number}/m": "Manager" for number in (1, 2, 3)}}
@@ -423,9 +423,7 @@ def test_a_node_outside_its_cluster():
 def test_a_manager_that_nobody_asks():
     facts = judge(*(node(number, HEALTHY) for number in (1, 2, 3)), manager(1, {**HEALTHY, "10.0.0.1/m": "Manager"}))
     found = problem(facts, "missing-member")
-    assert found["hint"].startswith(
-        "If it persists, on host1: the node on the same machine must have 10.0.0.1:30777 in"
-    )
+    assert found["hint"].startswith("If it persists, on host1: the node on the same host must have 10.0.0.1:30777 in")
 
 
 def test_members_that_are_not_expected():

@@ -32,10 +32,10 @@ def test_the_quorum_is_unknown_if_those_that_are_not_reached_could_have_it(answe
 
 
 def test_the_reason_is_said_once():
-    away = AWAY._replace(detour="no machine could ask (Permission denied)")
+    away = AWAY._replace(detour="no host could ask (Permission denied)")
     found = facts(away, away, away)
     assert problem(found, "quorum-unknown")["text"].endswith(
-        "n3 cannot be reached; no machine could ask (Permission denied)"
+        "n3 cannot be reached; no host could ask (Permission denied)"
     )
     assert overview.format_node_counts(found) == "no node is reached"
 

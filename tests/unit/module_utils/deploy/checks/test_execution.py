@@ -49,14 +49,14 @@ def test_what_starts_or_is_not_known_passes(tmp_path, content):
 
 def test_a_program_for_another_c_library_is_refused_as_by_the_kernel(tmp_path):
     said = check(tmp_path, REAL.replace(b"/ld-", b"/no-", 1))
-    assert re.search(r"needs the C library with /lib\S*/no-\S+, which this machine does not have", said)
+    assert re.search(r"needs the C library with /lib\S*/no-\S+, which this host does not have", said)
     (tmp_path / "program").chmod(0o755)
     with pytest.raises(FileNotFoundError):
         subprocess.run([tmp_path / "program"], check=False)
 
 
 def test_a_program_for_another_processor_needs_an_emulator(tmp_path):
-    assert f"is a program for {OTHER}, and this machine is" in check(tmp_path, FOR_OTHER)
+    assert f"is a program for {OTHER}, and this host is" in check(tmp_path, FOR_OTHER)
     (tmp_path / "emulators").mkdir()
     (tmp_path / "emulators/qemu").write_text(f"enabled\ninterpreter /qemu\noffset 0\nmagic {FOR_OTHER[:20].hex()}\n")
     assert check(tmp_path, FOR_OTHER) == ""

@@ -30,7 +30,7 @@ def test_a_full_disk_and_a_missing_python_are_named(tmp_path: Path) -> None:
 
 def test_no_cause_is_named_that_was_not_seen(tmp_path: Path) -> None:
     problem = explain_failed_look(REASON, ask(tmp_path, 5, "python3"))
-    assert (problem.text, problem.remedies) == (f"the machine could not be inspected: {REASON}", ())
+    assert (problem.text, problem.remedies) == (f"the host could not be inspected: {REASON}", ())
 
 
 def test_a_read_only_disk_is_named_also_through_a_terminal() -> None:

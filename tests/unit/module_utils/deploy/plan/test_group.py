@@ -16,8 +16,8 @@ GROUPS = {"all": ["a1", "a2", "b1", "w"], "ungrouped": ["w"], "a": ["a1", "a2"],
     ("name", "hosts", "text"),
     [
         ("eventstore", ["a1"], "the group eventstore is not in the inventory. Groups of the inventory: a, b, empty"),
-        ("empty", ["a1"], "the group empty has no machine. Groups of the inventory: a, b, empty"),
-        ("a", ["w", "b1"], "--limit excludes all machines of the group a: a1, a2"),
+        ("empty", ["a1"], "the group empty has no host. Groups of the inventory: a, b, empty"),
+        ("a", ["w", "b1"], "--limit excludes all hosts of the group a: a1, a2"),
         ("a,b", ["a1", "b1"], "the group a,b is not in the inventory. Groups of the inventory: a, b, empty"),
     ],
 )
@@ -40,7 +40,7 @@ def test_without_an_inventory_there_are_no_groups_to_name():
 
 def test_hosts_of_another_group_are_not_planned_as_machines_of_this_one():
     (problem,) = check_group(GROUPS, "a", ["a1", "b1", "w"], only=True)
-    assert (problem.where, problem.text) == ("b1, w", "not in the group a, whose machines are a1, a2")
+    assert (problem.where, problem.text) == ("b1, w", "not in the group a, whose hosts are a1, a2")
     (problem,) = check_group(GROUPS, "eventstore", ["a1"], only=True)
     assert problem.code == "no-machines"
 

@@ -167,7 +167,7 @@ def test_promote_leaves_no_node_running_that_could_be_stopped(probe, answers, co
 
 def test_roles_that_are_exchanged_only_halfway_are_named():
     (problem,) = decide("promote", "es1,es2,es3", made=plan_sites(1, 2, 3, 4, 5, 6))["problems"]
-    assert "read_only on the lost machines" in problem["hint"]
+    assert "read_only on the lost hosts" in problem["hint"]
 
 
 def test_a_lost_machine_without_an_address_keeps_its_problem():

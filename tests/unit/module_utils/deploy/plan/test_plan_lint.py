@@ -67,7 +67,7 @@ def on_one_computer(*run_dirs: str, **common: object) -> dict[str, dict[str, obj
 SOUND = [
     pytest.param(machines(), id="the vendor's page"),
     pytest.param(machines(WINDOWS), id="the vendor's page on Windows"),
-    pytest.param(machines(count=5), id="five machines"),
+    pytest.param(machines(count=5), id="five hosts"),
     pytest.param(machines(SEEDS), id="seeds"),
     pytest.param(machines(NODES), id="nodes"),
     pytest.param(machines({**NODES, **SEEDS}), id="nodes and seeds"),
@@ -122,7 +122,7 @@ SOUND = [
             }
             for n in (1, 2, 3)
         },
-        id="all addresses of each machine",
+        id="all addresses of each host",
     ),
     pytest.param(
         {
@@ -140,7 +140,7 @@ SOUND = [
             }
             for n in (1, 2, 3)
         },
-        id="one address in front of three machines",
+        id="one address in front of three hosts",
     ),
     pytest.param({f"192.168.1.1{n}": {} for n in (1, 2, 3)}, id="hosts named by their address"),
     pytest.param({f"node{n}": {"ansible_host": f"192.168.1.1{n}"} for n in (1, 2, 3)}, id="ansible_host"),
@@ -648,7 +648,7 @@ WRONG = [
         ["port-clash"],
         ["node2: 192.168.1.11:2113", "ExtHttpPort of node1/database"],
         "",
-        id="a prefix of another machine",
+        id="a prefix of another host",
     ),
     pytest.param(
         machines({**TODAY, **environment(EVENTSTORE_RUN_PROJECTONS="All")}, node2={"eventstore_verson": "24.10.4"}),
@@ -1064,7 +1064,7 @@ WRONG = [
         ),
         ["archiver-twice"],
         ["node4/database and node5/database"],
-        "one machine",
+        "one host",
         id="two archivers",
     ),
     pytest.param(

@@ -214,7 +214,7 @@ def test_a_node_that_a_killed_run_left_stopped_comes_first_next_to_others_too() 
             "its data is in /mnt/db, but the inventory has /var/lib/eventstore. Set",
         ),
         ({"user": "es"}, "it runs as es, and eventstore_user is eventstore. Set eventstore_user: es"),
-        ({"options": {"ClusterSize": 5}}, "ClusterSize 5, but the inventory has 3. List exactly the machines"),
+        ({"options": {"ClusterSize": 5}}, "ClusterSize 5, but the inventory has 3. List exactly the hosts"),
         ({"options": {"NodePort": 3113}}, "NodePort 3113, but the inventory has 2113. Set eventstore_node_port: 3113"),
         ({"options": {"ChunkSize": 1024}}, "Set eventstore_database_options: {ChunkSize: 1024}. Or accept all such"),
     ],

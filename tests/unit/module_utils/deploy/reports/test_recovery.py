@@ -69,9 +69,9 @@ def test_a_replica_comes_last_and_its_data_are_no_part_of_a_majority():
 @pytest.mark.parametrize(
     ("machines", "words"),
     [
-        ({"c": (10, 700)}, "a/database (machine unreachable), b/database (machine unreachable)"),
+        ({"c": (10, 700)}, "a/database (host unreachable), b/database (host unreachable)"),
         ({"a": None, "b": (-1, 0), "c": (10, 700)}, "a/database (no data), b/database (no data)"),
-        ({"a": None, "c": (10, 700)}, "b/database (machine unreachable), a/database (no data)"),
+        ({"a": None, "c": (10, 700)}, "b/database (host unreachable), a/database (no data)"),
         ({}, "0 of 3 nodes have data"),
     ],
 )
@@ -137,7 +137,7 @@ def test_replicas_that_the_inventory_makes_voters_are_promoted_without_the_silen
     (problem,) = plan_recovery(gossip(), plan, files, replicas)["problems"]
     assert problem["remedies"][0]["commands"][0]["variables"] == {"lost": "old", "stop_cluster": "cluster1"}
     assert "exchange" not in problem["hint"]
-    assert "put their machines back" in plan_recovery(gossip(), PLAN, files, replicas)["problems"][0]["hint"]
+    assert "put their hosts back" in plan_recovery(gossip(), PLAN, files, replicas)["problems"][0]["hint"]
 
 
 def test_it_explains():

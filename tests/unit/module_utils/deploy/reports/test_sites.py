@@ -71,7 +71,7 @@ def test_a_silent_replica_is_lost_too_unless_its_machine_answers():
 
 def test_voters_that_were_taken_out_of_the_inventory_have_to_be_put_back():
     gossip = review_sites(judge(*ask(SECOND, LEADERLESS)), make_plan(SECOND, SECOND), {})
-    assert "put their machines back" in problem(gossip, "only-replicas")["hint"]
+    assert "put their hosts back" in problem(gossip, "only-replicas")["hint"]
 
 
 def test_no_promotion_is_advised_while_a_voter_is_there_or_a_replica_has_a_leader():

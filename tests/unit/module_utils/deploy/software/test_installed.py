@@ -90,7 +90,7 @@ def test_refuses_a_version_that_has_lost_its_program(tmp_path: Path) -> None:
 def test_refuses_a_damaged_marker(tmp_path: Path, marker: str) -> None:
     home = make_version(tmp_path / "3.4.0")
     (home / ".es_distribution.json").write_text(marker)
-    with pytest.raises(DistributionError, match="is damaged"):
+    with pytest.raises(DistributionError, match="is corrupt"):
         installed.is_complete(home, "eventstored", CHECKSUM)
 
 

@@ -57,7 +57,7 @@ def test_the_line_of_a_turn_says_when_it_was_caught_up_what_it_copied_and_who_is
 def test_the_table_has_each_turn_in_its_order_and_the_whole():
     after = {**CALM, "began": "2026-11-28T11:56:20Z", "seconds": 5.3}
     head, first, second, last, whole = format_restart_table(machines(node1=[TORN], node2=[CALM], node3=[]), after)
-    assert head.split("  ")[0] == "machine"
+    assert head.split("  ")[0] == "host"
     assert first.split() == ["node2", "9.7", "s", "1.0", "MiB", "node1/database", "nothing"]
     assert second.startswith("node1 ")
     assert "were leader at the same time for 1.6 s: acknowledged writes of this time may be lost" in second

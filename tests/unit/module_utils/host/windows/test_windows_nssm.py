@@ -77,5 +77,5 @@ def test_a_record_is_read_back_and_a_damaged_one_is_refused() -> None:
     record = foreign.Replaced("Event Store", "auto", PROGRAM, "d:\\dätä", "")
     assert foreign.parse_record(foreign.format_record(record), where="file") == record
     for damaged in (b"[]", b"{}", b"\xff"):
-        with pytest.raises(ServiceError, match="is damaged"):
+        with pytest.raises(ServiceError, match="is corrupt"):
             foreign.parse_record(damaged, where="file")

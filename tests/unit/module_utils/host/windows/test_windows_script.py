@@ -334,5 +334,5 @@ def test_a_table_has_only_rows_that_are_whole():
 def test_a_file_that_did_not_come_whole_is_refused():
     assert answers.decode_content("w6TDtg==") == "äö".encode()
     for value in ("w6TDt", "w6TD\u00a0g==", "not base64!"):
-        with pytest.raises(HostError, match="damaged"):
+        with pytest.raises(HostError, match="corrupt"):
             answers.decode_content(value)

@@ -98,7 +98,7 @@ def test_a_node_that_lacks_a_chunk_is_skipped(node: Node) -> None:
 def test_a_gap_beside_an_archive_is_no_corruption(node: Node) -> None:
     node.machine.has_archive.return_value = True
     node.locate(CHUNK).unlink()
-    with pytest.raises(ServiceError, match=r"chunk 1 is missing on this machine.*in the archive only") as error:
+    with pytest.raises(ServiceError, match=r"chunk 1 is missing on this host.*in the archive only") as error:
         node.back_up(skip_corrupt=True)
     assert (error.value.codes, node.list_damage()) == ((), [])
 
@@ -155,7 +155,7 @@ def test_corruption_that_an_older_release_has_copied_is_found_and_not_linked(nod
     old.is_checked = False
     (old.path / backup_manifest.MANIFEST).write_text(old.to_text())
     if is_verified:
-        with pytest.raises(ServiceError, match=f"{CHUNK} is damaged"):
+        with pytest.raises(ServiceError, match=f"{CHUNK} is corrupt"):
             node_copy.require_sound(old)
     assert Path(node.back_up(keep=2)["directory"], CHUNK).read_bytes() == node.locate(CHUNK).read_bytes()
     assert node.list_damage() == [[CHUNK], []]
@@ -225,7 +225,7 @@ def test_a_corrupt_copy_is_replaced_only_by_an_intact_one(node: Node, tmp_path: 
     sent = shutil.copytree(made, tmp_path / "sent")
     flip(made / CHUNK)
     node_copy.note_failure(made, [CHUNK])
-    with pytest.raises(ServiceError, match="is damaged"):
+    with pytest.raises(ServiceError, match="is corrupt"):
         download.receive(node.backups, made.name, f'cp -aT {made} "$BACKUP"')
     assert node.list_damage() == [[CHUNK]]
     download.receive(node.backups, made.name, f'cp -aT {sent} "$BACKUP"')

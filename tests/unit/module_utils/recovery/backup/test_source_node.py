@@ -21,7 +21,7 @@ def test_a_backup_is_of_the_same_slave_each_time_and_of_the_master_only_if_it_is
     assert choose(healthy, HOSTS)["name"] == "n2"
     assert choose(healthy, ["host1", "host3"])["name"] == "n3"
     assert choose(healthy, ["host1"])["name"] == "n1"
-    with pytest.raises(GossipError, match=r"no node of the machines .* \(n1 Master, n2 Slave, n3 Slave\)"):
+    with pytest.raises(GossipError, match=r"no node of the hosts .* \(n1 Master, n2 Slave, n3 Slave\)"):
         choose(healthy, ["host4"])
 
 

@@ -163,7 +163,7 @@ def test_the_backup_after_damage_is_sound(tmp_path: Path, backups: store.Store, 
     if only_first:
         node_copy.report_damage(FIRST, first.path)
     else:
-        with pytest.raises(ServiceError, match="is damaged"):
+        with pytest.raises(ServiceError, match="is corrupt"):
             node_copy.require_sound(first)
     assert all(backup["failed"] for backup in catalog.describe(backups))
     third = take(database, backups, "3")

@@ -84,7 +84,7 @@ def test_the_advised_export_has_exactly_the_events_that_were_counted(node: t.Any
     assert [json.loads(line)["id"] for line in b"".join(page).splitlines()] == only_old
     with pytest.raises(ConfigError, match="expected a name such as"):
         inspection.inspect({**asked, "aside": "../db"})
-    with pytest.raises(ServiceError, match=f"This machine has {own['aside']}"):
+    with pytest.raises(ServiceError, match=f"This host has {own['aside']}"):
         inspection.inspect({**asked, "aside": "before-restore-20200101T000000Z"})
 
 

@@ -64,14 +64,14 @@ def test_rebuilt_chunks_are_those_of_the_server(tmp_path: Path, server: str, fir
     assert read_chunks(db, first_chunk) == read_chunks(later, first_chunk)
 
 
-@pytest.mark.parametrize("fault", ["is missing", "is damaged", "server's checksum"])
+@pytest.mark.parametrize("fault", ["is missing", "is corrupt", "server's checksum"])
 def test_a_log_that_would_not_be_exact_is_refused(tmp_path: Path, fault: str) -> None:
     db = shutil.copytree(logs.unpack("26.1.0") / "before/db", tmp_path / "db")
     position = Log(db).end
     files = cut_segments(logs.unpack("26.1.0") / "after/db", position, tmp_path)
-    changed = files[0] if fault == "is damaged" else max(db.glob("chunk-*"))
+    changed = files[0] if fault == "is corrupt" else max(db.glob("chunk-*"))
     content = bytearray(changed.read_bytes())
-    content[-1 if fault == "is damaged" else 200] ^= 1
+    content[-1 if fault == "is corrupt" else 200] ^= 1
     changed.write_bytes(content)
     with pytest.raises(CorruptionError, match=fault):
         rebuild.append(db, position, files[fault == "is missing"])

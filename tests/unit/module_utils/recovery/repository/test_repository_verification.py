@@ -46,7 +46,7 @@ def test_a_missing_short_or_changed_file_fails_the_backup_that_needs_it(content)
     names = [add_backup(files, day) for day in range(2)]
     del files[FIRST_OWN]
     files.update({FIRST_OWN: content} if content else {})
-    with pytest.raises(CorruptionError, match=f"{names[0]} has 1 missing or damaged") as caught:
+    with pytest.raises(CorruptionError, match=f"{names[0]} has 1 missing or corrupt") as caught:
         verification.verify(connect(files), "es1").raise_faults("there")
     assert names[1] not in str(caught.value)
     assert verification.verify(connect(files), "es1", names[1]).faults == []

@@ -346,7 +346,7 @@ def test_a_scavenge_between_the_choice_and_the_copy_is_noticed(machine: Machine)
 def test_damage_of_the_donor_is_not_given_a_new_checksum(machine: Machine) -> None:
     chunk = machine.back_up(real("3.4.0", "after")).path / "db/chunk-000006.000000"
     chunk.write_bytes(chunk.read_bytes().replace(b"orders-0", b"orders-9", 1))
-    with pytest.raises(ServiceError, match="is damaged"):
+    with pytest.raises(ServiceError, match="is corrupt"):
         machine.derive(397312)
 
 

@@ -256,7 +256,7 @@ def change_a_bit(path: Path) -> None:
 @pytest.mark.parametrize(
     ("spoil", "problem"),
     [
-        (change_a_bit, r"chunk-000000\.000000 is damaged"),
+        (change_a_bit, r"chunk-000000\.000000 is corrupt"),
         (lambda chunk: chunk.unlink(), "backup is incomplete"),
     ],
 )

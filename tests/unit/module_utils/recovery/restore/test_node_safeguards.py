@@ -456,7 +456,7 @@ def test_a_corrupt_chunk_of_the_node_is_not_kept_and_one_of_the_backup_is_not_re
     assert node.read() == node.read(node.backup.path / "db")
     for db in (node.db, node.backup.path / "db"):
         flip(db / SECOND, 700)
-    with pytest.raises(EventStoreError, match=f"{SECOND} is damaged"):
+    with pytest.raises(EventStoreError, match=f"{SECOND} is corrupt"):
         node.run("restored", history=OTHER)
     assert node.history == HISTORY
 

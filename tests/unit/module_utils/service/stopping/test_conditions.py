@@ -137,7 +137,7 @@ REFUSED_CASES = {
         stop(2),
         {"no-majority"},
     ),
-    "another machine cannot be reached": (
+    "another host cannot be reached": (
         [cluster(node(1, HEALTHY), node(2, HEALTHY), node(3, AWAY))],
         stop(2),
         {"no-majority"},

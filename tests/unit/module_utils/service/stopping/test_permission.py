@@ -265,7 +265,7 @@ def test_managers_that_know_no_leases_are_told_of(sweeps, lent):
     sweeps[0][:] = [WHOLE]
     lent.answers = itertools.repeat(False)
     (warning,) = permit(cluster(DATABASES + MANAGERS)).warnings
-    assert "do not support leases" in warning
+    assert "do not support the restart lock" in warning
 
 
 def test_check_mode_takes_no_lease_and_breaks_none(sweeps, lent):
