@@ -70,13 +70,14 @@ class Disks:
         self._mounts[-1].mkdir()
         return self._mounts[-1]
 
-    def cut_power(self, action: Action, *, quick: int | None = None) -> t.Iterator[Crash]:
+    def cut_power(self, action: Action, *, quick: int | None = None, only_end: bool = False) -> t.Iterator[Crash]:
         """Run the action once. Then put each distinct state that a cut could have left into ``root``, and yield.
 
         ``quick``: the quick set has at most about this many states from before the end, evenly spread.
+        ``only_end``: the power fails only after the end.
         """
-        states = self._record(action)
-        unfinished = [entries for entries, crash in states.items() if not crash.is_done]
+        states = self._record(action, only_end=only_end)
+        unfinished = [entries for entries, crash in states.items() if not (crash.is_done or only_end)]
         finished = [entries for entries, crash in states.items() if crash.is_done]
         assert len(states) > 1, "the action has changed nothing"
         for entries in (*self._thin_out(unfinished, quick), *finished):
@@ -109,7 +110,7 @@ class Disks:
         self._directory.put_back(start)
         self.situation = ""
 
-    def _record(self, action: Action) -> dict[tuple[Entry, ...], Crash]:
+    def _record(self, action: Action, *, only_end: bool) -> dict[tuple[Entry, ...], Crash]:
         cache = Cache(self._directory.read())
         states: dict[tuple[Entry, ...], Crash] = {}
 
@@ -129,7 +130,8 @@ class Disks:
             cache.observe(self._directory.read(), str(operation))
             if operation.kind in (Kind.SYNC, Kind.SYNC_DATA) and operation.path.exists():
                 cache.sync(operation.path.stat().st_ino, only_data=operation.kind is Kind.SYNC_DATA)
-            note_states(str(operation))
+            if not only_end:
+                note_states(str(operation))
 
         note_states("nothing")
         self._run(action, watch)

@@ -24,6 +24,7 @@ ALLOWED = {
     f"{UTILS}/deploy/fence/record.py": (1, "the record of a fence"),
     f"{UTILS}/recovery/repository/continuous_note.py": (1, "the note of the last upload"),
     f"{UTILS}/recovery/repository/host_setup.py": (1, "the settings of the repository"),
+    f"{UTILS}/recovery/repository/sender.py": (1, "the temporary name of a segment"),
     f"{UTILS}/recovery/jobs/results.py": (1, "the result of a job that has no timer"),
     f"{UTILS}/service/daemon.py": (1, "a pid file"),
     f"{UTILS}/service/replacement.py": (1, "a drop-in"),

@@ -75,19 +75,24 @@ class Downloader:
 
     def is_intact(self, key: str) -> bool:
         """Read a file from the repository without storing it, and tell whether any copy of it is intact."""
-        return any(self._hash_stored(copy) == copy.sha256 for copy in self.list_copies(key))
+        for copy in self.list_copies(key):
+            digest = hash_stored(self.repository, copy)
+            meter.advance(copy.size)
+            if digest == copy.sha256:
+                return True
+        return False
 
-    def _hash_stored(self, copy: Copy) -> str:
-        """Return the SHA-256 of a stored copy; empty if the storage delivers it but it cannot be decrypted."""
-        rclone = self.repository.rclone
-        with rclone.start("cat", rclone.remote(copy.path), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as cat:
-            digest = _hash_stream(t.cast("t.BinaryIO", cat.stdout))
-        meter.advance(copy.size)
-        if cat.returncode:
-            suffix = layout.ENCRYPTED_SUFFIX if rclone.settings.passphrase else ""
-            rclone.run("cat", "--discard", f"{rclone.location}/{copy.path}{suffix}")  # which fails in an outage
-            return ""
-        return digest
+
+def hash_stored(repository: Repository, copy: Copy) -> str:
+    """Return the SHA-256 of a stored copy; empty if the storage delivers it but it cannot be decrypted."""
+    rclone = repository.rclone
+    with rclone.start("cat", rclone.remote(copy.path), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as cat:
+        digest = _hash_stream(t.cast("t.BinaryIO", cat.stdout))
+    if cat.returncode:
+        suffix = layout.ENCRYPTED_SUFFIX if rclone.settings.passphrase else ""
+        rclone.run("cat", "--discard", f"{rclone.location}/{copy.path}{suffix}")  # which fails in an outage
+        return ""
+    return digest
 
 
 def _take_batch(untried: t.Mapping[str, list[Copy]]) -> dict[str, Copy]:
@@ -156,4 +161,12 @@ def _hash_stream(stream: t.BinaryIO) -> str:
     return digest.hexdigest()
 
 
-__all__ = ["BATCH_BYTES", "Downloader", "download_paths", "locate_temporary_files", "open_scratch", "remove_scratch"]
+__all__ = [
+    "BATCH_BYTES",
+    "Downloader",
+    "download_paths",
+    "hash_stored",
+    "locate_temporary_files",
+    "open_scratch",
+    "remove_scratch",
+]

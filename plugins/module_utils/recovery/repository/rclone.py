@@ -188,18 +188,24 @@ class Rclone:
         limit = [f"--bwlimit={self.settings.bandwidth}"] if self.settings.bandwidth else []
         self.run("copy", "--copy-links", "--no-check-dest", "--no-traverse", *limit, str(source), self.remote())
         if self.settings.is_directory:
-            self._sync_uploaded(source)
+            self.sync([str(path.relative_to(source)) for path in source.rglob("*") if not path.is_dir()])
 
-    def _sync_uploaded(self, source: Path) -> None:
-        """Bring the files that rclone has written to a directory onto its disk, which rclone does not do."""
-        root = Path(self.location)
-        suffix = ENCRYPTED_SUFFIX if self.settings.passphrase else ""
-        for directory, _subdirectories, names in os.walk(source):
-            stored = root / Path(directory).relative_to(source)
-            for name in names:
-                atomic.sync_file(stored / f"{name}{suffix}")
-            atomic.sync(stored)
-        atomic.sync_parent(root)
+    def locate(self, path: str) -> Path:
+        """Return the file that has a path of a repository which is a directory."""
+        return Path(self.location, path + (ENCRYPTED_SUFFIX if self.settings.passphrase else ""))
+
+    def sync(self, paths: t.Sequence[str]) -> None:
+        """Bring files of a repository that is a directory onto its disk, with their names, which rclone does not do."""
+        directories = {Path(self.location, parent) for path in paths for parent in Path(path).parents}
+        try:
+            for path in paths:
+                atomic.sync_file(self.locate(path))
+            for directory in sorted(directories, reverse=True):
+                atomic.sync(directory)
+            atomic.sync_parent(self.location)
+        except OSError as error:
+            problem = f"uploaded files could not be synced: {error.strerror}"
+            raise StorageError(problem, where=self.location, hint="Check that disk or share", codes=[STORAGE]) from None
 
     def write(self, path: str, content: bytes) -> None:
         """Store a small file."""

@@ -18,7 +18,6 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
 
 if t.TYPE_CHECKING:
@@ -46,16 +45,23 @@ class Sender:
     def send(self, path: str, content: bytes) -> None:
         """Store a file in the repository; raise StorageError if that fails."""
         try:
-            if self._rclone.settings.is_directory:  # rclone would fill the mount point of a share that is away
-                os.stat(self._rclone.location)
             with make_scratch() as scratch:
                 (scratch / "file").write_bytes(content)
-                self._copy(scratch / "file", path)
-            if self._rclone.settings.is_directory:
-                self._sync(path)
+                if self._rclone.settings.is_directory:
+                    self._copy_to_directory(scratch / "file", path)
+                else:
+                    self._copy(scratch / "file", path)
         except (OSError, http.client.HTTPException) as error:
             self.close()
             raise self._rclone.explain_failure("copyfile", str(error).encode()) from None
+
+    def _copy_to_directory(self, source: Path, path: str) -> None:
+        """Give a file its name only once it is on the disk. A power cut can leave the right size with wrong bytes."""
+        files, unfinished = self._rclone, f"{path}.part"
+        os.stat(files.location)  # rclone would fill the mount point of a share that is away
+        self._copy(source, unfinished)
+        files.sync([unfinished])
+        atomic.rename(files.locate(unfinished), files.locate(path))
 
     def _copy(self, source: Path, path: str) -> None:
         """Let rclone copy a local file to a path of the repository."""
@@ -72,13 +78,6 @@ class Sender:
             with contextlib.suppress(ValueError, LookupError, TypeError):  # then the whole answer is the message
                 body = str(json.loads(body)["error"]).encode()
             raise self._rclone.explain_failure("copyfile", body)
-
-    def _sync(self, path: str) -> None:
-        """Bring a file that rclone has written to a directory onto its disk, with the directories above it."""
-        root = Path(self._rclone.location)
-        atomic.sync_file(root / (path + (layout.ENCRYPTED_SUFFIX if self._rclone.settings.passphrase else "")))
-        for parent in Path(path).parents:
-            atomic.sync(root / parent)
 
     def _start(self) -> int:
         """Start rclone, and return the port that it has chosen."""

@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import reader
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout, manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import download, layout, manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import (
@@ -68,23 +68,31 @@ class Upload:
         self._own_notes = [self._note]
         self._by_fingerprint: dict[str, Content] = {}
         self._stored_sizes: dict[str, set[int]] = {}
+        self._unproven: dict[str, list[layout.Copy]] = {}
         self._queue: dict[str, t.IO[bytes]] = {}
         self._queued_bytes = self._last_sequence = self.sent_bytes = 0
 
     def announce(self) -> None:
         """Write a note that keeps an expiry from deleting files during this upload, and list those already stored."""
+        published = set()
         for found in self._repository.read_manifests():
             if not isinstance(found, Unreadable):
                 self._last_sequence = max(self._last_sequence, found.backup.sequence)
                 for path, stored in found.objects.items():
+                    published.add(stored.sha256)
                     self._by_fingerprint[stored.fingerprint] = Content(found.backup.files[path], stored)
         self._by_fingerprint.pop(manifest.NO_FINGERPRINT, None)
         self._rclone.write(self._note, json.dumps({"node": self._node, "sequence": self._last_sequence}).encode())
         condemned = self._repository.read_condemned()
+        is_directory = self._rclone.settings.is_directory
+        notes = self._rclone.list_files(layout.UPLOADS) if is_directory else {}
+        unfinished = tuple(f".{note.rpartition('.')[2]}" for note in notes)
         for sha256, copies in self._repository.list_copies().items():
-            self._stored_sizes[sha256] = {
-                each.size for each in copies if not (each.is_damaged or each.path in condemned)
-            }
+            usable = [each for each in copies if not (each.is_damaged or each.path in condemned)]
+            if is_directory and (sha256 not in published or any(each.path.endswith(unfinished) for each in usable)):
+                self._unproven[sha256] = usable
+            else:
+                self._stored_sizes[sha256] = {each.size for each in usable}
 
     def add(self, path: Path, used: int = sys.maxsize, *, is_final: bool) -> Content:
         """Queue the first ``used`` bytes of a file, unless the repository has them. Raise Corrupt for a corrupt file.
@@ -111,7 +119,22 @@ class Upload:
 
     def _has(self, content: Content) -> bool:
         """Tell whether the repository has a complete copy of some content, or will have one after ``flush``."""
+        for left in self._unproven.pop(content.stored.sha256, ()):
+            if left.size == content.file.used and self._adopt(left):
+                self._stored_sizes[left.sha256] = {left.size}
         return content.file.used in self._stored_sizes.get(content.stored.sha256, ())
+
+    def _adopt(self, left: layout.Copy) -> bool:
+        """Read back and sync what an unfinished upload has left in a directory, and tell whether it is intact.
+
+        That upload may not have synced the file, and a power cut can leave the right size with wrong bytes.
+        """
+        self._rclone.keep_alive()
+        if download.hash_stored(self._repository, left) != left.sha256:
+            self._repository.note_damage(left)
+            return False
+        self._rclone.sync([left.path])
+        return True
 
     def _read(self, path: Path, descriptor: int, used: int, spool: t.IO[bytes] | None, mark: str) -> Content:
         """Read a file, compare the server's checksum and compute those of the manifest. ``spool`` gets the bytes."""

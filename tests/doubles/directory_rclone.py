@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Stands in for the program rclone 1.60 on an unencrypted directory, in this process and without its 0.1 s a call.
+
+Like the real one, it writes a file in place, syncs nothing, deletes a file whose copy has failed, and leaves empty
+directories. So a kill or a power cut finds each of its operations.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import json
+import os
+import typing as t
+from pathlib import Path
+from unittest import mock
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import host_setup, rclone, sender
+
+# Gets the kind of each request (list, get, put or delete) and its path. An OSError of it fails the request.
+Before = t.Callable[[str, str], None]
+_FAILED, _NOT_FOUND = 1, 3
+
+
+class _Program:
+    """A run that has ended, with what the product uses of a process."""
+
+    def __init__(self, before: Before, arguments: t.Sequence[str]) -> None:
+        self._before, self.returncode, self._errors = before, 0, b""
+        self._options = dict(each.partition("=")[::2] for each in arguments if each.startswith("--"))
+        command, *paths = (each for each in arguments if not each.startswith("--"))
+        output = None
+        try:
+            output = getattr(self, f"_{command}")(*map(Path, paths))
+        except OSError as error:
+            is_missing = isinstance(error, FileNotFoundError) and command.startswith("ls")
+            self.returncode, self._errors = _NOT_FOUND if is_missing else _FAILED, str(error).encode()
+        self.stdout = io.BytesIO(output or b"")
+
+    def __enter__(self) -> _Program:
+        return self
+
+    def __exit__(self, *_error: object) -> None:
+        self.stdout.close()
+
+    def communicate(self, timeout: float) -> tuple[bytes, bytes]:
+        assert timeout > 0
+        return self.stdout.read(), self._errors
+
+    def kill(self) -> None:
+        pass
+
+    def _lsjson(self, directory: Path) -> bytes:
+        self._before("list", str(directory))
+        listed = [{"Path": name, "Size": os.stat(f"{directory}/{name}").st_size} for name in _list_files(directory)]
+        return json.dumps(listed).encode()
+
+    def _lsf(self, directory: Path) -> bytes:
+        self._before("list", str(directory))
+        return "".join(f"{path.name}{'/' * path.is_dir()}\n" for path in sorted(directory.iterdir())).encode()
+
+    def _mkdir(self, directory: Path) -> None:
+        self._before("put", str(directory))
+        directory.mkdir(parents=True, exist_ok=True)
+
+    def _cat(self, path: Path) -> bytes:
+        self._before("get", str(path))
+        return b"" if "--discard" in self._options else path.read_bytes()[: int(self._options.get("--count", 2**40))]
+
+    def _copy(self, source: Path, target: Path) -> None:
+        if "--files-from-raw" not in self._options:
+            for name in _list_files(source):
+                _put(self._before, source / name, target / name)
+            return
+        for name in self._read_names():
+            self._before("get", str(source / name))
+            if (source / name).is_file():
+                _copy_file(source / name, target / name)
+
+    def _delete(self, directory: Path) -> None:
+        for name in self._read_names():
+            self._before("delete", str(directory / name))
+            (directory / name).unlink(missing_ok=True)
+
+    def _read_names(self) -> list[str]:
+        return Path(self._options["--files-from-raw"]).read_text().splitlines()
+
+
+def _list_files(directory: Path | str) -> list[str]:
+    names = []
+    with os.scandir(directory) as entries:
+        for entry in entries:
+            names += [f"{entry.name}/{name}" for name in _list_files(entry.path)] if entry.is_dir() else [entry.name]
+    return sorted(names)
+
+
+def _put(before: Before, source: Path, target: Path) -> None:
+    before("put", str(target))
+    _copy_file(source, target)
+
+
+def _copy_file(source: Path, target: Path) -> None:
+    content = source.read_bytes()
+    target.parent.mkdir(parents=True, exist_ok=True)
+    try:
+        target.write_bytes(content[: len(content) // 2])
+        with open(target, "ab") as stream:  # a second opening, at which a simulation can kill the copy
+            stream.write(content[len(content) // 2 :])
+    except OSError:
+        with contextlib.suppress(OSError):  # the disk may refuse this too
+            target.unlink()
+        raise
+
+
+@contextlib.contextmanager
+def install(before: Before = lambda _kind, _path: None) -> t.Iterator[None]:
+    """Replace only the starts of rclone, and the request that the continuous backup sends to it."""
+
+    def start(files: rclone.Rclone, *arguments: str, **_options: object) -> _Program:
+        assert files.settings.is_directory
+        assert not files.settings.passphrase
+        return _Program(before, arguments)
+
+    def copy(sending: sender.Sender, source: Path, path: str) -> None:
+        _put(before, source, Path(sending._rclone.remote(path)))
+
+    with (
+        mock.patch.object(rclone.Rclone, "start", start),
+        mock.patch.object(sender.Sender, "_copy", copy),
+        mock.patch.object(rclone, "find_program", return_value="rclone"),
+        mock.patch.object(host_setup, "_require_version"),
+    ):
+        yield
