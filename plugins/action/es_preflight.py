@@ -25,9 +25,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import certificate_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import follow_configs
@@ -63,12 +60,12 @@ class ActionModule(HostAction):
         """Ask the nodes, and fail if their answers and the results of all machines forbid a change."""
         _valid, params = self.validate_argument_spec(ARGUMENTS, **RULES)
         given, plan = params["together"], self.plan
-        hosts, hostvars = self.variables["ansible_play_hosts_all"], self.variables["hostvars"]
+        hostvars = self.variables["hostvars"]
         self._refuse_holds(given.pop("hold"), given.pop("release_hold"))
         may_stage, staging, warnings = given.pop("may_stage"), "", []
         if given.pop("certificates") and any(machine["certificates"] for machine in plan["hosts"].values()):
             warnings = self.run_step("es_certificates", {"state": "checked"})["warnings"]
-        looks = collect_preflight_results(hosts, hostvars)
+        looks = self.preflight_results
         running = es_running_plan(plan, hostvars)
         # In an upgrade, the file of a node can be that of its next version already.
         cluster = (running if given["other_version"] else follow_record(running, looks, given["playbook"]))["cluster"]
@@ -105,9 +102,7 @@ class ActionModule(HostAction):
                 f"release_hold names {', '.join(unknown)}, but the hosts are {', '.join(self.plan['hosts'])}. "
                 "Nothing was changed."
             )
-        nodes = identity.index_seen_nodes(
-            collect_preflight_results(self.variables["ansible_play_hosts_all"], self.variables["hostvars"])
-        )
+        nodes = identity.index_seen_nodes(self.preflight_results)
         found = holds.find_holds(nodes, operation=operation, released=released, is_running=is_other_run_here)
         if found:
             raise TaskFailure.of([problem.facts() for problem in found])

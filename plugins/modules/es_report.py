@@ -58,6 +58,7 @@ options:
         default: 60.0
       settle:
         description: Seconds for which the condition must be true without interruption.
+          With the default, a C(site) that changed nothing does not wait.
         type: float
         default: 1.0
       user: &health

@@ -27,6 +27,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
+    collect_preflight_results,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import (
     ansible_internals,
@@ -182,6 +185,12 @@ class Action(ansible_internals.Base):
         """The variable preflight_plan. As an argument callbacks could show it, and it holds secrets."""
         plan = self.variables.get("preflight_plan")
         return self._templar.template(plan) if isinstance(plan, str) else plan  # a string is a template of the play
+
+    @functools.cached_property
+    def preflight_results(self) -> Result:
+        """The result of es_preflight for each host of the play that it has reached; Ansible is slow to provide them."""
+        known = self.variables
+        return collect_preflight_results(known.get("ansible_play_hosts_all", ()), known.get("hostvars", {}))
 
     def read_looks(self) -> Result:
         """Return what es_servers has seen on each machine of the plan, registered as status_services."""

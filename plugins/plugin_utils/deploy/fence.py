@@ -8,9 +8,6 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence import keeping, record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import Fence, Looks
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
@@ -20,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs imp
 def collect_looks(action: Action) -> Looks:
     """Return the results of es_preflight of the machines of the play, as far as their records were read."""
     variables = action.variables
-    looks = collect_preflight_results(variables.get("ansible_play_hosts_all", ()), variables.get("hostvars", {}))
+    looks = dict(action.preflight_results)
     if "preflight_look" in variables:
         looks[action.host] = variables["preflight_look"]
     return {host: look for host, look in looks.items() if "deployed" in look and host in action.plan["hosts"]}

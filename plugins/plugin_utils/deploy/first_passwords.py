@@ -31,9 +31,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths im
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    collect_preflight_results,
-)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
@@ -82,9 +79,7 @@ def _is_marked(plan: Plan, looks: t.Mapping[str, t.Any]) -> bool:
 
 
 def _read_looks(action: Action) -> dict[str, t.Any]:
-    known = action.variables
-    is_site = known.get("preflight_playbook") == "site"
-    return collect_preflight_results(known["ansible_play_hosts_all"], known["hostvars"]) if is_site else {}
+    return action.preflight_results if action.variables.get("preflight_playbook") == "site" else {}
 
 
 def _had_quorum(action: Action) -> bool:

@@ -17,7 +17,7 @@ argument_specs:
         type: int
         default: 60
       quorum_settle:
-        description: Seconds for which the condition must hold without interruption.
+        description: Seconds for which the condition must hold without interruption. With the default, a C(site) that changed nothing does not wait.
         type: int
         default: 1
       quorum_done:

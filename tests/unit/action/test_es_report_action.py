@@ -162,6 +162,19 @@ def test_a_play_that_has_changed_nothing_on_a_healthy_cluster_ends_with_a_senten
     ]
 
 
+@pytest.mark.parametrize(
+    ("playbook", "changed", "given", "expected"),
+    [("site", False, {}, 0.0), ("site", True, {}, 1.0), ("site", False, {"settle": 5}, 5.0), ("start", False, {}, 1.0)],
+)
+def test_only_an_unchanged_site_does_not_wait_for_the_cluster_to_settle(
+    ended, monkeypatch, playbook, changed, given, expected
+):
+    asked, wait = [], es_report.ActionModule._await_cluster
+    monkeypatch.setattr(es_report.ActionModule, "_await_cluster", lambda *each: asked.append(each[1]) or wait(*each))
+    ended(healthy(), {"host2": {REGISTERED: {"changed": changed}}}, known={"preflight_playbook": playbook}, **given)
+    assert [each["settle"] for each in asked] == [expected]
+
+
 def test_advice_stays_and_a_pending_restart_brings_the_table(ended):
     look = {"preflight_look": {"notes": ["1024 files are few"]}}
     lines = ended(healthy(), {"host1": look}, done="deployed")[2]

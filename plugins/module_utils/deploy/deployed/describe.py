@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import copy
+import functools
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
@@ -101,7 +103,14 @@ def describe_planned(kind: str, name: str, planned: ServicePlan, version: str) -
     """Return the entry that a server will have when its plan is deployed, to compare it with the one that it has."""
     server = Installed(kind, name, planned["service"], planned["config"], True, False, False, version)
     text = document.to_text(planned["options"])
-    return describe_server(server, text=text, environment=planned["environment"], fallback_version=version)
+    return copy.deepcopy(_describe_once(server, text, tuple(planned["environment"].items()), version))
+
+
+@functools.lru_cache(maxsize=256)  # several checks of one task compare each node with its plan
+def _describe_once(
+    server: Installed, text: str, environment: tuple[tuple[str, str], ...], version: str
+) -> DeployedServer:
+    return describe_server(server, text=text, environment=dict(environment), fallback_version=version)
 
 
 def _select_given_options(effective: layers.Effective) -> dict[str, t.Any]:

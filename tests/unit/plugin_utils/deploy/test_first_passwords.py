@@ -10,6 +10,9 @@ from unittest.mock import MagicMock
 import pytest
 from ansible.errors import AnsibleUndefinedVariable
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
+    collect_preflight_results,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords
 from tests.doubles.sites import FIRST, plan_sites
 
@@ -31,6 +34,7 @@ def make_action(
         variables={**known, "eventstore_admin_password": given.pop("password", "new")},
         plan=plan_sites(FIRST, **given),
         host=next(iter(hosts)),
+        preflight_results=collect_preflight_results(hosts, hosts),
         resolve=template,
         _templar=SimpleNamespace(template=template),
     )

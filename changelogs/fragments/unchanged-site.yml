@@ -1,0 +1,4 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+minor_changes:
+  - site - a run that changes nothing is faster, and no longer waits a second for the cluster to settle.
