@@ -282,6 +282,12 @@ class Lineage:
             return True
         return self.history.is_known and other.history.is_known and self.history != other.history
 
+    def is_beginning_of(self, other: Lineage) -> bool:
+        """Tell whether the other log has all records of this one. If this one lists no epoch, only the ends count."""
+        if not self.epochs:
+            return self.end <= other.end
+        return self.common_end(other).position == self.end
+
     def common_end(
         self,
         other: Lineage,

@@ -35,6 +35,12 @@ class RestoreName(t.NamedTuple):
         """What is restored, as ``BACKUP`` or ``BACKUP~POINT``: the name without its position and its time."""
         return f"{self.backup or _NO_BACKUP}~{self.until}" if self.until else self.backup
 
+    def has_target(self, target: str) -> bool:
+        """Tell whether this is a restore of ``target``, whenever it began and wherever its log ends."""
+        wanted = str(RestoreName(target, time=self.time))
+        # The name of a backup can itself end like a position, if an operator's own program has given it.
+        return bool(self.time) and wanted in (str(self._replace(fork=None)), str(self))
+
     def __str__(self) -> str:
         """Return the name as it is stored, with underscores for blanks and slashes."""
         fork = "" if self.fork is None else f"@{self.fork}"

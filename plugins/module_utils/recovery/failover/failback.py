@@ -16,7 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     move_aside,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY, Lineage
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import search
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
@@ -106,7 +106,7 @@ def _is_safe_to_empty(found: exchange.Exchange) -> bool:
         return True
     try:
         live, old = Log(found.data_dirs[DB], salvage=True), Log(found.aside[DB], salvage=True)
-        return live.end <= old.end and {epoch.id for epoch in live.epochs} <= {epoch.id for epoch in old.epochs}
+        return Lineage.of_log(live).is_beginning_of(Lineage.of_log(old))
     except (EventStoreError, OSError):
         return False  # data that cannot be compared are never deleted
 

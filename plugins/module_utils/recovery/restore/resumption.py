@@ -94,8 +94,8 @@ def choose_restore_name(
     Return a problem if the target was restored before, unless ``again`` is set. An unfinished restore is continued
     also with ``again``: it may be the one that was asked for so, and was killed.
     """
-    prefix = name_restore(target, "")
-    unfinished = [name for node in nodes.values() if (name := str(node.get("restore", ""))).startswith(prefix)]
+    noted = [str(node.get("restore", "")) for node in nodes.values()]
+    unfinished = [name for name in noted if RestoreName.parse(name).has_target(target)]
     if unfinished:
         name = max(unfinished, key=lambda each: RestoreName.parse(each).time)
         # Each run of a clone makes another backup, which all nodes have to get.
@@ -103,8 +103,9 @@ def choose_restore_name(
             return name
     elif not again:
         for node in nodes.values():
-            if (history := str(node.get("history", ""))).startswith(prefix):
-                return _report_repetition(RestoreName.parse(history), cluster)
+            history = RestoreName.parse(str(node.get("history", "")))
+            if history.has_target(target):
+                return _report_repetition(history, cluster)
     return name_restore(target, time)
 
 

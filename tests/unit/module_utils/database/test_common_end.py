@@ -35,6 +35,22 @@ def up_to(position: int) -> CommonEnd:
 
 
 @pytest.mark.parametrize(
+    ("one", "expected"),
+    [
+        pytest.param(log(100, A), True, id="up to the next election"),
+        pytest.param(log(300, A, B), True, id="the same"),
+        pytest.param(log(0), True, id="empty"),
+        pytest.param(log(301, A, B), False, id="longer"),
+        pytest.param(log(301), False, id="longer, without an epoch"),
+        pytest.param(log(200, A, C), False, id="another election"),
+        pytest.param(log(120, A), False, id="shorter, but with records past the next election"),
+    ],
+)
+def test_the_beginning_of_a_log_has_no_record_of_its_own(one: Lineage, expected: bool) -> None:
+    assert one.is_beginning_of(log(300, A, B)) is expected
+
+
+@pytest.mark.parametrize(
     ("one", "other", "expected"),
     [
         pytest.param(log(200, A, B), log(300, A, B), up_to(200), id="one lags"),

@@ -37,6 +37,13 @@ def test_latest_does_not_repeat_a_recent_restore_with_a_later_backup(
     assert bool(resumption.check_latest_is_meant({"a": {"history": history}, "b": {}}, latest, "2")) == is_refused
 
 
+@pytest.mark.parametrize("fork", ["", "@900"])
+@pytest.mark.parametrize(("backup", "stored"), [("b", "b"), ("b@5", "b@5"), ("my b/c", "my_b_c")])
+def test_a_repetition_is_recognised_whatever_the_backup_is_called(backup: str, stored: str, fork: str) -> None:
+    nodes = {"a": {"history": f"{stored}{fork}@1"}}
+    assert isinstance(resumption.choose_restore_name(nodes, backup, "2", again=False, is_clone=False), Problem)
+
+
 def decide(*nodes: dict[str, str], again: bool = False, is_clone: bool = False) -> object:
     seen = dict(zip("abc", nodes))
     name = resumption.choose_restore_name(seen, "b", "2", again=again, is_clone=is_clone)
