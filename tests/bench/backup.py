@@ -5,8 +5,11 @@
 Before each copy the page cache forgets the database, and the order changes from round to round. All the time another
 process appends to a file with fsync, as a node does at each write; it has priority, so that other programs count less.
 
-Bars: at most 1.5 times the time of ``cp -a``, though each file gets a checksum; writes that take at most 20 % longer
-than without a copy; the next backup copies no more than the last chunk and small files. Exit 1 over a bar.
+Bars: at most 1.5 times the time of ``cp -a``, though each file gets a checksum; at most a quarter of the delay that
+``cp -a`` adds to a write; the next backup copies no more than the last chunk and small files. Exit 1 over a bar.
+
+A write waits for the piece of the copy that the disk is busy with. That takes the same time however fast a write is
+otherwise, so a ratio to the writes without a copy would measure the disk and not the backup.
 """
 
 from __future__ import annotations
@@ -34,7 +37,7 @@ from tests.doubles.database import Database
 MB, CHUNK_BYTES = 1_000_000, 256 * 1024 * 1024
 SIZE_MB, ROUNDS, QUIET_S = int(sys.argv[1]) if sys.argv[1:] else 5000, 3, 5.0
 EVENT, PAUSE_S = b"e" * 1000, 0.01
-BAR, WRITES_BAR, SMALL_BYTES = 1.5, 1.2, 10_000
+BAR, DELAY_BAR, SMALL_BYTES = 1.5, 0.25, 10_000
 
 
 def back_up(
@@ -127,12 +130,13 @@ def main() -> int:
         took = "" if each == "nothing" else f"{min(seconds[each]):.1f} s; "
         print(f"{each}: {took}a write takes {mean_ms:.1f} ms meanwhile, 1 % of them over {slowest_ms:.0f} ms")
     ratio = min(seconds["backup"]) / min(seconds["cp -a"])
-    slower = statistics.mean(writes["backup"]) / statistics.mean(writes["nothing"])
+    ours, theirs = (statistics.mean(writes[each]) - statistics.mean(writes["nothing"]) for each in ("backup", "cp -a"))
     expected = SIZE_MB * MB % CHUNK_BYTES + SMALL_BYTES
-    print(f"backup against cp -a {ratio:.2f} (at most {BAR}), writes against none {slower:.2f} (at most {WRITES_BAR})")
+    print(f"backup against cp -a {ratio:.2f} (at most {BAR})")
+    print(f"delay of a write {ours * 1000:.1f} ms, {ours / theirs:.2f} of that by cp -a (at most {DELAY_BAR})")
     print(f"backup against md5sum {min(seconds['backup']) / min(seconds['md5sum']):.2f}")
     print(f"the next one: {again_s * 1000:.0f} ms, {copied} bytes copied (at most {expected})")
-    return int(ratio > BAR or slower > WRITES_BAR or copied > expected)
+    return int(ratio > BAR or ours > DELAY_BAR * theirs or copied > expected)
 
 
 if __name__ == "__main__":
