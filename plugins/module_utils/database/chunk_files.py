@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.link
 
 # VersionedPatternFileNamingStrategy.cs: the number of the chunk, and how often it was written again by scavenges.
 CHUNK = re.compile(r"chunk-(\d{6})\.(\d{6})")
+_NUMBER = slice(6, 12)  # in such a name
 GUID = slice(18, 34)  # in the header
 FOOTER_BYTES, MD5_BYTES = 128, 16
 ALIGNMENT = 4096  # of the size of a file, from version 3 of a chunk on
@@ -108,6 +109,11 @@ class Chunk(t.NamedTuple):
         return Path(self.directory, self.name)
 
     @property
+    def location(self) -> str:
+        """The path as a string, for loops over all chunks: making a ``Path`` takes longer than a small read."""
+        return os.path.join(self.directory, self.name)
+
+    @property
     def start(self) -> int:
         """The first position of the log in the file."""
         return self.first * self.chunk_size
@@ -159,7 +165,7 @@ class Chunk(t.NamedTuple):
 
 def parse_number(name: str) -> int:
     """Return the chunk number in a file name that matches CHUNK."""
-    return int(name[6:12])
+    return int(name[_NUMBER])
 
 
 def format_name(number: int) -> str:
@@ -169,7 +175,7 @@ def format_name(number: int) -> str:
 
 def select_newest(names: t.Iterable[str]) -> dict[int, str]:
     """Map each chunk number, in ascending order, to the file name with its highest version, which the server uses."""
-    return {parse_number(name): name for name in sorted(filter(CHUNK.fullmatch, names))}
+    return {int(name[_NUMBER]): name for name in sorted(filter(CHUNK.fullmatch, names))}
 
 
 def parse_header(head: bytes) -> Header:

@@ -160,11 +160,14 @@ class DataDirectory:
                 return
             key = device, inodes[name], name
             chunk = cache.get(key) or cache.setdefault(key, chunk_files.read_header(directory, name))
-            is_in_place = chunk.first == number and (chunk.start == reached or not reached or skips_all_gaps)
+            # Without the properties start and end, which are slow: this loop runs for each chunk of each backup.
+            first, last, size = chunk.first, chunk.last, chunk.chunk_size
+            is_in_place = first == number and (first * size == reached or not reached or skips_all_gaps)
             yield chunk if is_in_place or chunk.fault else chunk.with_fault(Kind.FOREIGN_HEADER)
-            if not chunk.chunk_size or chunk.last < number:
+            if not size or last < number:
                 return
-            reached, number = chunk.end, chunk.last + 1
+            number = last + 1
+            reached = number * size
             if skips_all_gaps:
                 number = _skip_gap(numbers, number)
 

@@ -74,7 +74,7 @@ def open_chunk(chunk: Chunk, log_end: int) -> t.Iterator[Reader]:
             "Backups of an encrypted log can be restored as a whole, with backup_name",
         )
     try:
-        with open_file(chunk.path) as descriptor:
+        with open_file(chunk.location) as descriptor:
             yield Reader(chunk, descriptor, log_end)
     except FileNotFoundError:
         raise refuse_log("has vanished while the log was read", chunk.path, "Try again when no scavenge runs") from None

@@ -57,11 +57,13 @@ class Cache:
 
     With a shared cache, the path of a chunk can be that of its link in another log. ``chunks``: by device, inode and
     name. ``points``: the scavenge point that ends a chunk. ``deleted``: results of searches for a soft delete.
+    ``record_ends``: the position at which the last record of a complete chunk ends.
     """
 
     chunks: ChunkCache = field(default_factory=dict)
     previous_epochs: dict[Epoch, Epoch] = field(default_factory=dict)
     points: dict[Chunk, Record | None] = field(default_factory=dict)
+    record_ends: dict[Chunk, int] = field(default_factory=dict)
     checksums: dict[Path, bool] = field(default_factory=dict)
     deleted: dict[t.Hashable, bool] = field(default_factory=dict)
 
@@ -211,6 +213,21 @@ class Log:
     def find_previous(self, position: int) -> Record | None:
         """Return the last record before a position."""
         return next(self.walk_back(position), None)
+
+    def find_gap_before(self, epoch: Epoch) -> int | None:
+        """If an epoch begins a chunk, return where the records before it end; else, or if they are corrupt, None."""
+        chunk = self.find_chunk(epoch.position - 1)
+        if chunk is None or chunk.end != epoch.position:
+            return None
+        if chunk in self.cache.record_ends:
+            return self.cache.record_ends[chunk]
+        try:
+            last = self.find_previous(epoch.position)
+        except FormatError:
+            return None  # a corrupt chunk must not keep a log from being described
+        if last and last.position >= chunk.start:  # else a scavenge has emptied the chunk
+            self.cache.record_ends[chunk] = last.end
+        return last.end if last else None
 
     def find_streams(self, text: bytes, start: int, end: int) -> t.Iterator[Record]:
         """Yield the records between two positions with ``text`` in their stream's name, much faster than a walk."""
