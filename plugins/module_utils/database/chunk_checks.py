@@ -4,6 +4,9 @@
 
 from __future__ import annotations
 
+import zlib
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
@@ -13,6 +16,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
     read_blocks,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+
+_ALTERED = "wrong checksum, so events in it may be altered"
 
 
 def list_known(log: Log) -> list[str]:
@@ -29,9 +34,23 @@ def check_range(log: Log, start: int, end: int) -> list[str]:
             if chunk.path not in known:
                 known[chunk.path] = _matches_checksum(chunk)
             if not known[chunk.path]:
-                faults.append(f"{chunk.path}: wrong checksum, so events in it may be altered")
+                faults.append(f"{chunk.path}: {_ALTERED}")
         start = chunk.end
     return faults
+
+
+def check_last_of_backup(log: Log, position: int) -> list[str]:
+    """Return a sentence if a position is in the unfinished chunk of a backup, and that differs from ``backup.json``."""
+    chunk = log.find_chunk(position)
+    if chunk is None or chunk.end < log.written:
+        return []
+    file = backup_manifest.load(log.directory.parent).files.get(f"{log.directory.name}/{chunk.name}")
+    if file is None:
+        return []
+    crc32 = 0
+    for block in read_blocks(chunk.path, 0, file.used, reports_progress=False):
+        crc32 = zlib.crc32(block, crc32)
+    return [] if crc32 == file.crc32 else [f"{chunk.path}: {_ALTERED}"]
 
 
 def _matches_checksum(chunk: Chunk) -> bool:
@@ -42,4 +61,4 @@ def _matches_checksum(chunk: Chunk) -> bool:
     return checksums.is_valid or checksums.has_blank_checksum
 
 
-__all__ = ["check_range", "list_known"]
+__all__ = ["check_last_of_backup", "check_range", "list_known"]

@@ -254,7 +254,7 @@ def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None
     log = source.log
     if point and point.aside:
         point = Point(log.end, is_time=False)
-    position = search.find_position(log, point) if point else log.end
+    position = _find_position(source, point) if point else log.end
     cut = search.find_cut(log, Point(position, is_time=False)) if point else log.end
     before, after, last = log.find_previous(position), log.find_next(position), log.last
     base = _choose_base(sources, log, point, cut) if point else None
@@ -281,11 +281,34 @@ def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None
         faults=[
             *log.describe_damage(),
             *chunk_checks.list_known(log),
-            *(chunk_checks.check_range(log, cut - 1, cut) if point else ()),
+            *(_check_cut(log, point, cut, after) if point else ()),
         ],
         around="" if position == log.end else _name_neighbours(position, before, after),
         kept=describe_kept(log, cut),
     )
+
+
+def _check_cut(log: Log, point: Point, cut: int, after: Record | None) -> list[str]:
+    """Return a sentence for each corrupt chunk at a cut. ``after``: the first record at or after the point."""
+    # The time of that record has decided the cut, and it can begin the next chunk.
+    return chunk_checks.check_range(log, cut - 1, after.position + 1 if point.is_time and after else cut)
+
+
+def _find_position(source: Source, point: Point) -> int:
+    """Return the position of a point. Raise FormatError if corruption makes the clock seem to have stepped back."""
+    log = source.log
+    try:
+        return search.find_position(log, point)
+    except ConfigError:
+        first, last = search.find_crossing(log, point.value)
+        early = log.find_previous(last)
+        for position in (first, early.position if early else first):
+            faults = chunk_checks.check_range(log, position, position + 1)
+            if source.kind == BACKUP:
+                faults += chunk_checks.check_last_of_backup(log, position)
+            if faults:
+                raise FormatError(f"{faults[0]}, and their times are out of order") from None
+        raise
 
 
 def _name_neighbours(position: int, before: Record | None, after: Record | None) -> str:

@@ -251,7 +251,11 @@ def _select_witnesses(selection: _Selection, histories: t.Collection[History], p
         selection.keep(_list_without_foreign_imports(selection.left), otherwise=Reason.FOREIGN_IMPORT)
         selection.keep(_list_without_replaced(selection.left), otherwise=Reason.REPLACED)
         selection.keep(_list_witnesses_of_time(selection.left, histories, point), otherwise=Reason.NO_WITNESS)
-        reference = max(selection.left, key=lambda log: (log.reaches_point, log.progress))
+        # Logs that end in the same epoch have not diverged, and a corrupt time would move the cut.
+        reference = max(
+            selection.left,
+            key=lambda log: (log.reaches_point, log.progress.epoch_number, not log.faults, log.progress.log_end),
+        )
     else:
         reference = _find_current_log(selection.left)
         if point.value > reference.progress.log_end:

@@ -498,6 +498,48 @@ def test_a_chunk_with_a_wrong_checksum_is_neither_cut_nor_inspected(tmp_path: Pa
     assert f"{chunk}: wrong checksum" in warning
 
 
+def _write_three_chunks(db: Path, *, steps_back: bool = False) -> list[int]:
+    """Write an epoch at noon and an event each second, four to a chunk. Return their positions, by second."""
+    writer = logs.Writer(db, chunk_size=4096)
+    positions = [writer.elect(), *(writer.write(b"orders", number, bytes(850)) for number in range(11))]
+    if steps_back:
+        writer.time = NOON
+        writer.write(b"orders", 11)
+    writer.close()
+    return positions
+
+
+def _alter_time(db: Path, second: int, wrong: int) -> None:
+    old, new = ((NOON + it * SECOND).to_bytes(8, "little") for it in (second, wrong))
+    (chunk,) = (path for path in db.glob("chunk-*") if old in path.read_bytes())
+    chunk.write_bytes(chunk.read_bytes().replace(old, new))
+
+
+@pytest.mark.parametrize(("second", "wrong"), [(2, 99), (8, 1), (10, 1)], ids=["later", "earlier", "in the last chunk"])
+def test_a_corrupt_time_is_not_taken_for_a_clock_that_stepped_back(machine: Machine, second: int, wrong: int) -> None:
+    positions = _write_three_chunks(machine.db)
+    backup = machine.back_up(machine.db)
+    _alter_time(backup.path / "db", second, wrong)
+    chosen = machine.choose(at(5.5))["offer"]
+    assert (chosen["kind"], chosen["kept"]["end"]) == ("node", positions[6])
+    with pytest.raises(ServiceError, match=r"wrong checksum.* their times are out of order"):
+        machine.choose(at(5.5), backup=backup.name)
+
+
+def test_a_clock_that_stepped_back_in_an_intact_backup_is_refused(machine: Machine, tmp_path: Path) -> None:
+    _write_three_chunks(tmp_path / "db", steps_back=True)
+    machine.back_up(tmp_path / "db")
+    with pytest.raises(ConfigError, match="the clock has stepped back"):
+        machine.choose(at(5.5))
+
+
+def test_a_corrupt_time_at_the_start_of_a_chunk_does_not_move_the_cut(machine: Machine) -> None:
+    positions = _write_three_chunks(machine.db)
+    assert positions[5] == 4096
+    _alter_time(machine.back_up(machine.db, "original").path / "db", 5, 6)
+    assert machine.choose(at(5.5))["offer"]["kept"]["end"] == positions[6]
+
+
 def test_only_the_offsite_backups_around_the_time_are_downloaded() -> None:
     names, point = [f"202612{day}T000000Z-es1-database" for day in (17, 18, 19, 20)], Point(NOON, is_time=True)
     assert source_choice.pick_download(["point-not-in-log"], point, names, []) == names[2]

@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+bugfixes:
+  - restore - a corrupt time in one backup or node no longer makes ``restore_until`` refuse with ``time-ambiguous``, or cut one write too early, when another
+    log is intact.
