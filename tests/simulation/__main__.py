@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Plays random histories of recovery: python -m tests.simulation --seed N --count M
 
-``history`` draws the steps, which are in ``activity``, ``backups``, ``repairs``, ``restores`` and ``promotions``.
+``history`` draws the steps, which are in ``activity``, ``backups``, ``repairs``, ``restores`` and ``promotions``,
+and with a backup repository also in ``uploads`` and ``disasters``.
 ``node`` and ``cluster`` model the servers. ``product`` runs the real code, in the order of the ``playbooks``.
 ``oracle`` compares what ``reader`` finds in the files with the ``ledger`` of acknowledged writes.
 """
@@ -27,14 +28,18 @@ def main() -> int:
     parser.add_argument(
         "--steps", type=_parse_steps, help="plays only these steps of the first history, and shows them"
     )
+    parser.add_argument(
+        "--repository", action=argparse.BooleanOptionalAction, help="a backup repository (default: for odd seeds)"
+    )
     parser.add_argument("--shrink", type=int, default=3, metavar="N", help="shortens the first N failures (default: 3)")
     arguments = parser.parse_args()
     if arguments.count < 1:
         parser.error(f"expected a count of at least 1, got {arguments.count}")
     gc.freeze()  # else each collection walks through all of Ansible
     if arguments.steps is None:
-        return _play_all(range(arguments.seed, arguments.seed + arguments.count), arguments.shrink)
-    chosen = history.draw(arguments.seed).select(arguments.steps)
+        seeds = range(arguments.seed, arguments.seed + arguments.count)
+        return _play_all([history.draw(seed, has_repository=arguments.repository) for seed in seeds], arguments.shrink)
+    chosen = history.draw(arguments.seed, has_repository=arguments.repository).select(arguments.steps)
     result = history.play(chosen)
     print(history.format_report(chosen, result))
     return int(bool(result.error))
@@ -44,23 +49,22 @@ def _parse_steps(text: str) -> set[int]:
     return {int(number) for number in text.split(",") if number}
 
 
-def _play_all(seeds: range, shrunk: int) -> int:
+def _play_all(histories: list[history.History], shrunk: int) -> int:
     counts, failed, began = collections.Counter[str](), list[int](), time.process_time()
-    for seed in seeds:
-        drawn = history.draw(seed)
+    for drawn in histories:
         result = history.play(drawn)
         counts += result.effects
         if result.error:
-            failed.append(seed)
-            summary = f"Seed {seed} fails: {result.error.splitlines()[-1]}"
+            failed.append(drawn.seed)
+            summary = f"Seed {drawn.seed} fails: {result.error.splitlines()[-1]}"
             print(history.explain_failure(drawn) if len(failed) <= shrunk else summary, flush=True)
     for effect, count in sorted(counts.items()):
         print(f"{count:8} {effect}")
-    missing = effects.list_missing(counts)
+    missing = effects.list_missing(counts, {drawn.layout.has_repository for drawn in histories})
     if missing:
         print(f"Never happened: {', '.join(missing)}")
-    print(f"{len(seeds)} histories, {len(failed)} failed, {time.process_time() - began:.0f} s of processor time")
-    return int(bool(failed or (missing and len(seeds) >= effects.ENOUGH_HISTORIES)))
+    print(f"{len(histories)} histories, {len(failed)} failed, {time.process_time() - began:.0f} s of processor time")
+    return int(bool(failed or (missing and len(histories) >= effects.ENOUGH_HISTORIES)))
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ from tests.simulation import oracle
 from tests.simulation.machines import Killed
 from tests.simulation.node import Node, write_in_place
 from tests.simulation.product import NAME, Failure
-from tests.simulation.reader import Violation, read_file, require
+from tests.simulation.reader import Violation, read_database, read_file, require
 from tests.simulation.watch import End, Watch
 from tests.simulation.world import Backup, World
 
@@ -50,18 +50,18 @@ def _copy(world: World, node: Node) -> None:
         raise Violation(f"the backup has failed: {failure}") from None
     finally:
         world.machines.kill_after(None)
-        made = _update_catalog(world, node)
+        made = update_catalog(world, node)
     require(made, "the backup has succeeded, but there is no new one")
 
 
-def _update_catalog(world: World, node: Node) -> bool:
+def update_catalog(world: World, node: Node) -> bool:
     """Check the backups that have come and gone on a host. Return whether there is a new one."""
-    present = [os.path.dirname(path) for path in sorted(glob.glob(f"{node.backups}/{NAME}/*/backup.json"))]
-    new = [directory for directory in present if os.path.basename(directory) not in world.backups]
+    present = _list_directories(node)
+    new = [directory for directory in present if directory not in world.backups]
     for directory in new:
         backup = Backup(directory, world.cluster.ledger.current.find_before(node.data.end))
         backup.is_damaged = _links_damage(world, directory)
-        world.backups[os.path.basename(directory)] = backup
+        world.backups[directory] = backup
         check(backup)
         world.count("backup")
     own = {name: backup for name, backup in world.backups.items() if backup.directory.startswith(f"{node.backups}/")}
@@ -73,6 +73,25 @@ def _update_catalog(world: World, node: Node) -> bool:
             del world.backups[name]
             world.count("backup expired")
     return bool(new)
+
+
+def note_downloads(world: World) -> None:
+    """Check the backups that a restore has fetched from the repository. Each must be a state that the cluster had."""
+    for node in world.cluster.present:
+        for directory in _list_directories(node):
+            if directory not in world.backups:
+                last = read_database(f"{directory}/db", f"{directory}/index").records[-1]
+                states = (moment.state for moment in world.cluster.ledger.moments)
+                state = next((state for state in states if last in state.records), None)
+                if state is None:
+                    raise Violation(f"{directory} ends with a record that was never committed")
+                world.backups[directory] = Backup(directory, state)
+                check(world.backups[directory])
+                world.count("backup downloaded")
+
+
+def _list_directories(node: Node) -> list[str]:
+    return [os.path.dirname(path) for path in sorted(glob.glob(f"{node.backups}/{NAME}/*/backup.json"))]
 
 
 def _links_damage(world: World, directory: str) -> bool:

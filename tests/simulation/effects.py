@@ -7,7 +7,7 @@ import typing as t
 
 from tests.simulation.damage import Kind
 
-ENOUGH_HISTORIES = 200  # fewer random ones can lack a rare effect by chance
+ENOUGH_HISTORIES = 400  # fewer random ones can lack a rare effect by chance
 REQUIRED = (
     *("soft delete", "hard delete", "stream reopened", "record scavenged", "index merge"),
     *("election", "lagging node", "crash", "lost disk", "unacknowledged write truncated"),
@@ -23,7 +23,18 @@ REQUIRED = (
     *("kill in a backup", "kill in a repair", "kill in a promotion"),
     *("refusal restore-space", "refusal point-scavenged", "refusal repair-loses-events", "refusal cannot-repair"),
 )
+REQUIRED_WITH_REPOSITORY = (
+    *("upload", "kill in an upload", "outage in an upload", "upload with a wrong clock", "two hosts at work"),
+    *("log uploaded", "kill in a continuous backup", "outage in a continuous backup", "log without a backup"),
+    *("doomed write beside an upload", "stored backup expired", "backup downloaded", "outage in a restore"),
+    *(f"every host lost, restore to a {kind}" for kind in ("latest state", "time", "backup")),
+)
 
 
-def list_missing(counts: t.Mapping[str, int]) -> list[str]:
-    return [effect for effect in REQUIRED if not counts.get(effect)]
+def list_missing(counts: t.Mapping[str, int], have_repository: t.Container[bool]) -> list[str]:
+    """``have_repository``: the kinds of histories that were played."""
+    required = [
+        *(REQUIRED if False in have_repository else ()),
+        *(REQUIRED_WITH_REPOSITORY * (True in have_repository)),
+    ]
+    return [effect for effect in required if not counts.get(effect)]

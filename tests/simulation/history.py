@@ -10,7 +10,7 @@ import tempfile
 import traceback
 import typing as t
 
-from tests.simulation import activity, backups, promotions, repairs, restores
+from tests.simulation import activity, backups, disasters, promotions, repairs, restores, uploads
 from tests.simulation.node import OLD, RECENT
 from tests.simulation.reader import Violation
 from tests.simulation.world import Layout, World
@@ -31,6 +31,17 @@ _WEIGHTS: dict[Action, int] = {
     backups.damage: 1,
     repairs.corrupt: 5,
     restores.restore: 8,
+}
+_REPOSITORY_WEIGHTS: dict[Action, int] = {
+    activity.elect: 4,
+    backups.back_up: 1,
+    backups.damage: 0,
+    repairs.corrupt: 2,
+    restores.restore: 5,
+    uploads.upload: 7,
+    uploads.pass_nights: 5,
+    uploads.upload_beside_doomed_write: 2,
+    disasters.lose_every_host: 5,
 }
 _SWITCH_WEIGHT = 10
 _SIZES = {(1, 0): 11, (3, 0): 8, (3, 3): 1}  # voters and replicas, with their weights: each node costs time
@@ -56,13 +67,16 @@ class Result(t.NamedTuple):
     error: str = ""
 
 
-def draw(seed: int) -> History:
+def draw(seed: int, *, has_repository: bool | None = None) -> History:
+    """By default, the histories of odd seeds have a backup repository."""
+    has_repository = bool(seed % 2) if has_repository is None else has_repository
     rng = random.Random(seed)
     voters, replicas = rng.choices(list(_SIZES), list(_SIZES.values()))[0]
     release = rng.choice((RECENT, RECENT, OLD))
     weights = {**_WEIGHTS, promotions.switch_sites: _SWITCH_WEIGHT if replicas else 0}
+    weights |= _REPOSITORY_WEIGHTS if has_repository else {}
     steps = rng.choices(list(weights), list(weights.values()), k=LENGTH)
-    return History(seed, Layout(voters, replicas, release), dict(enumerate(steps)))
+    return History(seed, Layout(voters, replicas, release, has_repository), dict(enumerate(steps)))
 
 
 def play(history: History) -> Result:
@@ -82,6 +96,7 @@ def play(history: History) -> Result:
 
 def _play_steps(world: World, history: History) -> None:
     world.rng.seed(history.seed)
+    world.product.set_up_repository()
     world.start_all()
     activity.write(world)
     activity.write(world)
@@ -89,11 +104,14 @@ def _play_steps(world: World, history: History) -> None:
         world.rng.seed(f"{history.seed}/{number}")
         world.story.append(f"step {number}: {step.__name__}")
         step(world)
+        if history.layout.has_repository and world.chance(0.8):
+            uploads.upload_log(world)
     world.story.append("the end")
     world.start_all()
     world.check_nodes(world.cluster.present)
     for backup in world.backups.values():
         backups.check(backup)
+    world.storage.check_complete()
     world.count("unacknowledged write truncated", world.cluster.truncations)
 
 
@@ -112,7 +130,8 @@ def shrink(history: History) -> History:
 def format_report(history: History, result: Result) -> str:
     steps = ",".join(map(str, history.steps))
     heading = f"Seed {history.seed} {'fails' if result.error else 'passes'} ({history.layout})"
-    replay = f"To replay it: python -m tests.simulation --seed {history.seed} --steps '{steps}'"
+    kind = "--repository" if history.layout.has_repository else "--no-repository"
+    replay = f"To replay it: python -m tests.simulation {kind} --seed {history.seed} --steps '{steps}'"
     return "\n".join([heading, *result.story, *filter(None, [result.error]), replay])
 
 

@@ -29,12 +29,12 @@ class File(t.NamedTuple):
 
 
 class Machines:
-    """``now``: the Unix time on all machines. ``root`` has a directory for each host."""
+    """``now``: the true Unix time, to which the product's clock adds ``clock_error``. ``root`` has the hosts."""
 
     current: t.ClassVar[Machines | None] = None
 
     def __init__(self, root: str) -> None:
-        self.root, self.now = root, START
+        self.root, self.now, self.clock_error = root, START, 0
         self.controller = f"{root}/controller"
         self._slept = 0.0
         self._capacities: dict[str, int] = {}
@@ -43,7 +43,7 @@ class Machines:
     @contextlib.contextmanager
     def install(self) -> t.Iterator[None]:
         replacements = {
-            "time.time": lambda: float(self.now),
+            "time.time": lambda: float(self.now + self.clock_error),
             "time.monotonic": lambda: self.now + self._slept,
             "time.sleep": self._sleep,
             "os.fsync": lambda _descriptor: None,

@@ -37,6 +37,11 @@ class Node:
         self.home = f"{root}/{host}"
         self.db, self.config, self.backups = f"{self.home}/data", f"{self.home}/node.yaml", f"{self.home}/backups"
         self.runs = self.lags = self.is_lost = False
+        self.starts = 0
+        self.set_up()
+
+    def set_up(self) -> None:
+        """Make the files of a new host."""
         self.data, self.proposal = Database(), 0
         os.makedirs(self.db)
         os.mkdir(self.backups, 0o700)
@@ -52,7 +57,7 @@ class Node:
         self.propose(reader.read_checkpoint(self.db, "proposal") if has_proposal else 0)
         self._write_checkpoint("truncate", -1)
         self.open_chunk()
-        self.runs, self.lags = True, False
+        self.runs, self.lags, self.starts = True, False, self.starts + 1
 
     @property
     def rank(self) -> tuple[int, int]:

@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import contextlib
+import functools
+import itertools
 import json
 import os
 import tempfile
@@ -35,7 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import scavenge
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup, node_copy
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import (
     logs,
     messages,
@@ -44,21 +46,37 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failov
     sites,
     steps,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import task as repair_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    host_setup,
+    layout,
+    node_upload,
+    settings,
+    shipper,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import node_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
-from ansible_collections.eventstore.cluster.plugins.modules import es_backup, es_backup_info, es_cut, es_restore
+from ansible_collections.eventstore.cluster.plugins.modules import (
+    es_backup,
+    es_backup_info,
+    es_backup_receive,
+    es_cut,
+    es_restore,
+)
 from ansible_collections.eventstore.cluster.plugins.modules.es_promotion import ARGUMENTS as PROMOTION_ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs, terminal
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import CommandLine
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import ansible_hosts, channels, transfer
+from tests.doubles import directory_rclone
 from tests.simulation import gossip, playbooks
 from tests.simulation.cluster import Cluster
 from tests.simulation.machines import Machines
 from tests.simulation.node import Node
 from tests.simulation.playbooks import Task, Values
+from tests.simulation.storage import KEEP_DAYS, Storage
 
 NAME = "orders"
 RESERVE_BYTES = node_copy.RESERVE_BYTES  # that must stay free on a data disk
@@ -69,8 +87,11 @@ _MODULES: dict[str, t.Callable[[Values, bool], Values]] = {
         node_restore.open_target(_fill(es_restore.ARGUMENTS, given)), check=check
     ),
     "es_cut": lambda given, check: es_cut.run(_fill(es_cut.ARGUMENTS, given), check=check),
-    "es_backup": lambda given, check: node_backup.run(_fill(es_backup.ARGUMENTS, given), check=check),
+    "es_backup": lambda given, check: node_upload.run(_fill(es_backup.ARGUMENTS, given), check=check),
     "es_backup_info": lambda given, _check: es_backup_info.run(_fill(es_backup_info.ARGUMENTS, given)),
+    "es_backup_receive": lambda given, check: es_backup_receive.run(
+        _fill(es_backup_receive.ARGUMENTS, given), check=check
+    ),
     "es_repair": lambda given, check: repair_task.run(given["step"], json.loads(given["request"]), check=check),
     "es_promotion": lambda given, check: logs.run(_fill(PROMOTION_ARGUMENTS, given), check=check),
 }
@@ -78,11 +99,21 @@ _WITHOUT_DATA = ("es_backlogs", "es_fence", "set_fact", "debug", "quorum")  # ta
 
 
 class Failure(Exception):
-    """A playbook has failed, with these problem codes."""
+    """A playbook has failed, with these problem codes. ``suggested``: the options of the first remedy that has any."""
 
     def __init__(self, result: Values) -> None:
         super().__init__(result.get("msg"))
         self.codes = set(result.get("codes") or ())
+        commands = (command for remedy in result.get("remedies", ()) for command in remedy["commands"])
+        self.suggested: dict[str, str] = next((it["variables"] for it in commands if it.get("again")), {})
+
+
+class Round(t.NamedTuple):
+    """What a continuous backup says. ``is_defect``: it works, but a restore would not get its segments."""
+
+    code: str
+    text: str
+    is_defect: bool
 
 
 class Services(t.Protocol):
@@ -100,14 +131,17 @@ class Product:
     ``planned_voters``: the hosts to which the inventory gives a vote.
     """
 
-    def __init__(self, cluster: Cluster, machines: Machines, output: list[str]) -> None:
-        self.cluster, self.machines, self.output = cluster, machines, output
+    def __init__(self, cluster: Cluster, machines: Machines, output: list[str], storage: Storage | None) -> None:
+        self.cluster, self.machines, self.output, self.storage = cluster, machines, output, storage
+        self._uploaders: dict[Node, continuous.Uploader] = {}
+        self._backup_requests: list[Node] = []
         self.has_streams = True
         self.planned_voters = {node.host for node in cluster.nodes if node.is_voter}
 
     @contextlib.contextmanager
     def install(self) -> t.Iterator[None]:
         display = types.SimpleNamespace(display=lambda text, **_how: self.output.append(f"    {text}"), verbosity=1)
+        run_ids = (f"{number * 0x9E3779B97F4A7C15 % 2**64:016x}" for number in itertools.count(1))  # in no order
         replacements: list[tuple[object, str, object]] = [
             (constants, "DEFAULT_LOCAL_TMP", self.machines.controller),
             (terminal, "Display", lambda: display),
@@ -122,6 +156,9 @@ class Product:
             (es_repair, "visit_host", lambda action, host: contextlib.nullcontext(action.visit(host))),
             (es_backup_find, "read_command_line", CommandLine),
             (messages, "describe_connection", lambda _plan: []),
+            (layout, "make_run_id", lambda: next(run_ids)),
+            (continuous, "threading", types.SimpleNamespace(Thread=_InlineThread)),
+            (tempfile, "tempdir", self.machines.controller),
             # Only for speed: a fifth of the time went into mount tables, and most of the memory into buffers.
             (locations, "is_inside", lambda inner, outer: f"{inner}/".startswith(f"{outer}/")),
             (background, "BLOCK_BYTES", 16384),
@@ -129,6 +166,9 @@ class Product:
         with contextlib.ExitStack() as stack:
             for owner, name, replacement in replacements:
                 stack.enter_context(mock.patch.object(owner, name, replacement))
+            stack.enter_context(mock.patch.dict(os.environ, TMPDIR=self.machines.controller))
+            if self.storage:
+                stack.enter_context(directory_rclone.install(self.storage.count_request))
             yield
 
     def _find_writers(self, directory: str, _pids: object) -> dict[int, list[str]]:
@@ -164,9 +204,51 @@ class Product:
         """List the corrupt files of a node, and store that result."""
         return list(verifier.Verification(Path(node.db)).run(skips_recent=skips_recent))
 
-    def back_up(self, node: Node, keep: int) -> None:
-        place = {"name": f"{node.host}/db", "data": node.db, "path": node.backups}
-        _require_success(_run_module("es_backup", {**place, "keep": keep, "cluster": self.describe_cluster()}))
+    def back_up(self, node: Node, keep: int, **more: object) -> Values:
+        given = {"name": f"{node.host}/db", "data": node.db, "path": node.backups, "keep": keep, **more}
+        return _require_success(_run_module("es_backup", {**given, "cluster": self.describe_cluster()}))
+
+    def set_up_repository(self) -> None:
+        """Give each host the settings of the repository, if there is one, as playbook site does."""
+        self.forget_uploaders()
+        if self.storage:
+            wanted = settings.Settings(self.storage.location, keep_days=KEEP_DAYS)
+            for node in self.cluster.present:
+                host_setup.set_up(wanted, NAME, Path(_locate_settings(node)), host_setup.Leave(True), check=False)
+
+    def upload(self, node: Node, keep: int) -> str:
+        """Back up to the repository, and expire. Return the name. ``keep``: the local backups, 0 to make none."""
+        return str(self.back_up(node, keep or 1, repository=_locate_settings(node), local=bool(keep))["uploaded"])
+
+    def upload_log(self, node: Node) -> Round | None:
+        """Let the continuous backup of a host do one round."""
+        if node not in self._uploaders:
+            self._uploaders[node] = continuous.Uploader(
+                Path(node.db),
+                functools.partial(self._read_role, node),
+                functools.partial(node_upload.open_stored, _locate_settings(node), NAME),
+                functools.partial(self._backup_requests.append, node),
+            )
+        outcome = self._uploaders[node].run_round()
+        return outcome and Round(*outcome, any(outcome.text.startswith(each.value) for each in shipper.Defect))
+
+    def _read_role(self, node: Node) -> continuous.Role | None:
+        cluster = self.cluster
+        if not (node.runs and cluster.leader and not node.lags):
+            return None
+        last_commit = cluster.ledger.current.records[-1].position if len(cluster.nodes) > 1 else None
+        term = continuous.Term(str(node.starts), str(node.data.epochs[-1].position))
+        return continuous.Role(node is cluster.leader, term, last_commit)
+
+    def forget_uploaders(self) -> None:
+        """Restart the continuous backup of each host."""
+        self._uploaders.clear()
+
+    def take_backup_request(self) -> bool:
+        """Tell whether a continuous backup has started the backup job since the last call."""
+        has_asked = bool(self._backup_requests)
+        self._backup_requests.clear()
+        return has_asked
 
     def restore(self, services: Services, options: Values) -> None:
         run = _Run(self, services, "restore", {**options, "__restore_source": NAME, "__restore_others": []})
@@ -190,6 +272,21 @@ class Product:
         run.play.run(playbooks.load("promote.yml")[-1]["tasks"], run.play.hosts)
 
 
+class _InlineThread(t.NamedTuple):
+    """Does its work at the start, so that a seed always gives the same history."""
+
+    target: t.Callable[..., None]
+    args: tuple[object, ...]
+    daemon: bool
+
+    def start(self) -> None:
+        self.target(*self.args)
+
+
+def _locate_settings(node: Node) -> str:
+    return f"{node.home}/repository.json"
+
+
 class _Run:
     """One run of a playbook."""
 
@@ -206,6 +303,8 @@ class _Run:
         fetch = f"{product.machines.controller}/fetched"
         common: Values = {"preflight_plan": self.plan, "services_hold": playbook, "eventstore_backup_fetch": fetch}
         common["ansible_check_mode"] = False
+        if product.storage:
+            common["eventstore_backup_repository"] = product.storage.location
         hostvars.update({host: {} for host in self.plan["lost"]})
         self.play = playbooks.Play(list(self.nodes), hostvars, {**common, **options}, self.perform)
 
@@ -216,6 +315,7 @@ class _Run:
             role = "voting" if node.host in self.product.planned_voters else "replica"
             own = {"name": "db", "service": "db", "role": role, "config": node.config, "environment": {}}
             hosts[node.host] = {"platform": "linux", "manager": None, "software": {"home": f"{node.home}/software"}}
+            hosts[node.host]["config_dir"] = node.home
             hosts[node.host]["nodes"] = [{**own, "options": {"Db": node.db}}]
         lost = [host for host in hosts if host not in self.nodes]
         version = self.product.cluster.nodes[0].release.version

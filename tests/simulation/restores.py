@@ -6,7 +6,8 @@ from __future__ import annotations
 import re
 import typing as t
 
-from tests.simulation import activity, formats, oracle, targets
+from tests.simulation import activity, backups, formats, oracle, targets, uploads
+from tests.simulation.ledger import Moment, State
 from tests.simulation.machines import File, list_files
 from tests.simulation.node import Node
 from tests.simulation.product import NAME, RESERVE_BYTES
@@ -69,13 +70,15 @@ class _Request:
         require(not {"stage", "stop"}.intersection(watch.steps), "an unconfirmed run went beyond its plan")
         self.world.count("preview")
 
-    def _run_once(self, options: dict[str, str], kill: Kill | None, meanwhile: Meanwhile | None) -> Outcome:
+    def _run_once(self, options: t.Mapping[str, str], kill: Kill | None, meanwhile: Meanwhile | None) -> Outcome:
         world, watch = self.world, _RestoreWatch(self, kill, meanwhile)
         watch.may_delete = self.full if self.discards else ()
         world.tell(f"restore {options}")
-        outcome = watch.run(lambda: world.product.restore(watch, options))
+        outcome = watch.run(lambda: world.product.restore(watch, dict(options)))
+        backups.note_downloads(world)
         if "discard" in watch.steps:
-            require("backup_name" in options, "old data were deleted, although no backup was named to replace them")
+            has_source = "backup_name" in options or world.layout.has_repository
+            require(has_source, "old data were deleted, although no backup was named to replace them")
             world.has_lost_logs = True
             world.count("old data discarded")
         world.count("relay", "receive" in watch.steps and outcome.end is End.DONE)
@@ -91,10 +94,24 @@ class _RestoreWatch(Watch):
         """Only the first start of a request takes the cluster back. What was written since then has to stay."""
         request, ledger = self._request, self.world.cluster.ledger
         if not request.has_started:
+            for state in (*request.target.others, *_list_remains(self.world, request.target)):
+                if state.records[-1:] == node.data.records[-1:]:
+                    request.target = request.target._replace(state=state)
             self.world.count("restore forward", request.target.state not in ledger.current.list_lineage())
             ledger.current, request.has_started = request.target.state, True
+            self.world.last_restore = self.world.machines.now
         oracle.check_database(node.db, node.data, request.target.state)
         self.world.count("index kept", bool(node.data.tables))
+
+
+def _list_remains(world: World, target: Target) -> t.Iterator[State]:
+    """Yield the earlier states that a time may give, because its last writes were lost together with every host."""
+    state = target.state
+    if not target.time or any(moment.state is state for moment in list_restorable(world)):
+        return
+    while state in world.storage.unsaved and state.parent:
+        state = state.parent
+        yield state
 
 
 def restore(world: World) -> None:
@@ -120,6 +137,22 @@ def attempt(world: World, *, is_calm: bool) -> bool:
     is_done = _carry_on(request) if outcome.end is End.KILLED else _judge(request, outcome)
     world.machines.enlarge_disks()
     return is_done
+
+
+def insist(world: World, target: Target) -> Outcome:
+    """Ask for one target, and again after a kill or an outage of the repository. The caller judges a refusal."""
+    request = _Request(world, target, (), discards=False)
+    if world.chance(0.2):
+        world.storage.fail_after(world.rng.randrange(60 * len(world.cluster.present)))
+    outcome = request.run(_choose_kill(world, request) if world.chance(0.25) else None)
+    has_failed = world.storage.has_failed
+    world.storage.interrupt_after(None)
+    if outcome.end is End.KILLED or (outcome.end is End.REFUSED and has_failed):
+        world.count("outage in a restore", has_failed)
+        outcome = request.run()
+    if outcome.end is End.DONE:
+        _judge(request, outcome)
+    return outcome
 
 
 def _carry_on(request: _Request) -> bool:
@@ -171,11 +204,25 @@ def _list_excuses(request: _Request) -> set[str]:
     if target.time:
         if world.last_scavenge > request.asked_at:  # it has replaced the files that were chosen
             excuses |= {_CORRUPT, _SCAVENGED_MEANWHILE}
-        if request.is_at_the_end or world.has_lost_logs:
+        if request.is_at_the_end:
             excuses.add(_NOT_IN_LOG)
-        if world.last_scavenge >= (target.time if world.layout.release.is_recent else 1):
-            excuses.add(_SCAVENGED)
+    return excuses | list_excuses_for_time(world, target)
+
+
+def list_excuses_for_time(world: World, target: Target) -> set[str]:
+    """List the reasons for which no log may have a point. There is none if the repository is known to have it."""
+    is_stored = target.kind == "time" and any(moment.state is target.state for moment in list_restorable(world))
+    if is_stored or not target.time:
+        return set()
+    excuses = {_NOT_IN_LOG} if world.has_lost_logs else set()
+    if world.last_scavenge >= (target.time if world.layout.release.is_recent else 1):
+        excuses.add(_SCAVENGED)
     return excuses
+
+
+def list_restorable(world: World) -> list[Moment]:
+    """List the moments that the repository has had, and that cannot have expired."""
+    return [moment for moment in world.storage.restorable if world.machines.now - moment.time < uploads.SAFE_AGE_S]
 
 
 def _choose_kill(world: World, request: _Request) -> Kill:

@@ -19,29 +19,32 @@ from tests.simulation.world import Layout
 # Between them they have each effect, and catch wrong versions of the checks that guard data. Choose them again after a
 # change in the way histories are drawn.
 SEEDS = (1, 3, 13, 27, 32, 36, 37, 38, 57, 71, 82, 104, 152, 159, 194, 255, 279, 449, 1626)
+REPOSITORY_SEEDS = (8, 20, 23, 26, 30)
+HISTORIES = [*((seed, False) for seed in SEEDS), *((seed, True) for seed in REPOSITORY_SEEDS)]
 ONE_RESTORE = history.History(
     8, Layout(1, 0, RECENT), dict(enumerate([activity.rejoin, restores.restore, activity.write]))
 )
 
 
 @functools.cache
-def _play(seed: int) -> history.Result:
-    return history.play(history.draw(seed))
+def _play(seed: int, has_repository: bool) -> history.Result:
+    return history.play(history.draw(seed, has_repository=has_repository))
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-def test_a_history_loses_no_event(seed: int) -> None:
-    if _play(seed).error:
-        pytest.fail(history.explain_failure(history.draw(seed)), pytrace=False)
+@pytest.mark.parametrize(("seed", "has_repository"), HISTORIES)
+def test_a_history_loses_no_event(seed: int, has_repository: bool) -> None:
+    if _play(seed, has_repository).error:
+        pytest.fail(history.explain_failure(history.draw(seed, has_repository=has_repository)), pytrace=False)
 
 
 def test_each_fault_has_had_an_effect() -> None:
-    counts = sum((_play(seed).effects for seed in SEEDS), collections.Counter[str]())
-    assert not effects.list_missing(counts), "choose seeds that have these effects"
+    counts = sum((_play(*each).effects for each in HISTORIES), collections.Counter[str]())
+    assert not effects.list_missing(counts, (False, True)), "choose seeds that have these effects"
 
 
-def test_a_seed_always_gives_the_same_history() -> None:
-    assert history.play(history.draw(SEEDS[0])) == _play(SEEDS[0])
+@pytest.mark.parametrize(("seed", "has_repository"), [HISTORIES[0], HISTORIES[-1]])
+def test_a_seed_always_gives_the_same_history(seed: int, has_repository: bool) -> None:
+    assert history.play(history.draw(seed, has_repository=has_repository)) == _play(seed, has_repository)
 
 
 def test_the_playbook_decides_the_order_of_the_steps(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -86,4 +89,4 @@ def test_a_wrong_restore_is_reported_with_the_steps_that_matter(
     monkeypatch.setattr(Product, "restore", restore)
     report = history.explain_failure(ONE_RESTORE)
     assert error in report
-    assert report.endswith("python -m tests.simulation --seed 8 --steps '1'")
+    assert report.endswith("python -m tests.simulation --no-repository --seed 8 --steps '1'")

@@ -45,6 +45,7 @@ class Outcome(t.NamedTuple):
     end: End
     codes: t.AbstractSet[str] = frozenset()
     message: str = ""
+    suggested: t.Mapping[str, str] = {}  # the options with which the refusal tells the operator to try again
 
 
 class Watch:
@@ -59,7 +60,7 @@ class Watch:
         self.steps: list[str] = []
         self._files: dict[Node, dict[str, File]] = {}
 
-    def run(self, playbook: t.Callable[[], None]) -> Outcome:
+    def run(self, playbook: t.Callable[[], object]) -> Outcome:
         world = self.world
         world.machines.now += 2
         self._files = {node: _list_data(node) for node in world.cluster.present}
@@ -71,7 +72,8 @@ class Watch:
             outcome = Outcome(End.KILLED, message=f"in step {self.steps[-1]}")
             world.count("kill")
         except Failure as failure:
-            outcome = Outcome(End.FAILED if "discard" in self.steps else End.REFUSED, failure.codes, str(failure))
+            end = End.FAILED if "discard" in self.steps else End.REFUSED
+            outcome = Outcome(end, failure.codes, str(failure), failure.suggested)
         finally:
             world.machines.kill_after(None)
         world.tell(f"{outcome.end.value} {outcome.message}")
@@ -132,6 +134,8 @@ class Watch:
 
     def _require_unchanged(self, node: Node, when: str) -> None:
         changed = sorted({path for path, _file in _list_data(node).items() ^ self._files[node].items()})
+        if self.world.layout.has_repository:  # a backup may have been downloaded
+            changed = [path for path in changed if path in self._files[node] or not path.startswith(node.backups)]
         if changed:
             raise Violation(f"{changed[0]} has changed {when}")
 

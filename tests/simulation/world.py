@@ -14,7 +14,8 @@ from tests.simulation.cluster import Cluster
 from tests.simulation.ledger import State
 from tests.simulation.machines import Machines
 from tests.simulation.node import Node, Release
-from tests.simulation.product import Product
+from tests.simulation.product import NAME, Product
+from tests.simulation.storage import Storage
 
 T = t.TypeVar("T")
 
@@ -23,9 +24,11 @@ class Layout(t.NamedTuple):
     voters: int
     replicas: int
     release: Release
+    has_repository: bool = False
 
     def __str__(self) -> str:
-        return f"version {self.release.version}, voters: {self.voters}, replicas: {self.replicas}"
+        sizes = f"voters: {self.voters}, replicas: {self.replicas}"
+        return f"version {self.release.version}, {sizes}{', with a repository' if self.has_repository else ''}"
 
 
 @dataclass
@@ -48,11 +51,12 @@ class World:
         self.story: list[str] = []
         self.effects: collections.Counter[str] = collections.Counter()
         self.cluster = Cluster(nodes, self.machines, self.rng)
-        self.product = Product(self.cluster, self.machines, self.story)
-        self.backups: dict[str, Backup] = {}
+        self.storage = Storage(f"{root}/storage", NAME)
+        self.product = Product(self.cluster, self.machines, self.story, self.storage if layout.has_repository else None)
+        self.backups: dict[str, Backup] = {}  # by directory
         self.rotten: set[int] = set()  # the inodes of the damaged files of backups
         # The reasons for which a restore may be refused.
-        self.last_scavenge = 0
+        self.last_scavenge = self.last_restore = 0
         self.has_lost_logs = False
         self.has_damage = False
 
@@ -62,6 +66,10 @@ class World:
     def pick_some(self, items: t.Sequence[T]) -> list[T]:
         """Pick at least one of the items."""
         return self.rng.sample(items, self.rng.randint(1, len(items)))
+
+    def has_clients(self, state: State) -> bool:
+        """Tell whether a client has written, so that the state is not that of a new cluster."""
+        return any(not name.startswith(b"$") for name in state.streams)
 
     def tell(self, text: str) -> None:
         self.story.append(f"  {text}")
