@@ -34,6 +34,7 @@
         cluster: "{{ preflight_plan.cluster_name }}"
         repository: "{{ preflight_plan.hosts[inventory_hostname].config_dir }}/repository.json"
         location: "{{ eventstore_backup_repository }}"
+        as_of: "{{ repository_as_of | default('') | string }}"
       when: eventstore_backup_repository | default('', true) | length > 0
       register: backups_stored
       run_once: true

@@ -14,6 +14,7 @@ __restore_request:
   list: "{{ eventstore_backup_list | default('', true) }}"
   receive: "{{ eventstore_backup_receive | default('', true) }}"
   repository: "{{ eventstore_backup_repository | default('', true) }}"
+  as_of: "{{ repository_as_of | default('') | string }}"
   report: "{{ eventstore_report | default('', true) }}"
 # The hosts that a restore with --limit leaves as they are.
 __restore_others: "{{ preflight_plan.hosts | difference(ansible_play_hosts_all + preflight_plan.lost | default([])) | sort }}"
@@ -21,6 +22,7 @@ __restore_others: "{{ preflight_plan.hosts | difference(ansible_play_hosts_all +
 services_hold_arguments:
   backup_name: "{{ __restore_steps.named | default('') }}"
   restore_until: "{{ restore_until | default('') }}"
+  repository_as_of: "{{ repository_as_of | default('') | string }}"
   restore_again: "{{ restore_again | default('') }}"
   restore_discard: "{{ restore_discard | default('') }}"
   stop_cluster: "{{ stop_cluster | default('') }}"

@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.a
     collect_preflight_results,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.coordinator import (
     EXECUTING_STEPS,
     PLANNING_STEPS,
@@ -33,6 +34,7 @@ _TEXTS = ("source", "backup", "copy", "confirmed", "again", "discard", "clone_of
 _REQUEST: Spec = {
     "until": {"type": "str"},
     "repository": {"type": "str", "default": ""},
+    "as_of": {"type": "str", "default": ""},
     **{name: {"type": "str", "default": ""} for name in _TEXTS},
 }
 _ARGUMENTS: Spec = {
@@ -67,7 +69,7 @@ class ActionModule(Action):
         return {"changed": False, **result, **({"warnings": run.warnings} if run.warnings else {})}
 
     def _parse_request(self, given: Result, hosts: list[str]) -> RestoreRequest:
-        """Make the request from the option of that name; raise ConfigError for an invalid restore_until."""
+        """Make the request from the option of that name; raise ConfigError for an invalid time or point."""
         lost = self.plan.get("lost", ())
         return RestoreRequest(
             self.plan["cluster_name"],
@@ -87,6 +89,7 @@ class ActionModule(Action):
             list_command=given["list"],
             receive_command=given["receive"],
             repository=given.get("repository") or "",
+            repository_as_of=settings.read_as_of(given.get("as_of") or ""),
             report_path=given["report"],
         )
 

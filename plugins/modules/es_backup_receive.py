@@ -37,6 +37,11 @@ options:
       - Runs with C(-e) and C(-o pipefail), and is never shown.
       - Required unless O(repository) is set.
     type: str
+  as_of:
+    description: Private to the playbooks. The time at which the versioned bucket of O(repository) is read.
+    type: str
+    default: ""
+    version_added: 2.5.0
   repository:
     description: Private to the playbooks. Names the file with the settings of the backup repository, from which the
       backup then comes.
@@ -75,6 +80,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "path": {"type": "path", "default": store.DIRECTORY},
     "command": {"type": "str", "no_log": True},
     "repository": {"type": "path"},
+    "as_of": {"type": "str", "default": ""},
 }
 RULES: dict[str, t.Any] = {"required_one_of": [("command", "repository")]}
 
@@ -86,7 +92,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     directory = backups.path / params["backup"]
     is_missing = not (directory / backup_manifest.MANIFEST).exists() or bool(backups.damaged_files(params["backup"]))
     if is_missing and not check and params.get("repository"):
-        stored_task.receive(backups, params["backup"], params["repository"])
+        stored_task.receive(backups, params["backup"], params["repository"], params["as_of"])
     elif is_missing and not check:
         download.receive(backups, params["backup"], params["command"])
     return {"changed": is_missing, "directory": str(directory)}

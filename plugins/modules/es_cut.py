@@ -85,6 +85,11 @@ options:
     description: Private to the playbooks. The location that the settings in O(repository) must have.
     type: str
     version_added: 2.5.0
+  as_of:
+    description: Private to the playbooks. The time at which the versioned bucket of O(repository) is read.
+    type: str
+    default: ""
+    version_added: 2.5.0
   repository:
     description: Private to the playbooks. Names the file with the settings of the backup repository.
     type: path
@@ -177,6 +182,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "history": {"type": "str", "default": ""},
     "shared": {"type": "int"},
     "repository": {"type": "path"},
+    "as_of": {"type": "str", "default": ""},
     "location": {"type": "str"},
     # Read by the action plugin.
     "fetch": {"type": "str"},

@@ -80,6 +80,23 @@ class Server(t.NamedTuple):
         assert self.ask("PUT", f"/{name}/first", "first")[0] == 200
 
 
+def pass_second() -> str:
+    """Return a time after all earlier requests and before all later ones. S3 dates versions by the second."""
+    second = int(time.time()) + 1
+    time.sleep(second + 1 - time.time())
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(second))
+
+
+def delete_everything(server: Server, prefix: str) -> None:
+    """Delete each object of the locked bucket, as a thief of the key can. The lock keeps the old versions."""
+    listed = server.ask("GET", f"/locked?list-type=2&prefix={prefix}")[1]
+    for key in re.findall("<Key>(.*?)</Key>", listed):
+        assert server.ask("DELETE", f"/locked/{key}")[0] == 204
+    versions = server.ask("GET", f"/locked?prefix={prefix}&versions=")[1]
+    key, version = re.findall("<Version><Key>(.*?)</Key><VersionId>(.*?)<", versions)[0]
+    assert server.ask("DELETE", f"/locked/{key}?versionId={version}")[0] == 403
+
+
 def find_free_ports(count: int) -> list[int]:
     """Return different ports on which nothing listens now."""
     with contextlib.ExitStack() as held:

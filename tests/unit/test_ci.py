@@ -35,6 +35,7 @@ def clone(tmp_path: Path) -> Path:
     write_program(tmp_path / HOSTS / "install", "echo installed")
     write_program(tmp_path / "scripts/venv", "exit 0")
     write_program(tmp_path / "scripts/promtool", "exit 0")
+    write_program(tmp_path / "scripts/seaweedfs", "exit 0")
     return tmp_path
 
 
@@ -55,7 +56,7 @@ def test_root_on_debian_fails_at_once_without_machines(clone: Path) -> None:
     assert "no machines here: ip is missing" in done.stderr
 
 
-@pytest.mark.parametrize("program", [f"{HOSTS}/install", "scripts/venv", "scripts/promtool"])
+@pytest.mark.parametrize("program", [f"{HOSTS}/install", "scripts/venv", "scripts/promtool", "scripts/seaweedfs"])
 def test_a_failed_installation_fails(clone: Path, program: str) -> None:
     write_program(clone / program, "exit 100")
     assert run(clone, ".ci/run").returncode == 100

@@ -5,15 +5,12 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
-import re
-import time
 import typing as t
 from dataclasses import replace
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     expiry,
     host_setup,
@@ -50,23 +47,6 @@ def remote(request: pytest.FixtureRequest, tmp_path: Path) -> t.Iterator[dict[st
     else:
         with s3_server.serve_webdav(tmp_path) as served:
             yield served
-
-
-def pass_second() -> str:
-    """Return a time after all earlier requests and before all later ones. S3 dates versions by the second."""
-    second = int(time.time()) + 1
-    assert wait_until(time.time, lambda now: now > second + 1, timeout_s=5).ok
-    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(second))
-
-
-def delete_everything(server: s3_server.Server, prefix: str) -> None:
-    """Delete each object of the locked bucket, as a thief of the key can. The lock keeps the old versions."""
-    listed = server.ask("GET", f"/locked?list-type=2&prefix={prefix}")[1]
-    for key in re.findall("<Key>(.*?)</Key>", listed):
-        assert server.ask("DELETE", f"/locked/{key}")[0] == 204
-    versions = server.ask("GET", f"/locked?prefix={prefix}&versions=")[1]
-    key, version = re.findall("<Version><Key>(.*?)</Key><VersionId>(.*?)<", versions)[0]
-    assert server.ask("DELETE", f"/locked/{key}?versionId={version}")[0] == 403
 
 
 def test_a_backup_is_stored_and_wrong_secrets_never_look_like_an_empty_repository(
@@ -109,9 +89,9 @@ def test_a_locked_bucket_takes_uploads_and_expiry_and_is_read_as_it_was(
     # AWS refuses a write to a locked bucket without it.
     assert {each.has_md5 for each in requests if each.method == "PUT" and ".bin" in each.path} == {True}
     wanted = replace(wanted, remotes={"store": server.remote}, ids={"orders": repository.id})
-    before_attack = pass_second()
+    before_attack = s3_server.pass_second()
     Rclone(wanted, "orders").write(f"backups/{names[2]}", b"overwritten")
-    delete_everything(server, "expiry")
+    s3_server.delete_everything(server, "expiry")
     with pytest.raises(storage.LostRepository, match="it is gone"):
         storage.open_repository(wanted, "orders", creates=True)
     begun = storage.open_repository(replace(wanted, ids={}), "orders", creates=True)

@@ -105,6 +105,12 @@ OPTIONS = {
         NUMBER, "Replays at most this many messages.", guesses="limit|stop_at|replay_(count|max)", is_critical=True
     ),
     "replay_stream": Option(STRING, "The stream of the subscription.", guesses="stream"),
+    "repository_as_of": Option(
+        STRING,
+        "Reads the repository's versioned bucket as it was at this time, such as ``2026-12-18T14:05:00Z``.",
+        guesses=r"(backup_|bucket_)?as_of|(repository|bucket)_(at|time)|(s3_)?version_at",
+        is_critical=True,
+    ),
     "reset_projections": Option(
         LIST, "Projections that may restart from the first event. This truncates their output streams."
     ),

@@ -27,7 +27,8 @@ ALL = UNPLANNED | OF_ALL_NODES | {DIRECTORY, LOG, CONFIG, ROLE, NEW, UNKNOWN}
 STOPS = ("stop_cluster", "stop_wait", "break_lease", "allow_skipped_events")
 STARTS = ("start_empty", "release_hold", "new_cluster")
 REPORT = "eventstore_report"
-_RESTORES = ("backup_name", "restore_until", "restore_again", "restore_discard", "backup_timeout", *STOPS, REPORT)
+_SOURCES = ("backup_name", "restore_until", "repository_as_of")
+_RESTORES = (*_SOURCES, "restore_again", "restore_discard", "backup_timeout", *STOPS, REPORT)
 _UPGRADES = ("upgrade_accept", "upgrade_from", "upgrade_shortest", "lost", *STOPS, REPORT)
 
 
@@ -62,7 +63,12 @@ PLAYBOOKS = {
         NONE,
         ("backup_name", "backup_timeout"),
     ),
-    "backups": Rules("Lists the backups, and the scheduled jobs that have failed.", NONE, (REPORT,), is_read_only=True),
+    "backups": Rules(
+        "Lists the backups, and the scheduled jobs that have failed.",
+        NONE,
+        ("repository_as_of", REPORT),
+        is_read_only=True,
+    ),
     "certificates": Rules("Shows when each certificate expires, and can create a CA.", NONE, ("new_ca",)),
     "clean_logs": Rules("Removes old server log files.", NONE, ("clean_logs_days",)),
     "clone": Rules(

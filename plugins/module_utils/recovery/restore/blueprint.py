@@ -72,6 +72,7 @@ class StoredParts(t.TypedDict):
     backup: str
     segments: list[list[t.Any]]  # the fields of each Segment, in the order of the log
     chunk_size: int  # 0 without segments
+    as_of: str  # the time at which a versioned bucket is read; empty for the present
 
 
 @dataclass

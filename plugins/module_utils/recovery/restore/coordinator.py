@@ -196,7 +196,7 @@ class RestoreCoordinator:
         """Run a step of es_cut that reads the repository from this host."""
         arguments = {"cluster": self._request.source_cluster, "target": self._request.cluster, "step": step}
         arguments |= {"repository": self._run.repository_option, "location": self._request.repository}
-        return self._run.run_module("es_cut", {**arguments, **options})
+        return self._run.run_module("es_cut", {**arguments, "as_of": self._request.repository_as_of, **options})
 
     def _list_repository(self, wanted: str) -> Result | None:
         """List the repository's backups, unless there is none or a host has a good copy of the wanted one."""
@@ -248,7 +248,8 @@ class RestoreCoordinator:
     def _download_backup(self, name: str, *, is_stored: bool) -> None:
         """Add an off-site backup to those of this host: from the repository, or with eventstore_backup_receive."""
         run, request = self._run, self._request
-        source = {"repository": run.repository_option} if is_stored else {"command": request.receive_command}
+        stored = {"repository": run.repository_option, "as_of": request.repository_as_of}
+        source = stored if is_stored else {"command": request.receive_command}
         arguments = {"cluster": request.source_cluster, "backup": name, **source, **run.backup_option}
         run.run_module("es_backup_receive", arguments)
 

@@ -36,6 +36,7 @@ class RestoreRequest:
     list_command: str = ""  # prints the names of the off-site backups
     receive_command: str = ""  # downloads one of them
     repository: str = ""  # eventstore_backup_repository
+    repository_as_of: str = ""  # the time at which its bucket is read; empty for the present
     report_path: str = ""
 
     def __post_init__(self) -> None:

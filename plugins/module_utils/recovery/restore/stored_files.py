@@ -55,9 +55,9 @@ _SEGMENT_BATCH_BYTES = 64 * 1024 * 1024  # so much is on the disk twice, as segm
 _WORK = ".rebuild"
 
 
-def open_repository(settings_path: str, cluster: str) -> storage.Repository:
-    """Open the repository of a cluster with the settings that this host has in a file."""
-    return storage.open_repository(settings.load(settings_path), cluster)
+def open_repository(settings_path: str, cluster: str, as_of: str) -> storage.Repository:
+    """Open the repository of a cluster with the settings that this host has in a file, as it was at a time, if any."""
+    return storage.open_repository(settings.load(settings_path, as_of), cluster)
 
 
 def require_manifest(repository: storage.Repository, name: str) -> Manifest:
@@ -222,7 +222,7 @@ class RepositoryStager(Stager):
         if not pieces:
             return []
         stored = t.cast("StoredParts", self._blueprint.stored)
-        repository = open_repository(self._settings_path, self._blueprint.cluster)
+        repository = open_repository(self._settings_path, self._blueprint.cluster, stored["as_of"])
         log = StoredLog(require_manifest(repository, stored["backup"]), [Segment(*it) for it in stored["segments"]])
         files = StoredFiles(repository, log, stored["chunk_size"])
         title = "downloading from the repository" if staging else "verifying the files in the repository"

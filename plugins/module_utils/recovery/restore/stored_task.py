@@ -208,7 +208,10 @@ class _Reader:
             has_index = _INDEX_MAP in pieces and not (lost or downloader.download([_INDEX_MAP], db))
             indexed = index_rewind.read_reach(db) if has_index else 0
         stored = StoredParts(
-            backup=backup.name, segments=[list(it) for it in self.log.segments], chunk_size=self.chunk_size
+            backup=backup.name,
+            segments=[list(it) for it in self.log.segments],
+            chunk_size=self.chunk_size,
+            as_of=self._repository.rclone.settings.as_of,
         )
         suspects = [key for key in backup.corrupt if FileKey.parse(key).is_log]
         found = Blueprint(name, backup.cluster, self.files.version, backup.database, positions, pieces)
@@ -256,7 +259,7 @@ class _NoOriginal(Exception):
 
 def _open_repository(params: Params) -> storage.Repository:
     """Open the repository with this host's settings; raise StorageError if the inventory names another one."""
-    stored = settings.load(params["repository"])
+    stored = settings.load(params["repository"], params.get("as_of"))
     if (location := params.get("location")) and location.rstrip("/") != stored.location.rstrip("/"):
         raise StorageError(
             f"this host is set up for {stored.location}, but {settings.LOCATION} names another location",
@@ -386,9 +389,9 @@ def _find_cut(reader: _Reader, point: Point, listed: t.Sequence[segments.Segment
         return search.find_cut(log, Point(position, is_time=False))
 
 
-def receive(backups: store.Store, name: str, settings_path: str) -> None:
+def receive(backups: store.Store, name: str, settings_path: str, as_of: str) -> None:
     """Add a backup or a log of the repository to the backups of this host, as an ordinary backup of that name."""
-    repository = stored_files.open_repository(settings_path, backups.path.name)
+    repository = stored_files.open_repository(settings_path, backups.path.name, as_of)
     reader = _open_log(repository, name)
     local_download.receive_with(
         backups, name, lambda path: _write_backup(reader, name, path), repository.rclone.location
