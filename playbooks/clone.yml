@@ -11,7 +11,7 @@
 #   -e stop_cluster=<cluster name>   required, the name of this cluster
 #   -e restore_again=<cluster name>  required to clone the same backup once more after its clone has finished
 #   -e restore_discard=<cluster name>  deletes the old data first on hosts where the copy does not fit beside them
-# The backup comes from the machines, from eventstore_backup_fetch or through eventstore_backup_receive, as in playbook restore.
+# The backup comes from the hosts, the repository, eventstore_backup_fetch or through eventstore_backup_receive, as in playbook restore.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
@@ -49,17 +49,26 @@
         clone_problems: "{{ preflight_look.problems | selectattr('code', 'in', ['data-left-behind', 'index-left-behind']) }}"
       when: clone_problems | length > 0
 
+    - name: Download the backup from the repository while the nodes run
+      eventstore.cluster.es_restore_step: {step: draft, request: "{{ __restore_request }}"}
+      when: __clone_host != '' and __restore_plan.stored != ''
+
+    - name: Check that all hosts have their files
+      eventstore.cluster.es_restore_step: {step: abandon, request: "{{ __restore_request }}"}
+      when: __clone_host != '' and __restore_plan.stored != ''
+
     - name: Derive a backup that ends at restore_until
       ansible.builtin.import_tasks: tasks/cut.yml
-      when: inventory_hostname == __clone_host and restore_until is defined
+      when: inventory_hostname == __clone_host and restore_until is defined and not __restore_plan.stored
 
     - name: Replace the passwords in a copy of the backup
       eventstore.cluster.es_clone:
         name: "{{ inventory_hostname }}/{{ clone_node.name }}"
         source: "{{ eventstore_clone_of }}"
-        backup: "{{ __clone_cut.backup | default(__restore_steps.backup) }}"
+        backup: "{{ __clone_cut.backup | default(__restore_plan.stored or __restore_steps.backup) }}"
+        draft: "{{ __restore_plan.draft }}"
         path: "{{ eventstore_backup_dir | default(omit) }}"
-        fetch: "{{ eventstore_backup_fetch | default('backups') }}"
+        fetch: "{{ omit if __restore_plan.draft else eventstore_backup_fetch | default('backups') }}"
         executable: "{{ clone_software.home }}/{{ clone_software.executable }}"
         version: "{{ preflight_plan.version }}"
         options: "{{ clone_node.options }}"

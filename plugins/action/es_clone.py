@@ -6,8 +6,10 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.action import es_restore
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.run import record_staged_clone
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.passwords import require_typed_passwords
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.notes import open_run_state
 
 
 class ActionModule(es_restore.ActionModule):
@@ -17,7 +19,10 @@ class ActionModule(es_restore.ActionModule):
 
     def run_on_posix(self) -> Result:
         require_typed_passwords(self._task.args, self.variables, self._templar)
-        return super().run_on_posix()
+        result = super().run_on_posix()
+        if "blueprint" in result:  # which can have a megabyte, and which only the steps of the restore read
+            record_staged_clone(open_run_state(), self.host, result.pop("blueprint"))
+        return result
 
     @property
     def source(self) -> tuple[str, str]:

@@ -35,6 +35,11 @@ options:
     description: The name of the backup.
     type: str
     required: true
+  draft:
+    description: Private to the playbook. Describes the files of O(backup) that the node has staged from a repository.
+    type: str
+    default: ""
+    version_added: 2.5.0
   fetch:
     description: A directory on the controller with backups, for a backup that O(path) does not have.
     type: str
@@ -111,6 +116,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
     "source": {"type": "str", "required": True},
     "backup": {"type": "str", "required": True},
+    "draft": {"type": "str", "default": ""},
     "fetch": {"type": "str"},  # read by the action plugin
     "options": {"type": "dict", "required": True},
     "user": {"type": "str", "default": "admin"},
@@ -124,10 +130,16 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """Make a copy of the backup with the users of the new cluster, and return the result of the module."""
     access = read_access(params)
+    software = trial_start.Software(params["executable"], params["version"], params["options"], params["environment"])
+    if params["draft"]:  # the plan has checked the version and the keys
+        if check:
+            return {"changed": True}
+        cluster = params["cluster"]["name"]
+        staged, changes = clone.make_from_draft(params["draft"], cluster, software, access, params["timeout"])
+        return {"changed": True, "backup": staged.name, "changes": changes, "blueprint": staged.pack()}
     backups = store.Store(params["path"], params["source"])
     backup = source_node.require_backup(backups, params["backup"])
     require_readable(backup, params["version"])
-    software = trial_start.Software(params["executable"], params["version"], params["options"], params["environment"])
     warnings = clone.require_keys(backup, software)
     if check:
         return {"changed": True, **({"warnings": warnings} if warnings else {})}

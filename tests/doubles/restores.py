@@ -82,7 +82,8 @@ class Cluster:
         return self.complete()
 
     def plan(self, **asked: str) -> None:
-        self._monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", tempfile.mkdtemp(dir=self.folder))
+        if not asked.get("copy"):  # the second half of a clone belongs to the same run
+            self._monkeypatch.setattr(constants, "DEFAULT_LOCAL_TMP", tempfile.mkdtemp(dir=self.folder))
         self.said.clear()
         self.explained.clear()
         self.request = {**dict.fromkeys(_TEXTS, ""), "until": None, "source": "orders", "confirmed": "orders", **asked}
@@ -96,6 +97,12 @@ class Cluster:
         for step in ("describe", "measure"):
             self.run(step)
         (self._plan,) = self.run("approve", HOSTS[:1])
+
+    def draft(self) -> str:
+        """Do the first half of a clone from the repository up to es_clone, and return its option draft."""
+        self.run("draft")
+        self.run("abandon")
+        return str(self._plan["draft"])
 
     def stage(self) -> None:
         if self._steps["stages"] and any(result["waits"] for result in self.run("stage")):

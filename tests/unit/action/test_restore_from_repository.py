@@ -18,22 +18,34 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, node_copy, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
+    catalog,
+    node_copy,
+    store,
+    trial_start,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     download,
     segment_file,
     segments,
     upload,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_files, stored_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
+    clone,
+    planner,
+    run,
+    stored_files,
+    stored_task,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups, transfer
 from tests.doubles import backup_repository, logs
 from tests.doubles.logs import NOON, SECOND
 from tests.doubles.restores import HOSTS, Cluster, Failed
 
 pytestmark = backup_repository.needs_rclone
-CHUNK = 4096
+CHUNK, COPY_PIECES = 4096, transfer.copy_pieces
 
 
 class Original:
@@ -319,14 +331,64 @@ def test_files_are_verified_before_the_old_data_are_deleted(cluster: Cluster, or
     assert (name, list(scratch.iterdir())) == (reader.log.manifest.backup.name, [])
 
 
-@pytest.mark.slow
-def test_a_clone_gets_the_latest_log_as_a_local_backup(cluster: Cluster, original: Original) -> None:
+def change_users(cluster: Cluster, draft: str, writer: logs.Writer, monkeypatch: pytest.MonkeyPatch) -> str:
+    """Do as es_clone on es1, with a node that continues the log as ``writer`` does. Return the name of the result."""
+
+    def run_node(scratch: Path, *_more: object) -> list[str]:
+        for path in writer.close().glob("*"):
+            target = scratch / "db" / path.name
+            if path.is_file() and not (target.exists() and target.read_bytes() == path.read_bytes()):
+                target.write_bytes(path.read_bytes())
+        return []
+
+    monkeypatch.setattr(clone, "_run_node", run_node)
+    software = trial_start.Software("", "26.1.0", {"Db": str(cluster.db["es1"])})
+    made, _changes = clone.make_from_draft(draft, "orders", software, None, 1)
+    run.record_staged_clone(notes.open_run_state(), "es1", made.pack())
+    return made.name
+
+
+def test_each_host_of_a_clone_downloads_its_files_and_gets_only_the_new_end_from_another(
+    cluster: Cluster, original: Original, monkeypatch: pytest.MonkeyPatch
+) -> None:
     original.back_up()
     original.ship(7, 8, 9, 10)
     cluster.plan(backup="latest", clone_of="orders")
-    (received,) = cluster.open_store("es1").all()
-    assert received.position == original.writer.position
-    assert read_chunks(received.path / "db") == read_chunks(original.writer.directory)
+    draft = cluster.draft()
+    assert [len(list(db.glob(".restore-*/chunk-*"))) for db in cluster.db.values()] == [3] * 3
+    assert not any(list(db.rglob("*.chk")) for db in cluster.db.values())  # no node can start with the old passwords
+    original.write("users")
+    name, copied = change_users(cluster, draft, original.writer, monkeypatch), list[str]()
+
+    def copy_pieces(*arguments: t.Any) -> list[str]:
+        copied.extend(arguments[3].values())
+        return COPY_PIECES(*arguments)
+
+    monkeypatch.setattr(transfer, "copy_pieces", copy_pieces)
+    monkeypatch.setattr(download, "download_paths", lambda *_any: pytest.fail("a file was downloaded again"))
+    cluster.restore(backup="latest", clone_of="orders", copy=name)
+    assert [read_chunks(db) for db in cluster.db.values()] == [read_chunks(original.writer.directory)] * 3
+    assert read_checkpoint(cluster, "writer") == original.writer.position
+    assert copied == ["db/chunk-000002.000000"] * 2
+    assert not any(cluster.open_store(host).path.exists() or list(cluster.db[host].glob(".*-*")) for host in HOSTS)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("full", "worker"), [(("es1",), "es2"), (HOSTS, "es1")])
+def test_a_clone_changes_the_users_where_there_is_room_or_else_in_a_local_backup(
+    cluster: Cluster, original: Original, monkeypatch: pytest.MonkeyPatch, full: tuple[str, ...], worker: str
+) -> None:
+    original.back_up()
+    original.ship(7, 8, 9, 10)
+    monkeypatch.setattr(
+        planner, "choose_data_to_delete", lambda _request, plan, _work: dataclasses.replace(plan, delete_data_on=full)
+    )
+    cluster.plan(backup="latest", clone_of="orders")
+    assert bool(cluster.draft()) == (full != HOSTS)
+    assert cluster._plan["worker"] == worker
+    assert [host for host, db in cluster.db.items() if not list(db.glob(".restore-*"))] == list(full)
+    received = [read_chunks(each.path / "db") for host in HOSTS for each in cluster.open_store(host).all()]
+    assert received == [read_chunks(original.writer.directory)] * (full == HOSTS)
 
 
 def test_backups_lists_the_repository(cluster: Cluster, original: Original) -> None:

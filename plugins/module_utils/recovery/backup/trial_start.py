@@ -43,6 +43,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import (
@@ -180,21 +181,29 @@ def fill(scratch: Path, backup: Backup, owner: tuple[int, int]) -> None:
 
     Files that the node can change, or that its account cannot read, are copied; the others are linked.
     """
-    written = f"{node_copy.DB}/{contents.list_chunks(backup.path / node_copy.DB, backup.position)[-1].name}"
+    parts = {part: backup.path / part for part in (node_copy.DB, node_copy.INDEX)}
+    fill_from(scratch, parts, {name: file.used for name, file in backup.files.items()}, backup.position, owner)
+
+
+def fill_from(
+    scratch: Path, parts: t.Mapping[str, Path], sizes: t.Mapping[str, int], position: int, owner: tuple[int, int]
+) -> None:
+    """Do as ``fill`` from the directories of a log and its index. ``sizes``: the used bytes of each file, by key."""
+    written = f"{node_copy.DB}/{contents.list_chunks(parts[node_copy.DB], position)[-1].name}"
     for folder in (scratch, *(scratch / name for name in (node_copy.DB, node_copy.INDEX, "log"))):
         folder.mkdir(0o700)
         if os.geteuid() == 0:
             with contextlib.suppress(PermissionError):  # NFS can deny that even to root
                 os.chown(folder, *owner)
-    for name, file in backup.files.items():
+    for name, used in sizes.items():
         is_read = name.startswith(f"{node_copy.DB}/chunk-") or contents.find_table_names(name)
-        source = backup.path / name
+        source = FileKey.parse(name).locate(parts)
         with contextlib.suppress(OSError):  # also where the file system has no links
             if is_read and name != written and source.stat().st_uid == owner[0]:
                 os.link(source, scratch / name)
                 continue
-        node_copy.require_space(scratch, file.used)
-        node_copy.copy_file(source, scratch / name, file.used)
+        node_copy.require_space(scratch, used)
+        node_copy.copy_file(source, scratch / name, used)
         with contextlib.suppress(PermissionError):  # only root can give a file away
             os.chown(scratch / name, *owner)
 
@@ -406,4 +415,4 @@ def _find_free_ports() -> list[int]:
         return [listener.getsockname()[1] for listener in taken]
 
 
-__all__ = ["SCRATCH", "Software", "clear", "fill", "reserve_scratch", "run_as_leader", "verify_backup"]
+__all__ = ["SCRATCH", "Software", "clear", "fill", "fill_from", "reserve_scratch", "run_as_leader", "verify_backup"]

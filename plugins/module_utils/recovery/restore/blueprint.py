@@ -82,6 +82,9 @@ class Blueprint:
     ``kept`` describes a cut, and is None for a whole backup. ``indexed``: how far the index among the pieces goes.
     ``keys``: the master keys that the log needs. ``suspects``: chunks that a backup has recorded as corrupt.
     ``stored``: set if the pieces are in the repository, and not on a host.
+
+    A clone first stages a log of the repository as a draft (``is_draft``), which no node can start with, since it has
+    the original's passwords. The blueprint with the new ones names that ``draft``, and takes over its final files.
     """
 
     name: str
@@ -95,6 +98,8 @@ class Blueprint:
     keys: dict[str, str] = field(default_factory=dict)
     suspects: list[str] = field(default_factory=list)
     stored: StoredParts | None = None
+    is_draft: bool = False
+    draft: str = ""
 
     @property
     def position(self) -> int:

@@ -58,7 +58,19 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.resumption import Nodes
 
 PLANNING_STEPS = ("look", "decide", "survey", "download", "describe", "measure", "approve")
-EXECUTING_STEPS = ("stage", "relay", "receive", "abandon", "discard", "replace", "review", "advise", "finish", "tidy")
+EXECUTING_STEPS = (
+    "draft",
+    "stage",
+    "relay",
+    "receive",
+    "abandon",
+    "discard",
+    "replace",
+    "review",
+    "advise",
+    "finish",
+    "tidy",
+)
 # In the state of the run, for the second half of a clone.
 _SUMMARY, _NAMED_BACKUP = "restore summary", "restore named backup"
 
@@ -136,7 +148,10 @@ class RestoreCoordinator:
         """Find the backup, download it if it is off-site, and draft the plan of a new or resumed restore."""
         run, request = self._run, self._request
         planner.check_request(request, self._observations.read_gossip())
-        backup = self._find_backup(request.clone_copy or request.backup)
+        if having := list(run.read_staged_clone()):
+            backup = {"name": request.clone_copy, "machines": having, "is_away": False, "problems": []}
+        else:
+            backup = self._find_backup(request.clone_copy or request.backup)
         named = self._read_named_backup() if request.clone_copy else backup["name"]
         staged, clocks = {}, []
         for report in run.read_reports().values():
@@ -177,9 +192,9 @@ class RestoreCoordinator:
     def _can_restore_directly(self, name: str) -> bool:
         """Tell whether the nodes can get this backup of the repository without a copy of it on one host.
 
-        A clone changes the passwords in such a copy, and a point inside a backup is searched for in it.
+        A point inside a backup is searched for in such a copy.
         """
-        return not self._request.clone_of and (self._request.point is None or LogName.parse(name) is not None)
+        return self._request.point is None or LogName.parse(name) is not None
 
     def _plan_with_repository(self, plan: RestorePlan) -> RestorePlan:
         """Return the plan with the repository as its source. With a point, the step download finds the source."""
@@ -189,7 +204,11 @@ class RestoreCoordinator:
 
     def _add_stored_log(self, plan: RestorePlan, name: str) -> RestorePlan:
         """Describe a backup or a log of the repository, and return the plan with it as the source of all hosts."""
-        self._run.record_stored_log(self._read_repository("describe_stored", backup=name)["description"])
+        description = self._read_repository("describe_stored", backup=name)["description"]
+        if self._request.clone_of:
+            draft = dataclasses.replace(blueprint.Blueprint.unpack(description["blueprint"]), is_draft=True)
+            description["blueprint"] = draft.pack()
+        self._run.record_stored_log(description)
         return dataclasses.replace(plan, stored_log=name)
 
     def _read_repository(self, step: str, **options: object) -> Result:
@@ -274,7 +293,7 @@ class RestoreCoordinator:
         downloaded: list[str] = []
         while request.point and not run.plan.backup and (refusal := self._explain_missing_point()):
             found = self._find_point_in_repository(refusal)
-            if found.exact and not request.clone_of:
+            if found.exact:
                 run.store_plan(self._add_stored_log(run.plan, found.exact))
                 break
             name = self._pick_download(refusal, request.point, found, downloaded)
@@ -392,6 +411,8 @@ class RestoreCoordinator:
             return
         if host == CONTROLLER:
             found = blueprint.describe({**self._controller_options, "offers": offers})
+        elif staged := run.read_staged_clone():
+            found = {"blueprint": staged[host], "errors": []}
         else:
             found = self._run_es_cut("describe", offers=offers)
         with run.update_report(host) as report:
@@ -457,12 +478,15 @@ class RestoreCoordinator:
         run.store_plan(dataclasses.replace(plan, to_do=tuple(to_do), is_approved=not request.is_dry_run))
 
         self._show_plan()
+        worker = self._choose_clone_host(source)
         return {
             "lines": plan.format_lines(),
             "outcome": self._build_outcome(),
             "offer": source,
             "discards": list(plan.delete_data_on),
-            "worker": self._choose_clone_host(source),
+            "worker": worker,
+            "stored": plan.stored_log,
+            "draft": self._outline_draft() if worker and worker not in plan.delete_data_on else "",
         }
 
     def _require_usable_source(self) -> list[str]:
@@ -524,12 +548,34 @@ class RestoreCoordinator:
     def _choose_clone_host(self, source: Offer | None) -> str:
         """Choose the host on which a clone prepares its copy, near the source; empty if this run prepares none."""
         run, has_point = self._run, self._request.point is not None
-        if not run.plan.reads_sources or (has_point and self._request.is_dry_run):
+        if not run.plan.reads_sources or ((has_point or run.plan.stored_log) and self._request.is_dry_run):
             return ""
+        if run.plan.stored_log:  # first the hosts on which it fits beside the old data
+            return self._find_host_with_nodes(sorted(self._request.hosts, key=run.plan.delete_data_on.__contains__))
         preferred = [source["machine"]] if has_point and source else run.plan.backup_hosts
         return self._find_host_with_nodes([*preferred, *self._request.hosts])
 
+    def _outline_draft(self) -> str:
+        """Return the packed blueprint of a clone's draft without its files, for es_clone; empty if there is none."""
+        if not (self._run.plan.stored_log and self._request.clone_of):
+            return ""
+        draft = blueprint.Blueprint.unpack(self._run.read_stored_log()["blueprint"])
+        return dataclasses.replace(draft, pieces={}, stored=None).pack()
+
     # 4. Execute
+
+    def draft(self) -> Result:
+        """For a clone, stage the repository's log. A host that lacks the room gets it later from the chosen one.
+
+        If no host has the room, the chosen one adds the log to its backups: the users change before data are deleted.
+        """
+        run = self._run
+        if run.host not in run.plan.delete_data_on:
+            return self._stage(is_relayed=False)
+        if run.host != self._choose_clone_host(None):
+            return {}
+        self._download_backup(run.plan.stored_log, is_stored=True)
+        return {"changed": True}
 
     def stage(self) -> Result:
         """Build the new database beside the old one, while the nodes run. ``waits``: the relay tasks have to run."""

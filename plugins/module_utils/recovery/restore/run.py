@@ -30,7 +30,7 @@ if t.TYPE_CHECKING:
 
 CONTROLLER = ""  # in place of the name of a host
 REPOSITORY = "the repository"  # in place of the name of a host, among the sources
-_PLAN, _STORED_LOG = "restore plan", "restore stored log"
+_PLAN, _STORED_LOG, _STAGED_CLONE = "restore plan", "restore stored log", "restore staged clone"
 
 
 class Comparison(t.TypedDict):
@@ -167,6 +167,10 @@ class RestoreRun:
         """Return what ``record_stored_log`` was given; raise ServiceError if it is lost."""
         return t.cast("Description", self.state.load(_STORED_LOG, is_required=True))
 
+    def read_staged_clone(self) -> dict[str, str]:
+        """In the second half of a clone, return the packed blueprint of the files that one host has staged, by host."""
+        return dict(self.state.load(_STAGED_CLONE) or {}) if self.request.clone_copy else {}
+
     @property
     def fetched_backup(self) -> Path:
         """Where the controller has the backup of the plan, if it has it."""
@@ -243,10 +247,15 @@ class RestoreRun:
         return cost
 
 
+def record_staged_clone(state: RunState, host: str, blueprint: str) -> None:
+    """Keep the packed blueprint of a clone that a host has made of its draft, for the second half of the playbook."""
+    state.store(_STAGED_CLONE, {host: blueprint})
+
+
 def _report_wrong_order(problem: str) -> ServiceError:
     """Return the error for a playbook that runs the steps of a restore in the wrong order."""
     remedy = Remedy("To plan the restore from its first step", Again())
     return ServiceError(f"this run {problem}", where="es_restore_step", remedies=[remedy])
 
 
-__all__ = ["CONTROLLER", "REPOSITORY", "Comparison", "HostReport", "RestoreRun"]
+__all__ = ["CONTROLLER", "REPOSITORY", "Comparison", "HostReport", "RestoreRun", "record_staged_clone"]

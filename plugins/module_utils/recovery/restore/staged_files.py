@@ -71,15 +71,19 @@ class Stager:
 
     def _find_exchange(self) -> exchange.Exchange | None:
         """Return the staging directories of this blueprint, unless their files are already in the place of the data."""
+        purposes = (self._blueprint.name, self._blueprint.draft or self._blueprint.name)
         for found in exchange.find_all(self._data_dirs):
-            if found.journal.purpose == self._blueprint.name and not found.has_arrived:
+            if found.journal.purpose in purposes and not found.has_arrived:
                 return found
         return None
 
     @property
     def is_staged(self) -> bool:
         """Whether an earlier run has staged all files, recently enough to use them without another check."""
-        return bool(self._exchange and self._exchange.is_sealed and not _is_stale(self._exchange))
+        found = self._exchange
+        return bool(
+            found and found.is_sealed and found.journal.purpose != self._blueprint.draft and not _is_stale(found)
+        )
 
     def measure(self) -> Cost:
         """Work out what the node keeps, reads and transfers, if the kept files pass their check. Changes nothing."""
@@ -181,6 +185,11 @@ class Stager:
             LOCAL.remove_notes(staging[DB], [data_directory.WRITER])
             if _is_stale(found):
                 found.remove_links()
+            if found.journal.purpose != self._blueprint.name:  # the draft's last chunk has the right name and size
+                for key in (FileKey.parse(key) for key, piece in self._blueprint.pieces.items() if not piece.is_final):
+                    LOCAL.remove_notes(staging[key.part], [key.name])
+                for directory in staging.values():
+                    atomic.sync(directory)
             found.record(exchange.Journal(self._blueprint.name))
             delta, coming = self._link_kept_files(staging)
             missing = self._list_missing(delta)
@@ -189,7 +198,7 @@ class Stager:
             if self._is_local:
                 result["corrupt"] = self._copy_or_verify(missing, None if only_kept else staging)
             result["missing"] = list(self._list_missing(delta))
-            if not result["missing"]:
+            if not (result["missing"] or self._blueprint.is_draft):
                 journal = exchange.Journal(self._blueprint.name, coming, history=history, discards_index=discards_index)
                 self._seal(found, staging, delta, journal)
         return result
