@@ -339,6 +339,7 @@ def change_users(cluster: Cluster, draft: str, writer: logs.Writer, monkeypatch:
             target = scratch / "db" / path.name
             if path.is_file() and not (target.exists() and target.read_bytes() == path.read_bytes()):
                 target.write_bytes(path.read_bytes())
+        (scratch / "db/ballot.chk").write_text("not a position")
         return []
 
     monkeypatch.setattr(clone, "_run_node", run_node)
@@ -439,3 +440,24 @@ def test_a_log_that_ends_just_before_an_epoch_keeps_the_earlier_one(cluster: Clu
     reader = stored_task._open_log(original.repository, list_stored(cluster)["latest"])
     positions = reader.read_checkpoints(cluster.db["es1"])
     assert (positions["writer.chk"], positions["epoch.chk"]) == (2 * CHUNK, 0)
+
+
+@pytest.mark.parametrize(("last_streams", "downloaded"), [([b"event-9"], 2), ([b"event-9", b"$stats", b"$stats"], 7)])
+def test_the_preview_downloads_the_earlier_segments_only_if_the_last_have_no_event_of_a_client(
+    cluster: Cluster, original: Original, monkeypatch: pytest.MonkeyPatch, last_streams: list[bytes], downloaded: int
+) -> None:
+    original.back_up()
+    for stream in (b"event-7", b"event-8", *last_streams):
+        original.writer.write(stream)
+        original.ship()
+    paths, download_paths = list[str](), download.download_paths
+
+    def record(repository: t.Any, sizes: dict[str, int], scratch: Path) -> None:
+        paths.extend(path for path in sizes if path.startswith("segments/"))
+        download_paths(repository, sizes, scratch)
+
+    reader = stored_task._open_log(original.repository, list_stored(cluster)["latest"])
+    monkeypatch.setattr(stored_files, "_TAIL_SEGMENTS", 2)
+    monkeypatch.setattr(download, "download_paths", record)
+    assert "event-9" in reader.describe("name", "orders")["lines"][1]
+    assert len(paths) == downloaded

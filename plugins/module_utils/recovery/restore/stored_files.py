@@ -53,6 +53,7 @@ if t.TYPE_CHECKING:
 CORRUPT = "restore-corrupt"
 _SEGMENT_BATCH_BYTES = 64 * 1024 * 1024  # so much is on the disk twice, as segments and in their chunk
 _WORK = ".rebuild"
+_TAIL_SEGMENTS = 32  # a quiet cluster can have a day of segments in its last chunk, each of which costs two requests
 
 
 def open_repository(settings_path: str, cluster: str, as_of: str) -> storage.Repository:
@@ -105,6 +106,20 @@ class StoredFiles:
         """Do as ``fetch``, but keep no file. The directory ``scratch`` holds a chunk or two meanwhile."""
         lost = [key for key in keys if key not in self.rebuilt and not self.downloader.is_intact(key)]
         return lost + self._rebuild(keys, scratch, gate.remove_file)
+
+    def fetch_tail(self, directory: Path) -> bool:
+        """Write only the last segments into their chunk, after a hole. This is for reading the log from its end.
+
+        Return False if there are too few to leave any out, or if they complete the chunk, whose checksum needs all.
+        """
+        if len(self.log.segments) <= _TAIL_SEGMENTS:
+            return False
+        number = self.log.end // self._chunk_size
+        tail = [each for each in self.log.segments[-_TAIL_SEGMENTS:] if each.start >= number * self._chunk_size]
+        if tail:
+            (directory / FileKey.parse(self.rebuilt[-1]).name).touch()
+            self._append(tail, tail[0].start, directory)
+        return bool(tail)
 
     def _rebuild(self, keys: t.Container[str], directory: Path, deliver: t.Callable[[Path], None]) -> list[str]:
         """Build the chunks from the first wanted one on, below a directory, and pass each finished one to ``deliver``.

@@ -182,13 +182,37 @@ class _Reader:
     @contextlib.contextmanager
     def download_end(self, chunks: int | None = _PREVIEWED_CHUNKS) -> t.Iterator[tuple[Path, dict[str, int]]]:
         """Yield a temporary directory with the last chunks of the log, for None with all, and its checkpoints."""
-        with tempfile.TemporaryDirectory(prefix="eventstore-preview-", dir=download.locate_temporary_files()) as name:
-            db = Path(name)
+        with _make_preview_directory() as db:
             positions = self.read_checkpoints(db)
-            keys = sorted(key for key in self.list_pieces() if data_directory.CHUNK.search(key))
-            if lost := self.files.fetch(keys[-chunks:] if chunks else keys, {DB: db}):
-                raise self.report_lost(lost)
+            self._download_chunks(db, chunks)
             yield db, positions
+
+    def _download_chunks(self, db: Path, count: int | None) -> None:
+        """Download those of the last ``count`` chunks, for None of all, that a directory lacks."""
+        keys = sorted(key for key in self.list_pieces() if data_directory.CHUNK.search(key))
+        lacking = [key for key in keys[-(count or 0) :] if not (db / FileKey.parse(key).name).exists()]
+        if lost := self.files.fetch(lacking, {DB: db}):
+            raise self.report_lost(lost)
+
+    @contextlib.contextmanager
+    def _download_last_event(self) -> t.Iterator[tuple[Path, dict[str, int]]]:
+        """Do as ``download_end``, but download only as much as it takes to find a client's last event."""
+        with _make_preview_directory() as db:
+            positions = self.read_checkpoints(db)
+            if not self.log.segments:
+                self._download_chunks(db, 1)
+            elif self.files.fetch_tail(db) and not self._has_client_event(db):
+                gate.remove_file(db / FileKey.parse(self.files.rebuilt[-1]).name)
+            if not self._has_client_event(db):
+                self._download_chunks(db, _PREVIEWED_CHUNKS)
+            yield db, positions
+
+    def _has_client_event(self, db: Path) -> bool:
+        """Tell whether an event of a client is near the end of the log in a directory, which may lack chunks."""
+        try:
+            return candidates.find_last_client_event(Log(db), self.log.end) is not None
+        except FormatError:
+            return False
 
     def has_events(self) -> bool:
         """Tell whether a client has written to this log. That of a new cluster has only the events of its servers."""
@@ -203,7 +227,7 @@ class _Reader:
         lost = [key for key in backup.files if not downloader.list_copies(key)]
         if chunks := [key for key in lost if FileKey.parse(key).is_log]:
             raise self.report_lost(chunks)
-        with self.download_end() as (db, positions):
+        with self._download_last_event() as (db, positions):
             kept, last_event = self._describe_kept(db)
             has_index = _INDEX_MAP in pieces and not (lost or downloader.download([_INDEX_MAP], db))
             indexed = index_rewind.read_reach(db) if has_index else 0
@@ -246,6 +270,13 @@ class _Reader:
         if kept["last"]:
             return kept, losses.format_kept(kept)
         return kept, f"Last event kept:     not known; the log ends at about {format_time(self.log.last_ticks)}"
+
+
+@contextlib.contextmanager
+def _make_preview_directory() -> t.Iterator[Path]:
+    """Yield a private temporary directory with room for a few chunks, and delete it afterwards."""
+    with tempfile.TemporaryDirectory(prefix="eventstore-preview-", dir=download.locate_temporary_files()) as name:
+        yield Path(name)
 
 
 def _is_checkpoint(key: str, file: disk.File) -> bool:
