@@ -50,6 +50,11 @@ class ActionModule(HostAction):
             )
         return bool(typed)
 
+    def _list_hosts_left_out(self) -> set[str]:
+        """List the hosts that this run does not set up. A new host must not begin a repository apart from theirs."""
+        is_joining = self.variables.get("preflight_playbook") in ("scale", "replace")
+        return set(self.plan["hosts"]) - {self.host, *(() if is_joining else self.variables["ansible_play_hosts_all"])}
+
     def _install_rclone(self) -> Result:
         """Install the distribution's rclone. A new Debian host may have no package lists yet."""
         result = self.run_step("ansible.builtin.package", {"name": "rclone"})
@@ -68,6 +73,8 @@ class ActionModule(HostAction):
         with state.lock(name):
             first = state.load(name)
             if result.get("needs"):
+                if not (first or arguments["forget"]) and (unasked := self._list_hosts_left_out()):
+                    raise host_setup.report_unasked(wanted, arguments["cluster"], unasked)
                 result = self.run_module({**arguments, **({"seen_by": first["host"]} if first else {"create": True})})
             if "id" in result and not first:
                 state.store(name, {"host": self.host, "id": result["id"]})

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    ConfigError,
     CorruptionError,
     ServiceError,
     StorageError,
@@ -390,6 +391,11 @@ def test_a_clone_changes_the_users_where_there_is_room_or_else_in_a_local_backup
     assert [host for host, db in cluster.db.items() if not list(db.glob(".restore-*"))] == list(full)
     received = [read_chunks(each.path / "db") for host in HOSTS for each in cluster.open_store(host).all()]
     assert received == [read_chunks(original.writer.directory)] * (full == HOSTS)
+
+
+def test_a_time_for_the_repository_is_not_ignored_without_one(cluster: Cluster) -> None:
+    with pytest.raises(ConfigError, match="needs eventstore_backup_repository"):
+        cluster.plan(backup="latest", as_of="2020-01-01T00:00:00Z")
 
 
 def test_backups_lists_the_repository(cluster: Cluster, original: Original) -> None:

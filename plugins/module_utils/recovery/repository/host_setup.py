@@ -11,7 +11,7 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy, StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts
@@ -50,11 +50,14 @@ def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: b
     if not program:
         return {"changed": True} if check else {"changed": False, "needs": "rclone"}
     _require_version(program)
-    if stored and not leave.forgets and (stored.location, stored.remotes) == (wanted.location, wanted.remotes):
+    if stored and not leave.forgets and stored.location == wanted.location:  # also with a new key for the storage
         wanted = replace(wanted, ids=stored.ids)
     found = _try_repository(wanted, cluster, leave, is_stored=stored == wanted, check=check)
     if found is None:
         return {"changed": True, "id": None} if check else {"changed": False, "needs": "repository"}
+    if stored and stored.location != wanted.location and stored.ids.get(cluster) != found.get("id"):
+        left = f"The backups at {stored.location} are no longer listed or expired: {wanted.location} does not have them"
+        found["warnings"] = [*found.get("warnings", ()), left]
     if "id" in found:
         wanted = replace(wanted, ids={cluster: found["id"] or wanted.ids.get(cluster, "")})
     if stored and stored.to_text() == wanted.to_text() and path.stat().st_mode & 0o777 == _MODE:
@@ -101,6 +104,17 @@ def report_unshared(wanted: Settings, finding: str) -> StorageError:
         where=wanted.location,
         hint="Mount the same share on each host, or set eventstore_backup_repository to a remote",
         codes=[STORAGE],
+    )
+
+
+def report_unasked(wanted: Settings, cluster: str, hosts: t.Iterable[str]) -> StorageError:
+    """Return the error for a host that finds no repository, in a run that cannot tell whether the others have one."""
+    return StorageError(
+        f"this host finds no repository of {cluster}, and this run does not look for one on {', '.join(sorted(hosts))}",
+        where=wanted.location,
+        hint="Check that this host reaches the same storage as the others",
+        codes=[STORAGE],
+        remedies=[Remedy("If the cluster has no repository yet", Playbook("site"))],
     )
 
 
@@ -171,4 +185,4 @@ def _prove_access(files: rclone.Rclone) -> list[str]:
     return warnings
 
 
-__all__ = ["Leave", "remove", "report_unshared", "set_up"]
+__all__ = ["Leave", "remove", "report_unasked", "report_unshared", "set_up"]

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import json
 import re
+import time
 import typing as t
 from dataclasses import asdict, dataclass, field, fields, replace
 from pathlib import Path
@@ -19,7 +20,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second, read_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
+    SECOND,
+    UNIX_EPOCH,
+    format_second,
+    read_time,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan
@@ -170,6 +176,8 @@ def read_as_of(value: str) -> str:
     ticks = read_time(value.strip())
     if ticks is None:
         raise ConfigError("expected a time with a zone, such as 2026-12-18T14:05:00Z", where=AS_OF)
+    if ticks > UNIX_EPOCH + time.time() * SECOND:
+        raise ConfigError(f"expected a time in the past, got {value}", where=AS_OF, hint="Check its zone")
     return format_second(ticks)
 
 

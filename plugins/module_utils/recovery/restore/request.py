@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, parse_point
 
 
@@ -40,7 +41,9 @@ class RestoreRequest:
     report_path: str = ""
 
     def __post_init__(self) -> None:
-        """Parse the point."""
+        """Parse the point, and refuse a time for a repository that does not exist."""
+        if self.repository_as_of and not self.repository:
+            raise ConfigError("needs eventstore_backup_repository, which is not set", where="repository_as_of")
         point = None if self.until is None else parse_point(self.until, where="restore_until")
         object.__setattr__(self, "point", point)  # the class is frozen
 

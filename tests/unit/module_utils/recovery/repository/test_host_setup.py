@@ -59,6 +59,12 @@ def test_bad_variables_are_refused_without_their_values(changes: dict[str, objec
     assert "hidden" not in str(refusal.value)
 
 
+def test_a_bucket_is_read_only_as_it_was_in_the_past() -> None:
+    assert settings.read_as_of("2020-01-01T01:00+01:00") == "2020-01-01T00:00:00Z"
+    with pytest.raises(ConfigError, match="a time in the past"):
+        settings.read_as_of("2999-01-01T00:00:00Z")
+
+
 def test_an_error_of_rclone_shows_no_secret() -> None:
     files = rclone.Rclone(settings.Settings("a:b", {"a": {"type": "s3", "secret_access_key": "hidden1"}}), "orders")
     error = files.explain_failure("copy", b"2026/12/28 08:13:00 Failed: hidden1 at http://me:hidden2@host/a?s=hidden3")

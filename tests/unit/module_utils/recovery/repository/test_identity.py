@@ -34,6 +34,7 @@ class Hosts:
 
     def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.folder, self.share, self.plays = folder, folder / "share", 0
+        self.left_out: list[str] = []  # planned hosts that are not in the play
         monkeypatch.setattr(action_plugin, "open_run_state", lambda: RunState(str(folder)))
         monkeypatch.setattr(action_plugin.ansible_internals, "identify_play", lambda: str(self.plays))
 
@@ -57,7 +58,9 @@ class Hosts:
         action: t.Any = action_plugin.ActionModule(
             MagicMock(args=arguments, check_mode=check), *(MagicMock() for _argument in range(5))
         )
-        plan = {"cluster_name": "orders", "hosts": {host: {"config_dir": str(self.folder / host)}}}
+        plan: Result = {"cluster_name": "orders", "hosts": {host: {"config_dir": str(self.folder / host)}}}
+        plan["hosts"] |= {name: {} for name in self.left_out}
+        variables = {"ansible_play_hosts_all": [host], **variables}
         action.variables = {**variables, "preflight_plan": plan, "inventory_hostname": host}
         action._templar = MagicMock(template=lambda value: value)
         defaults = {name: option.get("default") for name, option in es_repository.ARGUMENTS.items()}
@@ -107,6 +110,30 @@ def test_a_host_forgets_its_repository_when_the_location_changes(hosts: Hosts) -
     (before,) = hosts.site({"es1": "nas"})
     (after,) = hosts.site({"es1": "nas"}, eventstore_backup_repository=str(hosts.share / "other"))
     assert before["id"] != after["id"] == hosts.open("es1").id
+    assert f"backups at {hosts.share} are no longer listed" in after["warnings"][0]
+
+
+def test_a_host_remembers_its_repository_when_the_key_changes(hosts: Hosts) -> None:
+    def site(key: str) -> None:
+        remotes = {"store": {"type": "local", "key": key}}
+        hosts.site(
+            {"es1": "nas"}, eventstore_backup_repository=f"store:{hosts.share}", eventstore_backup_remotes=remotes
+        )
+
+    site("old")
+    shutil.rmtree(hosts.share / "orders")
+    with pytest.raises(storage.LostRepository, match="it is gone"):
+        site("new")
+
+
+@pytest.mark.parametrize("run", [{}, {"preflight_playbook": "replace", "ansible_play_hosts_all": ["es1", "es4"]}])
+def test_a_new_host_alone_begins_no_repository(hosts: Hosts, run: Result) -> None:
+    hosts.left_out = ["es1"]
+    with pytest.raises(StorageError, match="does not look for one on es1"):
+        hosts.site({"es4": "own"}, **run)
+    assert not list(hosts.share.iterdir())
+    assert hosts.site({"es4": "own"}, new_repository="orders", **run)[0]["id"]
+    assert hosts.site({"es5": "own"}, **run)[0]["id"] == hosts.open("es4").id
 
 
 def test_the_settings_are_removed_without_the_variables(hosts: Hosts) -> None:
