@@ -4,43 +4,45 @@
 
 from __future__ import annotations
 
+import os
 import zlib
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.verifying_read import (
     Checksums,
     ServerChecksum,
     read_blocks,
+    read_open_file,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-
-_ALTERED = "wrong checksum, so events in it may be altered"
-
-
-def list_known(log: Log) -> list[str]:
-    """Return a sentence for each chunk of the log that the last verification of this node found corrupt."""
-    faults = last_verification.read_faults(log.directory)
-    return [f"{log.directory / name}: {text}" for name, text in faults.items() if CHUNK.fullmatch(name)]
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
 
 
-def check_range(log: Log, start: int, end: int) -> list[str]:
-    """Read the complete chunks between two positions, and return a sentence for each that fails its checksum."""
-    faults, known = [], log.cache.checksums
+def list_known(log: Log) -> list[Finding]:
+    """Return the chunks of the log that the last verification of this node found corrupt, by their paths."""
+    known = last_verification.read(log.directory).findings
+    return [found._replace(file=str(log.directory / name)) for name, found in known.items() if CHUNK.fullmatch(name)]
+
+
+def check_range(log: Log, start: int, end: int) -> list[Finding]:
+    """Read the complete chunks between two positions, and return a finding for each that fails its checksum."""
+    findings, known = [], log.cache.checksums
     while start < end and (chunk := log.find_chunk(start)):
-        if chunk.end < log.written:
-            if chunk.path not in known:
-                known[chunk.path] = _matches_checksum(chunk)
-            if not known[chunk.path]:
-                faults.append(f"{chunk.path}: {_ALTERED}")
         start = chunk.end
-    return faults
+        if start < log.written:
+            path = chunk.location
+            if path not in known:
+                known[path] = _matches_checksum(path)
+            if not known[path]:
+                findings.append(Finding(str(chunk.path), Kind.ALTERED))
+    return findings
 
 
-def check_last_of_backup(log: Log, position: int) -> list[str]:
-    """Return a sentence if a position is in the unfinished chunk of a backup, and that differs from ``backup.json``."""
+def check_last_of_backup(log: Log, position: int) -> list[Finding]:
+    """Return a finding if a position is in the unfinished chunk of a backup, and that differs from ``backup.json``."""
     chunk = log.find_chunk(position)
     if chunk is None or chunk.end < log.written:
         return []
@@ -50,14 +52,15 @@ def check_last_of_backup(log: Log, position: int) -> list[str]:
     crc32 = 0
     for block in read_blocks(chunk.path, 0, file.used, reports_progress=False):
         crc32 = zlib.crc32(block, crc32)
-    return [] if crc32 == file.crc32 else [f"{chunk.path}: {_ALTERED}"]
+    return [] if crc32 == file.crc32 else [Finding(str(chunk.path), Kind.ALTERED)]
 
 
-def _matches_checksum(chunk: Chunk) -> bool:
+def _matches_checksum(path: str) -> bool:
     """Read a complete chunk, and tell whether it matches its MD5. One that states no MD5 passes."""
-    size = chunk.path.lstat().st_size
-    checksums = Checksums(size, ServerChecksum.AT_END)
-    checksums.add_all(read_blocks(chunk.path, 0, size, reports_progress=False))  # the caller counts positions
+    with open_file(path) as descriptor:
+        size = os.fstat(descriptor).st_size
+        checksums = Checksums(size, ServerChecksum.AT_END)
+        checksums.add_all(read_open_file(descriptor, 0, size, reports_progress=False))  # the caller counts positions
     return checksums.is_valid or checksums.has_blank_checksum
 
 

@@ -44,6 +44,8 @@ class Kind(str, enum.Enum):
     NO_EPOCH = "no-epoch"
     # Never stored: a reader of events has met corruption, and takes the log to end before it.
     ENDS_LOG = "ends-log"
+    # Never stored: a reader of events has used a chunk that fails its checksum.
+    ALTERED = "altered"
     # Files with a valid checksum or with none, as verify_data has compared them.
     UNDECIDED = "undecided"
     REPLICATED = "replicated"
@@ -91,6 +93,7 @@ _SENTENCES = {
     Kind.NOT_AT_END: "points to position {position}, but the log ends at {log_end}",
     Kind.NO_EPOCH: "points to position {position}, where no epoch begins",
     Kind.ENDS_LOG: "{reason}. The log is readable up to position {log_end} of {position}",
+    Kind.ALTERED: "wrong checksum, so events in it may be altered",
     Kind.UNDECIDED: "differs from the copy on {peers}, and nothing shows which is right",
     Kind.REPLICATED: "differs from the copy on {peers}, and has the same records as the corrupt one on {origin}",
     Kind.DIFFERENT: "differs from the copy on {peers}",

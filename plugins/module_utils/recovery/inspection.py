@@ -37,7 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log im
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import open_chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, parse_point
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import open_log
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import format_finding, open_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import COMMITTED, Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup, store
@@ -106,7 +106,7 @@ def survey(params: Params) -> dict[str, t.Any]:
         log = open_log(Path(located["directory"]), for_inspection=True)
         found["end"] = log.end if log.truncate is None else min(log.end, log.truncate)
         found["faults"] = log.describe_damage()
-        found["faults"] += list_known(log)
+        found["faults"] += map(format_finding, list_known(log))
         found["removed"] = log.start
         for chunk in log.chunks:
             if chunk.is_scavenged:
@@ -114,7 +114,8 @@ def survey(params: Params) -> dict[str, t.Any]:
                     found["removed"] += chunk.end - chunk.start - reader.used
         with contextlib.suppress(ConfigError):  # the host that is chosen reports it
             span = event_selection.select(log, *read_span(params))
-            found["faults"] += check_range(log, max(span.start, span.end - CHECKED_BYTES), span.end)
+            altered = check_range(log, max(span.start, span.end - CHECKED_BYTES), span.end)
+            found["faults"] += map(format_finding, altered)
     except (FormatError, OSError) as error:
         found["faults"].append(str(error))
     return {**located, "condition": found}

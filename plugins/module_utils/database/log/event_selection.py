@@ -10,12 +10,16 @@ from dataclasses import dataclass, field
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import refuse_log
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, refuse_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import search
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.deletions import METADATA
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.page_cache import spare_cache
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import LAST_TICK, Point
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import WINDOW_BYTES, Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import (
+    WINDOW_BYTES,
+    Log,
+    format_finding,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import COMMITTED, Record
 
 _TIME_FORMS = "Write a date as 2026-12-18 or 2026-12-18T14:05Z, and a Unix time in seconds as @1797602700"
@@ -36,7 +40,7 @@ class Selection:
     stream: bytes | None = None
     times: range = ALL_TIMES
     warnings: list[str] = field(default_factory=list)
-    check: t.Callable[[Log, int, int], list[str]] | None = None
+    check: t.Callable[[Log, int, int], list[Finding]] | None = None
     alive: t.Callable[[], object] | None = None
 
     def read(self) -> t.Iterator[Record]:
@@ -67,8 +71,8 @@ class Selection:
         meter.advance(high - low)
         if self.alive:
             self.alive()
-        for fault in self.check(self.log, low, high) if self.check else ():
-            warning = f"corruption in {fault}. Read another node with --limit"
+        for finding in self.check(self.log, low, high) if self.check else ():
+            warning = f"corruption in {format_finding(finding)}. Read another node with --limit"
             if warning not in self.warnings:
                 self.warnings.append(warning)
 

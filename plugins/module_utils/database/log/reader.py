@@ -64,7 +64,7 @@ class Cache:
     previous_epochs: dict[Epoch, Epoch] = field(default_factory=dict)
     points: dict[Chunk, Record | None] = field(default_factory=dict)
     record_ends: dict[Chunk, int] = field(default_factory=dict)
-    checksums: dict[Path, bool] = field(default_factory=dict)
+    checksums: dict[str, bool] = field(default_factory=dict)
     deleted: dict[t.Hashable, bool] = field(default_factory=dict)
 
 
@@ -107,7 +107,7 @@ class Log:
 
     def describe_damage(self) -> list[str]:
         """Return one sentence for each of the ``findings``, for a warning or the result of a module."""
-        return [_format_finding(finding) for finding in self.findings]
+        return [format_finding(finding) for finding in self.findings]
 
     def _read_optional_checkpoint(self, name: str) -> int:
         """Read a checkpoint; -1 if it is missing, or with ``salvage`` if it is corrupt, which is then a finding."""
@@ -353,7 +353,7 @@ class Log:
         return self.epochs[number - 1] if number else None
 
 
-def _format_finding(finding: Finding) -> str:
+def format_finding(finding: Finding) -> str:
     """Say what is wrong with a file, in the words of the error that a reader without ``salvage`` would get."""
     if finding.kind is Kind.NO_POSITION:
         return f"{finding.file} does not have the 8 bytes of a position"
@@ -371,4 +371,4 @@ def open_log(directory: Path, *, for_inspection: bool = False) -> Log:
     return Log(directory / "db" if is_backup else directory, salvage=for_inspection, past_truncation=for_inspection)
 
 
-__all__ = ["WINDOW_BYTES", "Cache", "Log", "open_log"]
+__all__ = ["WINDOW_BYTES", "Cache", "Log", "format_finding", "open_log"]

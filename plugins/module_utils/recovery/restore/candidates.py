@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_checks, scavenge_safety
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import PROPOSAL
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
     LISTED_EPOCHS,
     UNKNOWN_HISTORY,
@@ -30,21 +31,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineag
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import search
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
-    EPOCH,
-    Epoch,
-    Record,
-    is_generated,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log, format_finding
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import EPOCH, Record, is_generated
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import EventFacts, describe_event
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import (
     BACKUP,
     Source,
     share_cache,
 )
-
-if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 
 SEARCHED_RECORDS = 10_000  # for the last event of a client
 
@@ -220,7 +214,7 @@ def describe_kept(log: Log, end: int, history: History = UNKNOWN_HISTORY) -> Cut
     last = log.find_last_event(end)
     of_clients = find_last_client_event(log, end) if last and is_generated(last) else last
     epochs = [epoch for epoch in log.epochs if epoch.position < end][-LISTED_EPOCHS:]
-    starts = tuple(EpochStart(epoch.position, epoch.id, gap_start=_find_gap_before(log, epoch)) for epoch in epochs)
+    starts = tuple(EpochStart(epoch.position, epoch.id, gap_start=log.find_gap_before(epoch)) for epoch in epochs)
     lineage = Lineage(end, starts, database=log.epochs[0].id, history=history, start=log.start)
     return {
         **lineage.facts(),
@@ -236,17 +230,6 @@ def find_last_client_event(log: Log, end: int) -> Record | None:
         return next(itertools.filterfalse(is_generated, recent), None)
     except FormatError:
         return None  # it is only shown
-
-
-def _find_gap_before(log: Log, epoch: Epoch) -> int | None:
-    """If an epoch begins a chunk, return where the records of the previous chunk end; else None."""
-    if epoch.position % log.chunks[0].chunk_size:
-        return None
-    try:
-        before = log.find_previous(epoch.position)
-    except FormatError:
-        return None  # a corrupt chunk must not keep a log from being described
-    return before.end if before else None
 
 
 def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None) -> Offer:
@@ -280,16 +263,16 @@ def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None
         copied_at=source.copied_at,
         faults=[
             *log.describe_damage(),
-            *chunk_checks.list_known(log),
-            *(_check_cut(log, point, cut, after) if point else ()),
+            *map(format_finding, chunk_checks.list_known(log)),
+            *map(format_finding, _check_cut(log, point, cut, after) if point else ()),
         ],
         around="" if position == log.end else _name_neighbours(position, before, after),
         kept=describe_kept(log, cut),
     )
 
 
-def _check_cut(log: Log, point: Point, cut: int, after: Record | None) -> list[str]:
-    """Return a sentence for each corrupt chunk at a cut. ``after``: the first record at or after the point."""
+def _check_cut(log: Log, point: Point, cut: int, after: Record | None) -> list[Finding]:
+    """Return a finding for each corrupt chunk at a cut. ``after``: the first record at or after the point."""
     # The time of that record has decided the cut, and it can begin the next chunk.
     return chunk_checks.check_range(log, cut - 1, after.position + 1 if point.is_time and after else cut)
 
@@ -307,7 +290,7 @@ def _find_position(source: Source, point: Point) -> int:
             if source.kind == BACKUP:
                 faults += chunk_checks.check_last_of_backup(log, position)
             if faults:
-                raise FormatError(f"{faults[0]}, and their times are out of order") from None
+                raise FormatError(f"{format_finding(faults[0])}, and their times are out of order") from None
         raise
 
 
