@@ -51,19 +51,27 @@ WINDOW_BYTES = 16 * 1024 * 1024  # a long read proceeds in steps of this size
 _T = t.TypeVar("_T")
 
 
+class Extent(t.NamedTuple):
+    """Where a record lies and when it was written, without its bytes."""
+
+    position: int
+    end: int
+    time: int
+
+
 @dataclass
 class Cache:
     """What the logs of one host have in common: backups share most of their chunks as hard links.
 
     With a shared cache, the path of a chunk can be that of its link in another log. ``chunks``: by device, inode and
     name. ``points``: the scavenge point that ends a chunk. ``deleted``: results of searches for a soft delete.
-    ``record_ends``: the position at which the last record of a complete chunk ends.
+    ``before_epochs``: the record before an epoch, by its chunk and the position of the epoch.
     """
 
     chunks: ChunkCache = field(default_factory=dict)
     previous_epochs: dict[Epoch, Epoch] = field(default_factory=dict)
     points: dict[Chunk, Record | None] = field(default_factory=dict)
-    record_ends: dict[Chunk, int] = field(default_factory=dict)
+    before_epochs: dict[tuple[Chunk, int], Extent] = field(default_factory=dict)
     checksums: dict[str, bool] = field(default_factory=dict)
     deleted: dict[t.Hashable, bool] = field(default_factory=dict)
 
@@ -93,15 +101,17 @@ class Log:
         self.truncate = kept if kept < writer else None
         self.written = self.end = max(0, writer if past_truncation else kept)
         self.chunks: list[Chunk] = []
+        self._ends: list[int] = []
         try:
-            found = DataDirectory(directory).follow_log(self.end, Gaps.AT_START, self.cache.chunks)
-            self.chunks.extend(map(require_readable, found))  # after an error, the chunks before it are in the list
+            for chunk in DataDirectory(directory).follow_log(self.end, Gaps.AT_START, self.cache.chunks):
+                # This runs for each chunk of each backup, so it calls neither a function nor the property end.
+                self.chunks.append(require_readable(chunk) if chunk.fault else chunk)
+                self._ends.append((chunk.last + 1) * chunk.chunk_size)
         except FormatError as error:
             if not (salvage and self.chunks):
                 raise
             self._end_before_corruption(self.chunks[-1].end, error)
         self.start = self.chunks[0].start if self.chunks else self.end
-        self._ends = [chunk.end for chunk in self.chunks]
         if salvage:
             self.read_intact(lambda: (self.last, self.epochs))
 
@@ -214,20 +224,28 @@ class Log:
         """Return the last record before a position."""
         return next(self.walk_back(position), None)
 
+    def find_before_epoch(self, epoch: Epoch) -> Extent | None:
+        """Return the last record before an epoch, which is read once for all logs that share its chunk."""
+        chunk = self.find_chunk(epoch.position - 1)
+        if chunk and (known := self.cache.before_epochs.get((chunk, epoch.position))):
+            return known
+        record = self.find_previous(epoch.position)
+        if record is None:
+            return None
+        extent = Extent(record.position, record.end, record.time)
+        if chunk and record.position >= chunk.start:  # else it is in another file, which the logs may not share
+            self.cache.before_epochs[chunk, epoch.position] = extent
+        return extent
+
     def find_gap_before(self, epoch: Epoch) -> int | None:
         """If an epoch begins a chunk, return where the records before it end; else, or if they are corrupt, None."""
-        chunk = self.find_chunk(epoch.position - 1)
-        if chunk is None or chunk.end != epoch.position:
+        if epoch.position % self.chunks[0].chunk_size:
             return None
-        if chunk in self.cache.record_ends:
-            return self.cache.record_ends[chunk]
         try:
-            last = self.find_previous(epoch.position)
+            before = self.find_before_epoch(epoch)
         except FormatError:
             return None  # a corrupt chunk must not keep a log from being described
-        if last and last.position >= chunk.start:  # else a scavenge has emptied the chunk
-            self.cache.record_ends[chunk] = last.end
-        return last.end if last else None
+        return before.end if before else None
 
     def find_streams(self, text: bytes, start: int, end: int) -> t.Iterator[Record]:
         """Yield the records between two positions with ``text`` in their stream's name, much faster than a walk."""

@@ -44,11 +44,10 @@ def find_crossing(log: Log, time: int) -> Crossing:
     A time comes from the clock of a leader, so it can step back, mostly at an election. Such a step is noticed at each
     epoch, between the samples, and near the place that is found.
     """
-    elections = [epoch.position for epoch in log.epochs]
     samples = {epoch.position: epoch.time for epoch in log.epochs}
-    for position in (*elections, log.end):
-        if record := log.find_previous(position):
-            samples[record.position] = record.time
+    for before in (*map(log.find_before_epoch, log.epochs), log.find_previous(log.end)):
+        if before:
+            samples[before.position] = before.time
     # Each round has finer steps, between the samples of the round before.
     step, largest = log.end, log.last.length if log.last else 0
     while step > max(STEP_BYTES, 2 * largest):
