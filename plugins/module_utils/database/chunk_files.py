@@ -8,6 +8,7 @@ is reported in ``Chunk.fault``, and the caller decides whether to refuse. ``log/
 
 from __future__ import annotations
 
+import functools
 import os
 import re
 import struct
@@ -20,7 +21,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.link
 
 # VersionedPatternFileNamingStrategy.cs: the number of the chunk, and how often it was written again by scavenges.
 CHUNK = re.compile(r"chunk-(\d{6})\.(\d{6})")
-_NUMBER = slice(6, 12)  # in such a name
 GUID = slice(18, 34)  # in the header
 FOOTER_BYTES, MD5_BYTES = 128, 16
 ALIGNMENT = 4096  # of the size of a file, from version 3 of a chunk on
@@ -165,7 +165,7 @@ class Chunk(t.NamedTuple):
 
 def parse_number(name: str) -> int:
     """Return the chunk number in a file name that matches CHUNK."""
-    return int(name[_NUMBER])
+    return int(name[6:12])
 
 
 def format_name(number: int) -> str:
@@ -175,7 +175,13 @@ def format_name(number: int) -> str:
 
 def select_newest(names: t.Iterable[str]) -> dict[int, str]:
     """Map each chunk number, in ascending order, to the file name with its highest version, which the server uses."""
-    return {int(name[_NUMBER]): name for name in sorted(filter(CHUNK.fullmatch, names))}
+    return {number: name for name in sorted(names) if (number := _find_number(name)) is not None}
+
+
+@functools.cache  # the backups of a host repeat the same thousands of names
+def _find_number(name: str) -> int | None:
+    """Return the chunk number in a file name; None if it is not the name of a chunk."""
+    return parse_number(name) if CHUNK.fullmatch(name) else None
 
 
 def parse_header(head: bytes) -> Header:

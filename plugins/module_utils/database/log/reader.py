@@ -101,17 +101,15 @@ class Log:
         self.truncate = kept if kept < writer else None
         self.written = self.end = max(0, writer if past_truncation else kept)
         self.chunks: list[Chunk] = []
-        self._ends: list[int] = []
         try:
-            for chunk in DataDirectory(directory).follow_log(self.end, Gaps.AT_START, self.cache.chunks):
-                # This runs for each chunk of each backup, so it calls neither a function nor the property end.
-                self.chunks.append(require_readable(chunk) if chunk.fault else chunk)
-                self._ends.append((chunk.last + 1) * chunk.chunk_size)
+            found = DataDirectory(directory).follow_log(self.end, Gaps.AT_START, self.cache.chunks)
+            self.chunks.extend(map(require_readable, found))  # after an error, the chunks before it are in the list
         except FormatError as error:
             if not (salvage and self.chunks):
                 raise
             self._end_before_corruption(self.chunks[-1].end, error)
         self.start = self.chunks[0].start if self.chunks else self.end
+        self._ends = [(chunk.last + 1) * chunk.chunk_size for chunk in self.chunks]  # the property end is slow
         if salvage:
             self.read_intact(lambda: (self.last, self.epochs))
 
