@@ -149,7 +149,7 @@ class RestoreCoordinator:
         run, request = self._run, self._request
         planner.check_request(request, self._observations.read_gossip())
         if having := list(run.read_staged_clone()):
-            backup = {"name": request.clone_copy, "machines": having, "is_away": False, "problems": []}
+            backup: Result = {"name": request.clone_copy, "machines": having, "is_away": False, "problems": []}
         else:
             backup = self._find_backup(request.clone_copy or request.backup)
         named = self._read_named_backup() if request.clone_copy else backup["name"]
