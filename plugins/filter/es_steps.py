@@ -17,10 +17,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.a
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.changes import check_pending_changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.keeping import check_fence
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import scaling
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import conversion, scaling
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
     report_corrupt_leader,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import is_other_run_here
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -65,6 +67,9 @@ _value:
       only with the name of the cluster.
     - C(plan) and C(after), the plans of the nodes that run before and after the step; C(left), the hosts that leave
       and no longer run a node.
+    - C(converts), whether it is a step between a single node and a cluster. Then C(action) names a task file
+      C(convert_*.yml), C(others) has the other hosts of the step, and C(history) is that of the single node.
+    - C(awaits_leader), whether the nodes of C(after) elect a leader after the step.
     - C(outdated), the hosts that a half-done upgrade has not reached, and C(advice), lines on how to finish it.
   type: dict
 """
@@ -79,9 +84,15 @@ def es_steps(
     if fenced:
         return {"problems": [problem.facts() for problem in fenced], "way": []}
     nodes = identity.index_seen_nodes(looks)
-    problems = [
-        problem.facts() for problem in scaling.check_scaling(plan, gossip, nodes, lost=lost, confirmed=stop_cluster)
-    ]
+    logs = {host: hostvars[host].get("scaling_seen", {}).get("log", {}) for host in looks}
+    described = conversion.describe_nodes(plan, looks, logs)
+    way = conversion.find_way(plan, gossip, described, has_lost=bool(lost))
+    if way.steps or way.problem:
+        refusals = holds.find_holds(nodes, operation=conversion.PLAYBOOK, is_running=is_other_run_here)
+        refusals = refusals or conversion.check_way(plan, gossip, way, lost=lost, confirmed=stop_cluster)
+    else:
+        refusals = scaling.check_scaling(plan, gossip, nodes, lost=lost, confirmed=stop_cluster)
+    problems = [problem.facts() for problem in refusals]
     staying = {host: look for host, look in looks.items() if not plan["hosts"][host]["leaving"]}
     outdated = scaling.list_outdated_machines(plan, gossip, nodes) if lost else []
     found = all_machines.check_all_machines(gossip, plan, staying, sizes_change=True)
@@ -95,7 +106,13 @@ def es_steps(
         return {"problems": problems, "way": []}
     finish = Remedy("To finish the upgrade", Playbook("rolling_upgrade", {"upgrade_accept": plan["version"]}))
     advice = [str(finish)] if outdated else []
-    return {"problems": [], "outdated": outdated, "advice": advice, **scaling.plan_next_step(plan, gossip, nodes)}
+    step = conversion.describe_next_step(plan, described, way.steps) if way.steps else None
+    return {
+        "problems": [],
+        "outdated": outdated,
+        "advice": advice,
+        **(step or scaling.plan_next_step(plan, gossip, nodes)),
+    }
 
 
 class FilterModule:

@@ -114,6 +114,7 @@ class ModernNode(Node):
         self._resigns_in_vain = os.environ.get(RETURNING)
         self._gossips: dict[Endpoint, Peer] = {}
         self._elected = ""
+        self._yields_to: Member | None = None  # the leader of a cluster that this single node has heard of
         self._led_at = float("-inf")
         self._began = asyncio.get_running_loop().time()
         super().__init__(options, nameservers, log)
@@ -163,6 +164,8 @@ class ModernNode(Node):
         raft = self.raft
         if self._stopping:
             return "ShuttingDown"
+        if self._yields_to:
+            return "PreReplica"
         if raft.role is Role.LEADER:
             return "ResigningLeader" if self._resigning else "Leader" if raft.is_established else "PreLeader"
         if raft.is_replica:
@@ -198,7 +201,11 @@ class ModernNode(Node):
 
     @property
     def leads(self) -> bool:
-        return super().leads and not self._resigning
+        return super().leads and not self._resigning and not self._yields_to
+
+    @property
+    def master(self) -> Member | None:
+        return self._yields_to or super().master
 
     def _addresses(self) -> dict[str, t.Any]:
         named = self.named
@@ -392,7 +399,13 @@ class ModernNode(Node):
         for line in lines:
             self.log(line, DEBUG, source="GossipServiceBase")
         nodes = [each for each in self.membership.members.values() if not each.is_unresolved_seed]
-        names = [str(each.key) for each in nodes if each.key != self.membership.own.key]
+        others = [each for each in nodes if each.key != self.membership.own.key]
+        if not self.is_cluster:  # no node can follow it, but it gives way to another leader until its restart
+            leaders = (each for each in others if each.is_alive and each.state == "Leader")
+            self._yields_to = next(leaders, self._yields_to)
+            self._note_state()
+            return
+        names = [str(each.key) for each in others]
         self.raft.replicas = frozenset(str(each.key) for each in nodes if each.is_read_only_replica)
         self._drive(lambda: self.raft.discovered(self._loop.time(), names))
 

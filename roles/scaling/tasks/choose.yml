@@ -6,6 +6,15 @@
     name: eventstore.cluster.preflight
     tasks_from: look.yml
 
+- name: Read the log of each node, on the way between a single node and a cluster
+  eventstore.cluster.es_promotion:
+    state: seen
+  register: scaling_seen
+  when:
+    - preflight_plan.hosts[inventory_hostname].platform == 'linux'
+    - preflight_plan.hosts[inventory_hostname].nodes | length == 1
+    - preflight_plan.cluster_size == 1 or 1 in __scaling_sizes
+
 - name: Query every node
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster | combine({'cluster_size': none}) }}" # the nodes run with another one

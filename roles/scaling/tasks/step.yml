@@ -18,7 +18,17 @@
 - name: Start, restart or remove a node, or make another one the leader
   ansible.builtin.include_tasks:
     file: "{{ 'hand_over.yml' if scaling_step.action == 'hand-over' else 'node.yml' }}"
-  when: inventory_hostname == scaling_step.host
+  when: inventory_hostname == scaling_step.host and not scaling_step.converts
+
+- name: Take a step between a single node and a cluster
+  ansible.builtin.include_tasks: "convert_{{ scaling_step.action }}.yml"
+  vars:
+    preflight_plan: "{{ scaling_step.plan }}"
+    services_hold: scale
+    services_hold_arguments:
+      stop_cluster: "{{ preflight_plan.cluster_name }}"
+      lost: "{{ scaling_lost }}"
+  when: scaling_step.converts
 
 - name: Wait until all running nodes follow one leader
   ansible.builtin.include_role:
@@ -30,6 +40,7 @@
     quorum_settle: 5
     quorum_timeout: 300 # and as long as a new node copies data
     quorum_show: false
+  when: scaling_step.awaits_leader
   run_once: true
 
 - name: Choose the next step

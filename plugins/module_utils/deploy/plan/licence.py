@@ -15,10 +15,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, Settings, build_settings
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import ServicePlan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, ServicePlan
 
 SET_KEY = "Set LicenseKey in the section Licensing of eventstore_database_options, even if a JSON file has it too"
 LAST_WITHOUT = "26.0 (long-term) and 26.1 are the last series that run as a cluster without a licence"
+SCALE_DOWN = (
+    "A single node needs no licence. To keep only one, set eventstore_leaving: true for the other hosts, and run "
+    "playbook scale before the upgrade"
+)
 
 
 def read_planned_settings(version: str, node: ServicePlan) -> Settings:
@@ -44,8 +48,22 @@ def shuts_down(version: str, node: ServicePlan) -> bool:
     return needs_key and not has_key(read_planned_settings(version, node))
 
 
+def lacks_key(plan: Plan, version: str) -> bool:
+    """Tell whether a planned node would shut down with this version."""
+    return any(shuts_down(version, node) for machine in plan["hosts"].values() for node in machine["nodes"])
+
+
 def _is_in_cluster(node: ServicePlan) -> bool:
     return str(node["options"].get("ClusterSize") or 1) != "1"
 
 
-__all__ = ["LAST_WITHOUT", "SET_KEY", "has_key", "has_plugins", "read_planned_settings", "shuts_down"]
+__all__ = [
+    "LAST_WITHOUT",
+    "SCALE_DOWN",
+    "SET_KEY",
+    "has_key",
+    "has_plugins",
+    "lacks_key",
+    "read_planned_settings",
+    "shuts_down",
+]

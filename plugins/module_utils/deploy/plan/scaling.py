@@ -103,8 +103,8 @@ def check_size_change(voters: t.Sequence[Voter]) -> Problem | None:
     if min(sizes) == 1 < max(sizes):
         return Problem(
             "single-node",
-            "a single node cannot become a cluster, or a cluster a single node, while writes go on: the first node "
-            "with the other ClusterSize would have no leader with data next to it",
+            f"the ClusterSize would change between 1 and {max(sizes)}, but a single node can only become a cluster of "
+            "three or come from one, from 20.6 on, on Linux, with one node on each host",
             "Make a backup, stop all nodes, and restore the backup on each planned host",
         )
     if max(sizes) - min(sizes) > HOP:
@@ -336,10 +336,8 @@ def check_successors(plan: Plan, gossip: GossipFacts, nodes: t.Mapping[str, t.An
     return _check_dead_nodes(plan, gossip, new, [*sizes, *(plan["cluster_size"] for _name in new)])
 
 
-def _check_lost_nodes(
-    plan: Plan, gossip: GossipFacts, way: t.Sequence[Step], lost: t.Sequence[str]
-) -> t.Iterator[Problem]:
-    """Refuse a node that was declared lost and is alive, and a start next to dead nodes that may return."""
+def check_lost_are_dead(plan: Plan, gossip: GossipFacts, lost: t.Sequence[str]) -> t.Iterator[Problem]:
+    """Refuse a node that was declared lost and is alive."""
     alive = [
         member["address"] for member in gossip["members"] if member["is_alive"] and member["host"] in list_lost(plan)
     ]
@@ -347,6 +345,13 @@ def _check_lost_nodes(
         text = f"the node at {address} was declared lost, but the others see it alive"
         again = Remedy("Switch its host off, or disable its service, and then", Again())
         yield Problem("lost-node-runs", text, "", remedies=[again])
+
+
+def _check_lost_nodes(
+    plan: Plan, gossip: GossipFacts, way: t.Sequence[Step], lost: t.Sequence[str]
+) -> t.Iterator[Problem]:
+    """Refuse a node that was declared lost and is alive, and a start next to dead nodes that may return."""
+    yield from check_lost_are_dead(plan, gossip, lost)
     if way and way[0].action == START and not _takes_own_place(gossip, way[0].names[0], lost):
         sizes = [voter.size for voter in way[0].after if voter.size]
         yield from _check_dead_nodes(plan, gossip, way[0].names, sizes, lost)
@@ -405,6 +410,8 @@ def plan_next_step(plan: Plan, gossip: GossipFacts, nodes: Nodes) -> dict[str, t
     joins_with_election = bool(starts) and server_traits.traits(plan["version"]).managers
     return {
         "action": first.action,
+        "converts": False,
+        "awaits_leader": True,
         "host": host,
         "services": _list_services(plan, host, node),
         "way": [_describe_step(step, plan["cluster_size"]) for step in steps],
@@ -487,6 +494,7 @@ def _reduce_to_running(plan: Plan, running: t.Container[str], voters: t.Sequence
 
 __all__ = [
     "Voter",
+    "check_lost_are_dead",
     "check_scaling",
     "check_size_change",
     "check_successors",

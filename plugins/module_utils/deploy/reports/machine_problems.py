@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.checks import check_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import is_half_upgraded
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.keeping import check_fence
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import in_use, scaling
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import conversion, in_use, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import (
     check_new_deployment,
 )
@@ -41,12 +41,15 @@ def find_machine_problems(
     refused = check_new_deployment(plan, gossip, looks, accepted)
     if refused:  # the other problems were found for another version
         return [refused.facts()]
+    nodes, is_new = identity.index_seen_nodes(looks), new_cluster == plan["cluster_name"]
+    converts = None if is_new else conversion.check_no_conversion(plan, nodes, writes_files=not only_version)
+    if converts:  # the advice for empty nodes would lose the data
+        return [converts.facts()]
     found = all_machines.check_all_machines(
         gossip, plan, looks, last_version=str(last_version), other_version=other_version, only_version=only_version
     )
     if playbook in ("start", "recover") and is_half_upgraded(plan, looks):  # each node starts in its last version
         found = [problem for problem in found if problem["code"] != OTHER_VERSION]
-    nodes, is_new = identity.index_seen_nodes(looks), new_cluster == plan["cluster_name"]
     starts = any(not node["running"] for node in nodes.values()) and not is_new
     more = [summary.report_two_databases(nodes, plan) if starts else None]
     if not only_version:  # else nothing is written, and the playbook starts the nodes in its own order

@@ -176,6 +176,8 @@ def _format_head(
         yield from _wrap(f"{route.target} is not a long-term support release; {supported_longer} is")
     if plan["cluster_size"] > 1 and server_traits.has(str(route.target), "26.0.0"):
         yield from _wrap(licence.LAST_WITHOUT)
+        if licence.lacks_key(plan, str(route.target)):
+            yield from _wrap(licence.SCALE_DOWN)
     if route.interrupted:
         yield "An upgrade was interrupted; hop 1 finishes it"
     if not is_as_healthy_as_planned(gossip, plan):

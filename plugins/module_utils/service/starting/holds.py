@@ -33,7 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.note
 HOLD_SUFFIX, RESTORE_SUFFIX = ".hold", ".restore"
 HELD, HOLD_LOST, RESTORE_UNFINISHED = "held", "hold-lost", "restore-unfinished"
 UNKNOWN = "unknown"  # each field of a damaged hold
-FULL_STOP, PROMOTE = "full_stop_upgrade", "promote"
+FULL_STOP, PROMOTE, SCALE = "full_stop_upgrade", "promote", "scale"
 # Releases that sync the removal of CONFIG.restore end it with an empty line, which earlier ones ignore.
 _RESTORE_END = "\n\n"
 
@@ -56,8 +56,11 @@ class Hold(t.NamedTuple):
 
     @property
     def may_be_released(self) -> bool:
-        """False in a promotion that has stopped all nodes: started in another order, they lose events (measured)."""
-        return not (self.operation == PROMOTE and self.arguments.get("stop_cluster"))
+        """False in a promotion that has stopped all nodes: started in another order, they lose events (measured).
+
+        Also False on the way to a single node, next to which the others would elect a second leader.
+        """
+        return self.operation != SCALE and not (self.operation == PROMOTE and self.arguments.get("stop_cluster"))
 
     def __str__(self) -> str:
         if self.operation == UNKNOWN:
@@ -174,7 +177,7 @@ def explain(hold: Hold, node: str = "", machine: str = "") -> Problem:
     """Say who holds a node, where no other node is known."""
     machine = machine or "".join(hold.owner.split(":", 2)[2:]) or "<host>"
     release = Remedy("To abandon it", Playbook("start", {"release_hold": machine}))
-    return _report_hold(hold, node, _advise_to_abandon(hold, {}) if hold.operation == PROMOTE else [release])
+    return _report_hold(hold, node, _advise_to_abandon(hold, {}) if hold.operation in (PROMOTE, SCALE) else [release])
 
 
 def find_holds(
@@ -248,6 +251,8 @@ def _repeat(hold: Hold) -> Playbook:
 
 def _advise_to_abandon(hold: Hold, nodes: Seen) -> list[Remedy]:
     """Return the command that starts the cluster as it was before the operation; nothing if there is none."""
+    if hold.operation == SCALE:
+        return [Remedy("To abandon it, unless data were set aside, remove eventstore_leaving, and then", _repeat(hold))]
     if not hold.may_be_released:
         again = Playbook(PROMOTE, {"stop_cluster": hold.arguments["stop_cluster"]})
         return [Remedy("To abandon a promotion when the former voters answer, set the roles back, and then", again)]

@@ -1,0 +1,388 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Choose the next step that turns a single node into a cluster of three, or back, from the state of the hosts.
+
+A node with ClusterSize 1 cannot be followed, so each way restarts it once. Both orders were measured on 24.10.14 and
+26.1.0. Two new nodes that started before the old one elected a leader, and the old one cut its log to nothing. Two
+removed nodes that started again elected a leader too, and the single node sent its clients to them. Therefore:
+
+* The third node gets no configuration until the first two have a leader. ``scaling`` then starts it like any new node.
+* The last node gets ClusterSize 1 only when the others have no data, no service and no configuration.
+"""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import dataclass
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
+    Plan,
+    PlannedEndpoint,
+    list_voting_nodes,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import ANY_HISTORY
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, scaling
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import Looks
+
+Log = t.Mapping[str, t.Any]  # as es_promotion describes it
+PLAYBOOK, CLUSTER_SIZE = "scale", 3
+SEED, JOIN, ENLARGE = "seed", "join", "enlarge"
+HAND_OVER, HALT, ISOLATE = "hand-over", "halt", "isolate"
+REVIVE = "revive"
+_UNCHANGED = "Nothing was changed"
+
+
+@dataclass(frozen=True)
+class Node:
+    """The node of one host. ``size``: the ClusterSize of its process, else of its file; 0 if it has no file.
+
+    ``has_data`` is None if the data that it had are gone. ``log`` is empty if it could not be read.
+    """
+
+    host: str
+    log: Log
+    size: int = 0
+    votes: bool = True
+    leaves: bool = False
+    runs: bool = False
+    starts_at_boot: bool = False
+    is_held: bool = False
+    has_data: bool | None = False
+    is_corrupt: bool = False
+
+
+class Step(t.NamedTuple):
+    """An action for the node of ``host``. ``others``: the other hosts that it concerns, in their order."""
+
+    action: str
+    line: str
+    host: str
+    others: t.Sequence[str] = ()
+
+
+class Way(t.NamedTuple):
+    """The remaining steps of a conversion, or the reason against the next one. Both are empty if none is needed."""
+
+    steps: t.Sequence[Step] = ()
+    problem: Problem | None = None
+
+
+def describe_nodes(plan: Plan, looks: Looks, logs: t.Mapping[str, Log]) -> list[Node]:
+    """Describe the node of each host; none if the cluster cannot be converted, or a host was left out."""
+    machines = plan["hosts"]
+    is_simple = all(machine["platform"] == "linux" and len(machine["nodes"]) == 1 for machine in machines.values())
+    if not is_simple or server_traits.traits(plan["version"]).managers or machines.keys() - {*looks, *list_lost(plan)}:
+        return []
+    nodes = []
+    for host, look in looks.items():
+        for planned, seen in zip(machines[host]["nodes"], look.get("nodes", ())):
+            deployed = look.get("deployed", {}).get("nodes", ())
+            nodes.append(
+                Node(
+                    host,
+                    logs.get(host, {}),
+                    size=seen["cluster_size"] or 0,
+                    votes=planned["role"] == "voting",
+                    leaves=machines[host]["leaving"],
+                    runs=seen["running"],
+                    starts_at_boot=any(node["is_ours"] and node["starts_at_boot"] for node in deployed),
+                    is_held=seen.get("hold", {}).get("operation") == PLAYBOOK,
+                    has_data=seen.get("has_data"),
+                    is_corrupt=last_verification.has_corrupt_log(seen),
+                )
+            )
+    return nodes
+
+
+def find_way(plan: Plan, gossip: GossipFacts, nodes: t.Sequence[Node], *, has_lost: bool = False) -> Way:
+    """Return what is left of a conversion. ``has_lost``: the operator has declared a node lost."""
+    staying = [node for node in nodes if node.votes and not node.leaves]
+    if plan["cluster_size"] == 1 and staying:
+        return _shrink(gossip, staying[0], [node for node in nodes if node.leaves], has_lost=has_lost)
+    if plan["cluster_size"] != CLUSTER_SIZE or len(staying) != CLUSTER_SIZE:
+        return Way()
+    singles = [node for node in staying if node.size == 1]
+    if singles:
+        return _grow(plan, gossip, singles[0], [node for node in nodes if node is not singles[0]])
+    return Way() if has_lost else _resume(gossip, staying)
+
+
+def is_copy(log: Log, original: Log) -> bool:
+    """Tell whether a log is known to be a copy of the beginning of another, so that it cannot win against it."""
+    if not log or not original or log["end"] > original["end"]:
+        return False
+    if log["kept"] and original["kept"]:
+        epochs = log["kept"]["epochs"]
+        return max(epochs, key=epochs.get) in original["kept"]["epochs"]
+    return all(log[key] == original[key] for key in ("epoch", "database"))  # the chunks are encrypted
+
+
+# -- from one node to three --------------------------------------------------------------------------------------------
+
+
+def _grow(plan: Plan, gossip: GossipFacts, first: Node, new: t.Sequence[Node]) -> Way:
+    """Return the steps until the single node ``first`` and one of the new ones have a leader."""
+    voters = [node for node in new if node.votes and not node.leaves]
+    second = max(voters, key=lambda node: (node.runs, node.starts_at_boot, bool(node.has_data)))
+    problem = _check_source(first) or _check_new_nodes(first, second, new) or _check_served_certificates(plan, gossip)
+    if problem:
+        return Way(problem=problem)
+    steps = []
+    if not first.runs:
+        steps.append(Step(REVIVE, f"start {first.host} as a single node", first.host))
+    if not second.has_data:
+        line = f"copy a backup of {first.host} to {second.host}: writes go on"
+        steps.append(Step(SEED, line, second.host, [first.host]))
+    if not second.runs:
+        line = f"start {second.host}, which waits for {first.host}: writes go on"
+        steps.append(Step(JOIN, line, second.host, [first.host]))
+    line = f"restart {first.host} with ClusterSize {CLUSTER_SIZE}: writes stop until the node is back"
+    return Way([*steps, Step(ENLARGE, line, first.host, [second.host])])
+
+
+def _check_source(node: Node) -> Problem | None:
+    """Refuse to go on with only a log that is missing, unreadable or corrupt."""
+    if node.is_corrupt or node.log.get("corruption"):
+        repair = Remedy("To repair it, with the inventory as it was", Playbook("repair", limit=[node.host]))
+        return Problem("data-damaged", "the log that is to be kept is corrupt", _UNCHANGED, node.host, [repair])
+    if not node.has_data or not node.log:
+        hint = f"{_UNCHANGED}. Keep a host whose node has the data. If its disk is not mounted, mount it"
+        return Problem("data-missing", "the log that is to be kept is missing or cannot be read", hint, node.host)
+    return None
+
+
+def _check_new_nodes(first: Node, second: Node, new: t.Sequence[Node]) -> Problem | None:
+    """Refuse new nodes that could elect a leader without the log of the single node."""
+    for node in new:
+        may_start = node.runs or node.starts_at_boot
+        if node.has_data and not is_copy(node.log, first.log):
+            fault = f"has data that are not a copy of those of {first.host}"
+        elif may_start and (node is not second or node.size != CLUSTER_SIZE or not node.has_data):
+            fault = "has a node that runs, or starts at the next boot"
+        else:
+            continue
+        hint = f"{_UNCHANGED}. Remove its service, and move its data to another directory"
+        remove = Remedy("To remove the service", Playbook("remove", {"eventstore_leaving": "false"}, [node.host]))
+        text = f"the new host {fault}: it could win an election, and {first.host} would delete its events"
+        return Problem("scale-not-new", text, hint, node.host, [remove])
+    return None
+
+
+def _check_served_certificates(plan: Plan, gossip: GossipFacts) -> Problem | None:
+    """Refuse the operator's own certificates if only a single node accepts them. Role certificates checks the rest."""
+    version, served = plan["version"], {}
+    for view in gossip["views"]:
+        host = view["name"].partition("/")[0]
+        if view["certificate"] and not plan["hosts"][host]["certificates"]:
+            served[host] = view["certificate"]
+    names = {host: checks.read_subject_name(certificate["subject"]) for host, certificate in served.items()}
+    for host, certificate in served.items():
+        (node,) = plan["hosts"][host]["nodes"]
+        server_only = bool(licence.read_planned_settings(version, node).is_on(checks.SERVER_ONLY))
+        missing = checks.find_missing_usages(certificate["usages"], server_only=server_only)
+        if missing and server_traits.traits(version).key_usages:
+            text = f"other nodes would not accept its certificate, which is not valid for {' and '.join(missing)}"
+            return Problem(checks.DENIED, text, checks.advise_on_usages(version, missing), host)
+        reserved = str(node["options"].get("CertificateReservedNodeCommonName") or "")
+        for other, name in names.items():
+            if problem := checks.check_peer_name(version, name, names[host], reserved, host):
+                return Problem(problem.code, problem.text, problem.hint, other)
+    return None
+
+
+def _resume(gossip: GossipFacts, voters: t.Sequence[Node]) -> Way:
+    """Start the nodes if a run has ended before the first election, or the operator abandons the way to one node."""
+    deployed = [node for node in voters if node.size]
+    full = [node for node in deployed if node.has_data and node.size == CLUSTER_SIZE]
+    is_abandoned = any(node.is_held for node in voters)
+    if is_abandoned and len(full) < 2:
+        text = "scaling down to one node cannot be abandoned: the data of the other nodes were set aside"
+        finish = Remedy("To finish it, set eventstore_leaving for the other hosts again, and then", Again())
+        return Way(problem=Problem("scale-unfinished", text, _UNCHANGED, remedies=[finish]))
+    if is_abandoned or (len(full) == len(deployed) == 2 and not gossip["master"]):
+        return Way([_revive(deployed)])
+    return Way()
+
+
+def _revive(nodes: t.Sequence[Node]) -> Step:
+    first, *others = (node.host for node in nodes)
+    return Step(REVIVE, f"start {', '.join([first, *others])}, and wait for a leader", first, others)
+
+
+# -- from three nodes to one -------------------------------------------------------------------------------------------
+
+
+def _shrink(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> Way:
+    """Return the steps until the node ``last`` runs alone."""
+    left = [node for node in leaving if node.size or node.runs]
+    if last.size == 1 and not left:
+        is_unfinished = last.is_held or (leaving and last.has_data and not last.runs)
+        return Way([_isolate(last, left)] if is_unfinished else [])
+    if last.size not in (1, CLUSTER_SIZE):
+        return Way()  # scaling refuses that
+    stopping = sorted(left, key=lambda node: (node.votes, node.runs)) + ([last] if last.size > 1 else [])
+    is_begun = any(node.is_held for node in stopping)
+    problem = _check_source(last) or _check_leaving(gossip, last, leaving, has_lost=has_lost)
+    if problem:
+        return Way(problem=problem)
+    if any(node.runs or not node.is_held for node in stopping):
+        return _halt(gossip, last, stopping, is_begun=is_begun)
+    ahead = [node.host for node in left if node.has_data and not is_copy(node.log, last.log)]
+    if ahead and last.size == 1:
+        text = f"{', '.join(ahead)} may have acknowledged events that the single node {last.host} lacks"
+        hint = "These nodes stay stopped. Export the events with playbook inspect, and move their data away"
+        return Way(problem=Problem("scale-not-new", text, hint))
+    if ahead:  # there was an election just before the stop
+        return Way([_revive([last, *(node for node in left if node.has_data)])])
+    return Way([_isolate(last, left)])
+
+
+def _check_leaving(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> Problem | None:
+    """Refuse unless the nodes that could elect another leader can be stopped, and their logs can be compared."""
+    strangers = [member["address"] for member in gossip["members"] if member["is_alive"] and not member["asked"]]
+    gone = [node for node in leaving if last.is_held and not node.size and node.log.get("aside")]
+    known = [node for node in leaving if node.votes and (node.size == CLUSTER_SIZE or node in gone)]
+    if strangers or (last.size > 1 and 1 + len(known) + has_lost < CLUSTER_SIZE):
+        return Problem(
+            "may-return",
+            f"{last.host} is one of {CLUSTER_SIZE} voting nodes, and {', '.join(strangers) or 'the others'} cannot be "
+            "stopped: two of them would elect a second leader (split brain)",
+            f"{_UNCHANGED}. Put their hosts into the inventory with eventstore_leaving: true. At most one may be lost",
+        )
+    for node in leaving:
+        is_unread = node.has_data is None or (node.has_data and not node.log)
+        if node.size and is_unread and not node.log.get("is_half_aside"):
+            hint = f"{_UNCHANGED}. If its disk is not mounted, mount it"
+            text = f"the log is missing or cannot be read, and may have events that {last.host} lacks"
+            return Problem("data-missing", text, hint, node.host)
+    return None
+
+
+def _halt(gossip: GossipFacts, last: Node, stopping: t.Sequence[Node], *, is_begun: bool) -> Way:
+    """Return the steps from the switchover on. The node that stays is the leader, and stops last."""
+    leader = gossip["master"]["host"] if gossip["master"] else ""
+    is_in_sync = any(member["in_sync"] and member["host"] == last.host for member in gossip["members"])
+    if last.size > 1 and not is_begun and not (leader and is_in_sync):
+        text = f"a cluster becomes a single node only while it has a leader, and {last.host} is in sync"
+        status = Playbook("status", {"eventstore_leaving": "false"})
+        remedy = Remedy("To see what to correct, and then continue", status, Again())
+        return Way(problem=Problem("not-healthy", text, "", remedies=[remedy]))
+    steps = []
+    if last.size > 1 and is_in_sync and leader not in ("", last.host):
+        steps.append(Step(HAND_OVER, f"make {last.host} leader: writes pause for an election", last.host))
+    hosts = [node.host for node in stopping]
+    writes = "writes stop until the node is back" if last.size > 1 else "writes go on"
+    steps.append(Step(HALT, f"stop {', then '.join(hosts)}: {writes}", last.host, hosts))
+    return Way([*steps, _isolate(last, [node for node in stopping if node is not last])])
+
+
+def _isolate(last: Node, left: t.Sequence[Node]) -> Step:
+    hosts = [node.host for node in left]
+    aside = f"check that {last.host} has all events, set aside the data of {', '.join(hosts)}, and " if left else ""
+    return Step(ISOLATE, f"{aside}run {last.host} with ClusterSize 1", last.host, hosts)
+
+
+# -- for other playbooks -----------------------------------------------------------------------------------------------
+
+
+def check_no_conversion(plan: Plan, nodes: t.Mapping[str, t.Any], *, writes_files: bool) -> Problem | None:
+    """Refuse to start or rewrite nodes if the inventory converts a single node, or a cluster into one.
+
+    ``nodes``: as es_preflight has seen them. ``sizes`` refuses new files for those that run.
+    """
+    sizes = {name: nodes[name]["cluster_size"] for name in list_voting_nodes(plan) if name in nodes}
+    is_single = plan["cluster_size"] == 1
+    changing = [
+        name
+        for name, size in sizes.items()
+        if size and (size == 1) != is_single and nodes[name].get("has_data") is not False
+    ]
+    may_outvote = not is_single and sum(bool(size and size > 1) for size in sizes.values()) > 1
+    is_rewritten = writes_files and not all(nodes[name]["running"] for name in changing)
+    if not changing or not (may_outvote or is_rewritten) or server_traits.traits(plan["version"]).managers:
+        return None
+    text = f"the plan has ClusterSize {plan['cluster_size']}, and {changing[0]} has {sizes[changing[0]]}"
+    remedies = [Remedy("To change the size of the cluster", Playbook(PLAYBOOK))]
+    if not is_single:
+        text += ": the new nodes could elect a leader, and it would delete its events to join them"
+        return Problem("cluster-size-changes", text, _UNCHANGED, remedies=remedies)
+    text += ": it may lack acknowledged events, and the other nodes could elect a second leader"
+    hint = f"{_UNCHANGED}. Keep the other hosts in the inventory, with eventstore_leaving: true"
+    alone = Again({"new_cluster": plan["cluster_name"]})
+    remedies.append(Remedy("If the other nodes can never start again", alone, discards="events that only they have"))
+    return Problem("cluster-size-changes", text, hint, remedies=remedies)
+
+
+# -- for the role ------------------------------------------------------------------------------------------------------
+
+
+def check_way(plan: Plan, gossip: GossipFacts, way: Way, *, lost: str, confirmed: str) -> list[Problem]:
+    """Return the reasons against the next step. ``confirmed``: the name of a cluster whose writes may stop."""
+    problems = [way.problem] if way.problem else [*scaling.check_lost_are_dead(plan, gossip, parse_hosts(lost))]
+    return problems or [*_check_confirmation(plan, way.steps, confirmed)]
+
+
+def _check_confirmation(plan: Plan, steps: t.Sequence[Step], confirmed: str) -> t.Iterator[Problem]:
+    lines = [step.line for step in steps if step.action in (ENLARGE, HALT)]
+    if lines and confirmed != plan["cluster_name"]:
+        remedy = Remedy("Choose a quiet time, and type its name", Again({"stop_cluster": plan["cluster_name"]}))
+        yield Problem("writes-stop", f"the cluster has to be restarted: {lines[0]}", _UNCHANGED, remedies=[remedy])
+
+
+def describe_next_step(plan: Plan, nodes: t.Sequence[Node], steps: t.Sequence[Step]) -> dict[str, t.Any]:
+    """Return the first of the steps for role scaling; filter es_steps documents the keys."""
+    step, by_host = steps[0], {node.host: node for node in nodes}
+    involved = [step.host, *step.others]
+    if step.action == HAND_OVER:
+        involved = [node.host for node in nodes if node.runs]
+    elif step.action == SEED:
+        involved = list(step.others)
+    elif step.action == ISOLATE:
+        involved = [step.host]
+    is_single = step.action in (SEED, ISOLATE) or (step.action == REVIVE and by_host[step.host].size == 1)
+    reduced = _reduce(plan, involved, 1 if is_single else CLUSTER_SIZE)
+    named = {host for each in steps for host in (each.host, *each.others)}
+    rest = [f"start {node.host}, which copies all data" for node in nodes if not (node.leaves or node.host in named)]
+    history = by_host[step.others[0]].log["history"] if step.action == JOIN else ANY_HISTORY
+    return {
+        "action": step.action,
+        "converts": step.action != HAND_OVER,
+        "host": step.host,
+        "others": list(step.others),
+        "history": history,
+        "way": [*(each.line for each in steps), *rest],
+        "hands_over": step.action == HAND_OVER,
+        "awaits_leader": step.action not in (SEED, JOIN, HALT),
+        "calm": 0,
+        "plan": reduced,
+        "after": _reduce(plan, involved, min(reduced["cluster_size"], len(involved))),
+        "left": [],
+    }
+
+
+def _reduce(plan: Plan, hosts: t.Container[str], size: int) -> Plan:
+    """Return the plan with the endpoints of only these hosts, as a cluster of this size."""
+    endpoints: list[PlannedEndpoint] = [endpoint for endpoint in plan["endpoints"] if endpoint["host"] in hosts]
+    made: Plan = {**plan, "endpoints": endpoints, "cluster_size": size}
+    return {**made, "cluster": {**plan["cluster"], "endpoints": endpoints, "cluster_size": size}}
+
+
+__all__ = [
+    "PLAYBOOK",
+    "Node",
+    "check_no_conversion",
+    "check_way",
+    "describe_next_step",
+    "describe_nodes",
+    "find_way",
+    "is_copy",
+]

@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A single node becomes a cluster of three, and another host the single node, while events are appended."""
+
+from __future__ import annotations
+
+import json
+import ssl
+import typing as t
+
+import pytest
+import yaml
+
+from tests.lab_site import Site, changed, curl, lose_power, wait_for
+from tests.watcher import Writer
+
+NET = "127.0.234"
+SCALE = ("playbooks/scale.yml", "-e", "stop_cluster=cluster1")
+
+
+@pytest.fixture
+def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
+    """A single node with TLS that runs on node1, and three hosts in the inventory."""
+    folder = tmp_path_factory.mktemp("convert")
+    made = Site(
+        folder,
+        NET,
+        family="24.10",
+        eventstore_database_options={"EnableAtomPubOverHttp": True},
+        eventstore_admin_password="changeit",
+        eventstore_backup_dir=f"{folder}/backups/{{{{ inventory_hostname }}}}",
+    )
+    try:
+        keep_only(made, "node1")
+        made.deploy()
+        keep_only(made, "node1", "node2", "node3")
+        yield made
+    finally:
+        made.remove()
+
+
+def keep_only(site: Site, *hosts: str) -> None:
+    for host in ("node1", "node2", "node3"):
+        site.set_host(host, eventstore_leaving=host not in hosts)
+
+
+def make_writer(site: Site) -> Writer:
+    trust = ssl.create_default_context(cafile=next((site.lab / "certificates/ca").glob("*.crt")))
+    return Writer(site.nodes, trust)
+
+
+def list_states(site: Site) -> list[str]:
+    answers = [curl(f"https://{node}/info", "--insecure") for node in site.nodes]
+    return [json.loads(body)["state"] if status == 200 else "" for status, body in answers]
+
+
+def read_sizes(site: Site) -> dict[str, int]:
+    files = site.lab.glob("node*/config/database.yaml")
+    return {path.parts[-3]: yaml.safe_load(path.read_text())["ClusterSize"] for path in files}
+
+
+def list_hosts_with_data(site: Site) -> list[str]:
+    return sorted(path.parts[-3] for path in site.lab.glob("node*/data/writer.chk"))
+
+
+def test_no_acknowledged_event_is_lost_either_way(site: Site) -> None:
+    with make_writer(site) as writer:
+        wait_for(lambda: writer.acknowledged, 30)
+        site.done(*SCALE)
+        assert sorted(list_states(site)) == ["follower", "follower", "leader"]
+        assert not list((site.folder / "backups").glob(".*"))
+        assert not list(site.lab.glob("node*/data/before-restore-*/writer.chk"))
+
+        last = list_states(site).index("follower")  # so it needs a switchover
+        host = f"node{last + 1}"
+        keep_only(site, host)
+        site.done(*SCALE)
+        before = len(writer.acknowledged)
+        wait_for(lambda: len(writer.acknowledged) > before, 30)
+    assert not writer.lost(site.nodes[last])
+    assert sorted(list_states(site)) == ["", "", "leader"]
+    assert (read_sizes(site), list_hosts_with_data(site)) == ({host: 1}, [host])
+    assert len(list(site.lab.glob("node*/data/before-restore-*/writer.chk"))) == 2
+    assert set(changed(site.play(*SCALE).stdout).values()) == {0}
+
+
+@pytest.mark.slow  # the decisions: test_conversion.py and test_sizes.py in tests/unit/module_utils/deploy/plan
+def test_a_dry_run_shows_the_steps_and_other_playbooks_point_to_scale(site: Site) -> None:
+    before = site.state()
+    said = site.done("playbooks/scale.yml", "--check")
+    assert "copy a backup of node1 to node2" in said
+    assert "start node3, which copies all data" in said
+    assert site.state() == before
+    assert "writes-stop" in site.refused("playbooks/scale.yml")
+    assert "eventstore.cluster.scale" in site.refused("playbooks/site.yml")
+    lose_power(site, "node1")
+    said = site.refused("playbooks/site.yml")
+    assert "eventstore.cluster.scale" in said
+    assert "new_cluster" not in said
+
+    site.settled(*SCALE)
+    keep_only(site, "node1")
+    before = site.state()
+    assert "set aside the data of node2, node3" in site.done("playbooks/scale.yml", "--check")
+    assert site.state() == before
+    assert "eventstore.cluster.scale" in site.refused("playbooks/site.yml")
+    lose_power(site, "node1")
+    assert "eventstore.cluster.scale" in site.refused("playbooks/site.yml")
+
+
+@pytest.mark.slow  # as above
+@pytest.mark.parametrize("loses_power", [False, True])
+def test_the_next_run_finishes_after_a_kill_at_each_change(site: Site, loses_power: bool) -> None:
+    with make_writer(site) as writer:
+        wait_for(lambda: writer.acknowledged, 30)
+        kill_at_each_change(site, loses_power=loses_power)
+        wait_for(lambda: sorted(list_states(site)) == ["follower", "follower", "leader"], 60)
+        keep_only(site, "node3")
+        kill_at_each_change(site, loses_power=loses_power)
+    assert not writer.lost(site.nodes[2])
+    assert (read_sizes(site), list_hosts_with_data(site)) == ({"node3": 1}, ["node3"])
+
+
+def kill_at_each_change(site: Site, *, loses_power: bool) -> None:
+    """Kill the play whenever it has changed a file of a node, and run it again, until one run ends by itself."""
+
+    def observe() -> object:
+        names = {path for path in site.lab.glob("node*/config/database.yaml*") if not path.name.endswith("~")}
+        return names, read_sizes(site), list_hosts_with_data(site)
+
+    for _run in range(40):
+        before = observe()
+        with site.start(*SCALE) as play:
+            wait_for(lambda play=play, before=before: play.poll() is not None or observe() != before, 600)
+            is_over = play.poll() is not None
+            play.kill()
+            printed = play.communicate()[0]
+        sizes = read_sizes(site)
+        assert 1 not in sizes.values() or len(sizes) < 3, "two nodes could elect a leader beside the single one"
+        if is_over and play.returncode == 0:
+            return
+        assert not is_over or "not-healthy" in printed, printed  # the killed run left a node that is not back yet
+        is_cluster = list(sizes.values()) == [3, 3, 3] and not list(site.lab.glob("node*/config/*.hold"))
+        if loses_power and not is_cluster:  # the lab starts no node after a boot
+            lose_power(site, "node1", "node2", "node3")
+    raise AssertionError(printed)
