@@ -29,6 +29,7 @@ PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
     "remove": restores.remove,
     "replace": services.replace,
     "scale": services.scale,
+    "convert": services.convert,
     "promote": sites.promote,
     "upgrade": services.upgrade,
     "abandon": losses.abandon_upgrade,

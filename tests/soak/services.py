@@ -10,9 +10,10 @@ from tests.soak.checks import settle
 from tests.soak.clients import DOWN
 from tests.soak.cluster import NAME, VERSIONS, WORK, Cluster
 from tests.soak.hosts import Host, install
-from tests.soak.invariants import Finding
+from tests.soak.invariants import Broken, Finding
 from tests.soak.operating import Work, carry_out
 from tests.soak.steps import MACHINES, Step
+from tests.soak.troubles import restart_machines
 
 STOP_CLUSTER = ("-e", f"stop_cluster={NAME}")
 
@@ -158,3 +159,22 @@ def scale(cluster: Cluster, step: Step) -> None:
             if units := Host(machine).shell("find /etc/systemd/system -name 'es-*' ! -type d"):
                 cluster.note([Finding("exit-code", f"scale ends with 0, and {machine} keeps {units}")])
             del cluster.members[machine]
+
+
+def convert(cluster: Cluster, step: Step) -> None:
+    """Shrink to a single node, cut the power of all hosts, and grow to three again. Both runs get the troubles."""
+    kept = cluster.find_host(step.on).name
+    step = step._replace(on="")  # the troubles hit the host of the task
+    others = tuple(host for host in MACHINES if host != kept)
+    if cluster.setup == "managers":
+        return  # the inventory cannot have a single node of these versions
+    for host in others:
+        cluster.members[host]["eventstore_leaving"] = True
+    carry_out(cluster, Work("scale", allow_outage(cluster), lambda host: not Host(host).find_node(), others), step)
+    restart_machines(cluster, cluster.hosts.values(), orderly=False)
+    cluster.await_events(2)
+    if returned := [host for host in others if Host(host).find_node()]:
+        raise Broken("hold", f"scale has removed the nodes of {', '.join(returned)}, and they run after a boot")
+    for host in others:
+        del cluster.members[host]["eventstore_leaving"]
+    carry_out(cluster, Work("scale", STOP_CLUSTER, lambda host: cluster.clients.ask_state(host) != DOWN), step)

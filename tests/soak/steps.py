@@ -48,6 +48,7 @@ KINDS = {
     "remove": Kind(2, 40, ("",), ("elsewhere",)),
     "replace": Kind(1, 22),
     "scale": Kind(1, 70),
+    "convert": Kind(1, 70),
     "promote": Kind(1, 90, ("planned", "lost", "return")),
     "upgrade": Kind(2, 13, ("", "full-stop")),
     "abandon": Kind(1, 0, ("", "stopped")),
