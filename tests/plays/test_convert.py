@@ -62,6 +62,7 @@ def list_hosts_with_data(site: Site) -> list[str]:
     return sorted(path.parts[-3] for path in site.lab.glob("node*/data/writer.chk"))
 
 
+@pytest.mark.slow  # the decisions: tests/unit/module_utils/deploy/plan/test_conversion.py
 def test_no_acknowledged_event_is_lost_either_way(site: Site) -> None:
     with make_writer(site) as writer:
         wait_for(lambda: writer.acknowledged, 30)
@@ -83,7 +84,7 @@ def test_no_acknowledged_event_is_lost_either_way(site: Site) -> None:
     assert set(changed(site.play(*SCALE).stdout).values()) == {0}
 
 
-@pytest.mark.slow  # the decisions: test_conversion.py and test_sizes.py in tests/unit/module_utils/deploy/plan
+@pytest.mark.slow  # as above
 def test_a_dry_run_shows_the_steps_and_other_playbooks_point_to_scale(site: Site) -> None:
     before = site.state()
     said = site.done("playbooks/scale.yml", "--check")

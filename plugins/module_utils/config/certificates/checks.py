@@ -215,7 +215,7 @@ def _check_start(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
             text = f"the node would not start: the {seen.certificate} is not yet valid"
             yield Problem(REFUSED, text, "Check the controller's clock, or reissue the certificate")
     is_read = node.reserved_name and not server_traits.traits(cluster.version).shared_name
-    if is_read and not _is_named(cluster, node.leaf.common_name, node.reserved_name):
+    if is_read and not _is_named(cluster.version, node.leaf.common_name, node.reserved_name):
         yield Problem(
             REFUSED,
             f"the node would not start: the common name of its certificate is {node.leaf.common_name}, and "
@@ -237,9 +237,9 @@ def _find_chain(cluster: Cluster, node: Node) -> list[Seen]:
     return chain
 
 
-def _is_named(cluster: Cluster, common_name: str, reserved: str) -> bool:
+def _is_named(version: str, common_name: str, reserved: str) -> bool:
     """Tell whether a node with this reserved name accepts a certificate with ``common_name`` as that of a node."""
-    is_literal = server_traits.traits(cluster.version).shared_name
+    is_literal = server_traits.traits(version).shared_name
     return common_name == reserved if is_literal else is_accepted(common_name, reserved)
 
 
@@ -321,16 +321,30 @@ def _check_common_name(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
     for other in cluster.nodes:
         if not other.bundle:
             continue
-        shared = COMMON_NAME if server_traits.traits(cluster.version).shared_name else other.leaf.common_name
-        reserved = other.reserved_name or shared
-        if not _is_named(cluster, node.leaf.common_name, reserved):
-            yield Problem(
-                DENIED,
-                f"{other.where} accepts only the common name {reserved} for a node, and this node's certificate has "
-                f"{node.leaf.common_name}",
-                _advise_on_common_names(cluster.version),
-            )
+        peer = Peer(other.where, other.leaf.common_name, other.reserved_name)
+        if problem := check_peer_name(cluster.version, node.leaf.common_name, peer):
+            yield problem
             return
+
+
+class Peer(t.NamedTuple):
+    """Another node: the common name of its certificate, and its CertificateReservedNodeCommonName if that is set."""
+
+    where: str
+    common_name: str
+    reserved_name: str
+
+
+def check_peer_name(version: str, common_name: str, peer: Peer) -> Problem | None:
+    """Return the problem if the peer does not accept a certificate with this common name as that of a node."""
+    reserved = peer.reserved_name or (COMMON_NAME if server_traits.traits(version).shared_name else peer.common_name)
+    if _is_named(version, common_name, reserved):
+        return None
+    text = (
+        f"{peer.where} accepts only the common name {reserved} for a node, and this node's certificate has "
+        f"{common_name}"
+    )
+    return Problem(DENIED, text, _advise_on_common_names(version))
 
 
 def _advise_on_common_names(version: str) -> str:
@@ -411,8 +425,10 @@ __all__ = [
     "WEAK_DIGESTS",
     "Cluster",
     "Node",
+    "Peer",
     "Seen",
     "advise_on_usages",
+    "check_peer_name",
     "find_certificate_problems",
     "find_key_fault",
     "find_missing_usages",

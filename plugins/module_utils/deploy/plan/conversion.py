@@ -24,17 +24,19 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     PlannedEndpoint,
     list_voting_nodes,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import ANY_HISTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import Looks
 
 Log = t.Mapping[str, t.Any]  # as es_promotion describes it
-PLAYBOOK, CLUSTER_SIZE = "scale", 3
+PLAYBOOK, CLUSTER_SIZE = holds.SCALE, 3
 SEED, JOIN, ENLARGE = "seed", "join", "enlarge"
 HAND_OVER, HALT, ISOLATE = "hand-over", "halt", "isolate"
 REVIVE = "revive"
@@ -78,13 +80,13 @@ class Way(t.NamedTuple):
 
 def describe_nodes(plan: Plan, looks: Looks, logs: t.Mapping[str, Log]) -> list[Node]:
     """Describe the node of each host; none if the cluster cannot be converted, or a host was left out."""
-    machines = plan["hosts"]
-    is_simple = all(machine["platform"] == "linux" and len(machine["nodes"]) == 1 for machine in machines.values())
-    if not is_simple or server_traits.traits(plan["version"]).managers or machines.keys() - {*looks, *list_lost(plan)}:
+    hosts = plan["hosts"]
+    is_simple = all(host["platform"] == "linux" and len(host["nodes"]) == 1 for host in hosts.values())
+    if not is_simple or server_traits.traits(plan["version"]).managers or hosts.keys() - {*looks, *list_lost(plan)}:
         return []
     nodes = []
     for host, look in looks.items():
-        for planned, seen in zip(machines[host]["nodes"], look.get("nodes", ())):
+        for planned, seen in zip(hosts[host]["nodes"], look.get("nodes", ())):
             deployed = look.get("deployed", {}).get("nodes", ())
             nodes.append(
                 Node(
@@ -92,7 +94,7 @@ def describe_nodes(plan: Plan, looks: Looks, logs: t.Mapping[str, Log]) -> list[
                     logs.get(host, {}),
                     size=seen["cluster_size"] or 0,
                     votes=planned["role"] == "voting",
-                    leaves=machines[host]["leaving"],
+                    leaves=hosts[host]["leaving"],
                     runs=seen["running"],
                     starts_at_boot=any(node["is_ours"] and node["starts_at_boot"] for node in deployed),
                     is_held=seen.get("hold", {}).get("operation") == PLAYBOOK,
@@ -184,19 +186,25 @@ def _check_served_certificates(plan: Plan, gossip: GossipFacts) -> Problem | Non
         host = view["name"].partition("/")[0]
         if view["certificate"] and not plan["hosts"][host]["certificates"]:
             served[host] = view["certificate"]
-    names = {host: checks.read_subject_name(certificate["subject"]) for host, certificate in served.items()}
+    names = {host: _read_common_name(certificate["subject"]) for host, certificate in served.items()}
     for host, certificate in served.items():
         (node,) = plan["hosts"][host]["nodes"]
-        server_only = bool(licence.read_planned_settings(version, node).is_on(checks.SERVER_ONLY))
+        settings = licence.read_planned_settings(version, node)
+        server_only = bool(settings.is_on(checks.SERVER_ONLY))
         missing = checks.find_missing_usages(certificate["usages"], server_only=server_only)
         if missing and server_traits.traits(version).key_usages:
             text = f"other nodes would not accept its certificate, which is not valid for {' and '.join(missing)}"
             return Problem(checks.DENIED, text, checks.advise_on_usages(version, missing), host)
-        reserved = str(node["options"].get("CertificateReservedNodeCommonName") or "")
+        reserved = settings.find("CertificateReservedNodeCommonName")
+        peer = checks.Peer(host, names[host], reserved.value if isinstance(reserved, Found) else "")
         for other, name in names.items():
-            if problem := checks.check_peer_name(version, name, names[host], reserved, host):
+            if problem := checks.check_peer_name(version, name, peer):
                 return Problem(problem.code, problem.text, problem.hint, other)
     return None
+
+
+def _read_common_name(subject: str) -> str:
+    return next((part.removeprefix("CN=") for part in subject.split(", ") if part.startswith("CN=")), "")
 
 
 def _resume(gossip: GossipFacts, voters: t.Sequence[Node]) -> Way:
@@ -208,8 +216,10 @@ def _resume(gossip: GossipFacts, voters: t.Sequence[Node]) -> Way:
         text = "scaling down to one node cannot be abandoned: the data of the other nodes were set aside"
         finish = Remedy("To finish it, set eventstore_leaving for the other hosts again, and then", Again())
         return Way(problem=Problem("scale-unfinished", text, _UNCHANGED, remedies=[finish]))
+    if is_abandoned and gossip["master"] and not any(node.is_held for node in full):
+        return Way([_revive(deployed)])  # only now: an empty node could elect a follower that lacks events
     if is_abandoned or (len(full) == len(deployed) == 2 and not gossip["master"]):
-        return Way([_revive(deployed)])
+        return Way([_revive(full)])
     return Way()
 
 
@@ -258,6 +268,12 @@ def _check_leaving(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *
             "stopped: two of them would elect a second leader (split brain)",
             f"{_UNCHANGED}. Put their hosts into the inventory with eventstore_leaving: true. At most one may be lost",
         )
+    voters = [node for node in leaving if node.votes and node.size]
+    if len(voters) >= CLUSTER_SIZE or any(node.size != CLUSTER_SIZE for node in voters):
+        shown = ", ".join(f"{node.host} ({node.size})" for node in voters)
+        text = f"expected at most two leaving voters, with ClusterSize {CLUSTER_SIZE}, but found {shown}"
+        hint = f"{_UNCHANGED}. Scale to {CLUSTER_SIZE} nodes first, and take the hosts that left out of the inventory"
+        return Problem("two-hops", text, hint)
     for node in leaving:
         is_unread = node.has_data is None or (node.has_data and not node.log)
         if node.size and is_unread and not node.log.get("is_half_aside"):

@@ -58,6 +58,8 @@ def test_the_plan_of_an_upgrade_names_the_licence_and_the_last_series_without():
     assert LAST in said
     assert "before Get a licence that includes MULTI_NODE_CLUSTER" in said
     assert "26.2.2: the node shuts down, because a cluster needs a licence and none is set (node1/database," in said
+    assert "A single node needs no licence" in said
+    assert "A single node needs no licence" not in text(running, "26.2.2", planned("26.1.2", **KEY))
     assert "none is set" not in text(running, "26.2.2", planned("26.1.2", **KEY))
     assert LAST in text(gossip(*["24.10.14"] * 3), "26.0.4", planned("24.10.14"))
 

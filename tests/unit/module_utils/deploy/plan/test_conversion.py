@@ -1,0 +1,238 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps between a single node and a cluster of three, from each state that an interrupted run can leave."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.filter.es_steps import es_steps
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import conversion
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.conversion import Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+
+HOSTS = ("es1", "es2", "es3")
+USAGES = ("digitalSignature", "keyEncipherment", "serverAuth", "clientAuth")
+
+
+def planned(*leaving: str, version: str = "24.10.4", roles: dict[str, str] | None = None):
+    common = {"eventstore_version": version, "eventstore_discovery": "seeds", "eventstore_tls": "insecure"}
+    hosts = {
+        host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", "eventstore_leaving": host in leaving, **common}
+        for host in HOSTS
+    }
+    for host, role in (roles or {}).items():
+        hosts[host]["eventstore_role"] = role
+    return plan(hosts, with_leaving=True)
+
+
+THREE, ONE = planned(), planned("es2", "es3")
+
+
+def log(end: int, **epochs: int) -> dict[str, object]:
+    return {"end": end, "kept": {"epochs": epochs or {"a": 0}}, "history": "", "aside": ""}
+
+
+def gossip(leader: str = "es1", *, away: str = "", stranger: str = "", **certificates: object):
+    members = [
+        {
+            "name": f"{host}/database",
+            "host": host,
+            "address": host,
+            "internal": f"{host}:1112",
+            "state": "Follower",
+            "es_version": "",
+            "is_alive": True,
+            "asked": host != stranger,
+            "in_sync": bool(leader) and host != away,
+        }
+        for host in HOSTS
+    ]
+    views = [{"name": f"{host}/database", "certificate": certificates.get(host)} for host in HOSTS]
+    master = {"host": leader, "name": f"{leader}/database"} if leader else None
+    return {"master": master, "members": members, "views": views}
+
+
+def running(host: str, size: int, end: int = 100, **more: object) -> Node:
+    return replace(Node(host, log(end), size, runs=True, starts_at_boot=True, has_data=True), **more)
+
+
+def held(host: str, end: int = 100, **more: object) -> Node:
+    return replace(running(host, 3, end, runs=False, is_held=True, leaves=host != "es1"), **more)
+
+
+def find(made, *nodes: Node, seen=None, has_lost: bool = False) -> list[str] | str:
+    """Return the steps as words, or the code of the refusal."""
+    way = conversion.find_way(made, seen or gossip(), nodes, has_lost=has_lost)
+    assert not (way.steps and way.problem)
+    return way.problem.code if way.problem else [" ".join([step.action, step.host, *step.others]) for step in way.steps]
+
+
+SINGLE, NEW2, NEW3 = running("es1", 1), Node("es2", {}), Node("es3", {})
+SEEDED, JOINED = Node("es2", log(50), has_data=True), running("es2", 3, 50)
+LEADER, LEAVING2, LEAVING3 = running("es1", 3), running("es2", 3, leaves=True), running("es3", 3, leaves=True)
+GONE2, GONE3 = (Node(host, {"aside": "before-restore-1"}, leaves=True) for host in ("es2", "es3"))
+
+
+@pytest.mark.parametrize(
+    ("nodes", "steps"),
+    [
+        ((SINGLE, NEW2, NEW3), ["seed es2 es1", "join es2 es1", "enlarge es1 es2"]),
+        ((SINGLE, SEEDED, NEW3), ["join es2 es1", "enlarge es1 es2"]),
+        ((SINGLE, NEW2, replace(SEEDED, host="es3")), ["join es3 es1", "enlarge es1 es3"]),
+        ((SINGLE, JOINED, NEW3), ["enlarge es1 es2"]),
+        ((replace(SINGLE, runs=False), JOINED, NEW3), ["revive es1", "enlarge es1 es2"]),
+        ((LEADER, JOINED, NEW3), []),  # the third node starts like any new one
+    ],
+)
+def test_the_steps_to_three_nodes(nodes, steps):
+    assert find(THREE, *nodes) == steps
+
+
+def test_only_the_two_nodes_with_data_start_for_the_first_election():
+    assert find(THREE, replace(LEADER, runs=False), JOINED, NEW3, seen=gossip("")) == ["revive es1 es2"]
+
+
+@pytest.mark.parametrize(
+    ("nodes", "code"),
+    [
+        ((replace(SINGLE, is_corrupt=True), NEW2, NEW3), "data-damaged"),
+        ((replace(SINGLE, has_data=None), NEW2, NEW3), "data-missing"),
+        ((replace(SINGLE, log={}), NEW2, NEW3), "data-missing"),
+        ((SINGLE, replace(SEEDED, log=log(101)), NEW3), "scale-not-new"),
+        ((SINGLE, replace(SEEDED, log=log(50, a=0, own=40)), NEW3), "scale-not-new"),
+        ((SINGLE, replace(SEEDED, log={}), NEW3), "scale-not-new"),
+        ((SINGLE, replace(JOINED, has_data=False), NEW3), "scale-not-new"),
+        ((SINGLE, replace(JOINED, size=1), NEW3), "scale-not-new"),
+        ((SINGLE, JOINED, replace(NEW3, size=3, runs=True)), "scale-not-new"),
+        ((SINGLE, JOINED, replace(NEW3, size=3, starts_at_boot=True)), "scale-not-new"),
+    ],
+)
+def test_growing_is_refused_if_the_log_of_the_single_node_could_lose(nodes, code):
+    assert find(THREE, *nodes) == code
+
+
+def test_certificates_that_only_a_single_node_accepts_are_refused_before_the_restart():
+    good = {"subject": "CN=eventstoredb-node", "usages": USAGES}
+    assert find(THREE, SINGLE, JOINED, NEW3, seen=gossip(es1=good, es2=good)) == ["enlarge es1 es2"]
+    no_client = gossip(es1={**good, "usages": USAGES[:-1]})
+    assert "clientAuth" in conversion.find_way(THREE, no_client, (SINGLE, NEW2, NEW3)).problem.text
+    other_name = gossip(es1={**good, "subject": "CN=db.example.com"}, es2=good)
+    assert "db.example.com" in conversion.find_way(THREE, other_name, (SINGLE, JOINED, NEW3)).problem.text
+
+
+def test_only_a_single_node_of_26_2_is_planned_without_a_licence():
+    assert planned("es2", "es3", version="26.2.0")["problems"] == []
+    assert {problem["code"] for problem in planned(version="26.2.0")["problems"]} == {"no-licence"}
+
+
+def test_a_single_node_is_not_planned_with_a_replica():
+    assert [problem["code"] for problem in planned("es2", roles={"es3": "read_only"})["problems"]] == ["no-start"]
+
+
+@pytest.mark.parametrize(
+    ("nodes", "leader", "steps"),
+    [
+        ((LEADER, LEAVING2, LEAVING3), "es1", ["halt es1 es2 es3 es1", "isolate es1 es2 es3"]),
+        ((LEADER, LEAVING2, LEAVING3), "es2", ["hand-over es1", "halt es1 es2 es3 es1", "isolate es1 es2 es3"]),
+        ((LEADER, LEAVING2, held("es3")), "es1", ["halt es1 es3 es2 es1", "isolate es1 es3 es2"]),
+        ((LEADER, held("es2"), held("es3")), "", ["halt es1 es2 es3 es1", "isolate es1 es2 es3"]),
+        ((held("es1"), held("es2", 60), held("es3")), "", ["isolate es1 es2 es3"]),
+        ((held("es1"), held("es2", 60), held("es3", 101)), "", ["revive es1 es2 es3"]),
+        ((held("es1"), held("es2"), held("es3", log=log(90, a=0, b=80))), "", ["revive es1 es2 es3"]),
+        ((held("es1"), held("es2", has_data=False), held("es3")), "", ["isolate es1 es2 es3"]),
+        ((held("es1"), GONE2, GONE3), "", ["isolate es1"]),
+        ((held("es1", size=1), GONE2, GONE3), "", ["isolate es1"]),
+        ((SINGLE, GONE2, GONE3), "es1", []),
+        ((SINGLE, replace(JOINED, leaves=True), GONE3), "es1", ["halt es1 es2", "isolate es1 es2"]),
+    ],
+)
+def test_the_steps_to_one_node(nodes, leader, steps):
+    assert find(ONE, *nodes, seen=gossip(leader)) == steps
+
+
+@pytest.mark.parametrize(
+    ("nodes", "seen", "code"),
+    [
+        ((LEADER, LEAVING2, LEAVING3), gossip(""), "not-healthy"),
+        ((LEADER, LEAVING2, LEAVING3), gossip("es2", away="es1"), "not-healthy"),
+        ((replace(LEADER, is_corrupt=True), LEAVING2, LEAVING3), gossip(), "data-damaged"),
+        ((replace(LEADER, has_data=False), LEAVING2, LEAVING3), gossip(), "data-missing"),
+        ((LEADER, LEAVING2, replace(LEAVING3, has_data=None)), gossip(), "data-missing"),
+        ((LEADER, LEAVING2, replace(LEAVING3, log={})), gossip(), "data-missing"),
+        ((LEADER,), gossip(), "may-return"),
+        ((LEADER, LEAVING2), gossip(), "may-return"),
+        ((LEADER, LEAVING2, LEAVING3), gossip(stranger="es3"), "may-return"),
+        ((LEADER, LEAVING2, LEAVING3, held("es4", size=5)), gossip(), "two-hops"),
+        ((SINGLE, held("es2", 101), GONE3), gossip(), "scale-not-new"),
+    ],
+)
+def test_shrinking_is_refused_if_events_could_be_lost_or_a_second_leader_elected(nodes, seen, code):
+    assert find(ONE, *nodes, seen=seen) == code
+
+
+def test_one_of_three_nodes_may_be_lost_but_not_two():
+    assert find(ONE, LEADER, LEAVING2, has_lost=True) == ["halt es1 es2 es1", "isolate es1 es2"]
+    assert find(ONE, LEADER, has_lost=True) == "may-return"
+
+
+def test_an_abandoned_way_to_one_node_starts_an_emptied_node_last():
+    emptied = held("es3", leaves=False, has_data=False)
+    assert find(THREE, held("es1"), held("es2", leaves=False), emptied, seen=gossip("")) == ["revive es1 es2"]
+    assert find(THREE, LEADER, JOINED, emptied) == ["revive es1 es2 es3"]
+    assert find(THREE, held("es1"), NEW2, emptied, seen=gossip("")) == "scale-unfinished"
+
+
+@pytest.mark.parametrize(("made", "nodes"), [(THREE, (SINGLE, NEW2, NEW3)), (ONE, (LEADER, LEAVING2, LEAVING3))])
+def test_the_restart_needs_the_name_of_the_cluster(made, nodes):
+    way = conversion.find_way(made, gossip(), nodes)
+    (problem,) = conversion.check_way(made, gossip(), way, lost="", confirmed="other")
+    assert problem.code == "writes-stop"
+    assert not conversion.check_way(made, gossip(), way, lost="", confirmed="cluster1")
+
+
+def test_a_node_that_is_alive_is_not_taken_for_lost():
+    made = {**ONE, "lost": ["es3"]}
+    way = conversion.find_way(made, gossip(), (LEADER, LEAVING2), has_lost=True)
+    (problem,) = conversion.check_way(made, gossip(), way, lost="es3", confirmed="cluster1")
+    assert problem.code == "lost-node-runs"
+
+
+def seen_node(size: int | None, *, runs: bool = False, **more: object) -> dict[str, object]:
+    return {"name": "database", "cluster_size": size, "running": runs, "has_data": bool(size), **more}
+
+
+@pytest.mark.parametrize(
+    ("made", "sizes", "writes_files", "is_refused"),
+    [
+        (THREE, (1, None, None), True, True),
+        (THREE, (1, 3, None), True, True),
+        (THREE, (1, 3, 3), False, True),
+        (THREE, (1, 3, None), False, False),
+        (THREE, (3, 3, None), True, False),
+        (ONE, (3,), True, True),
+        (ONE, (1,), True, False),
+    ],
+)
+def test_other_playbooks_do_not_convert_stopped_nodes(made, sizes, writes_files, is_refused):
+    nodes = {f"{host}/database": seen_node(size) for host, size in zip(HOSTS, sizes)}
+    problem = conversion.check_no_conversion(made, nodes, writes_files=writes_files)
+    assert (problem and problem.code) == ("cluster-size-changes" if is_refused else None)
+
+
+def test_release_hold_does_not_free_a_node_that_scale_has_stopped():
+    nodes = {"es2/database": {"hold": holds.Hold("scale", "me", "now", {"stop_cluster": "cluster1"})._asdict()}}
+    (problem,) = holds.find_holds(nodes, released=["es2"])
+    assert {command.name for remedy in problem.remedies for command in remedy.commands} == {"scale"}
+
+
+def test_no_conversion_begins_during_another_operation():
+    nodes = [seen_node(1, hold=holds.Hold("restore", "me", "now")._asdict()), seen_node(None), seen_node(None)]
+    hostvars = {
+        host: {"preflight_look": {"nodes": [node], "problems": []}, "scaling_seen": {"log": log(100)}}
+        for host, node in zip(HOSTS, nodes)
+    }
+    told = es_steps(gossip(""), THREE, HOSTS, hostvars, stop_cluster="cluster1")
+    assert [problem["code"] for problem in told["problems"]] == ["held"]
