@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Changes the number of nodes of a running cluster, for example from three to five or back, while clients write. To add machines, add them to the inventory, and
+# Changes the number of nodes of a running cluster between 1, 3, 5 and so on, while clients write. To add machines, add them to the inventory, and
 # run this instead of site. To remove machines, set eventstore_leaving: true for them, run this, and then take them out of the inventory. One node after the
 # other starts, stops or gets the new ClusterSize, in an order in which two leaders are never possible. With --check it shows the steps. After an interruption,
 # run it again.
 #   eventstore_admin_password         of eventstore_admin_user, for nodes with certificates, because there is one switchover
-#   -e stop_cluster=<cluster name>    if a step stops writes until a node is back, as when a cluster up to 5.x shrinks
+#   -e stop_cluster=<cluster name>    if a step stops writes until a node is back, as between one node and three
 #   -e lost=<hosts>                   machines that never return; they are left out
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml

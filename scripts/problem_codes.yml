@@ -969,7 +969,8 @@ codes:
   may-return:
     severity: [preflight, refusal]
     meaning: >-
-      A new node would take the place of a dead one that may return. Then two leaders are possible.
+      A new node would take the place of a dead one that may return. Then two leaders are possible. The same holds
+      for a single node whose former peers `scale` cannot stop.
     remedy: >-
       If the dead node cannot return, run `replace` with `-e lost=<address>`, as the message shows.
   missing-member:
@@ -1959,10 +1960,18 @@ codes:
     remedy: >-
       Run playbook `promote` to apply the roles in the inventory. If someone has failed over to the other site, use the
       inventory from that failover.
+  scale-not-new:
+    severity: [refusal]
+    meaning: >-
+      Next to a single node, another host has data that are not a copy of that node's, or a node that could start.
+      If it won an election, the single node would delete its events.
+    remedy: >-
+      Remove the service of that host with playbook `remove` and `--limit`, and move its data to another directory.
   scale-unfinished:
     severity: [warning]
     meaning: >-
-      Running nodes have different values of `ClusterSize`, because `scale` was interrupted.
+      Running nodes have different values of `ClusterSize`, because `scale` was interrupted. Scaling down to one node
+      cannot be abandoned once the data of both other nodes were set aside.
     remedy: >-
       Run `scale` again. To abandon scaling down, add `-e eventstore_leaving=false`. To abandon scaling up, first set
       `eventstore_leaving` for the new hosts.
@@ -2042,9 +2051,10 @@ codes:
   single-node:
     severity: [refusal]
     meaning: >-
-      Playbook `scale` cannot convert between a single node and a cluster without downtime.
+      Playbook `scale` converts only between a single node and three, from 20.6 on, on Linux, with one node on each host.
     remedy: >-
-      Schedule an outage. Make a backup, stop all nodes, and restore the backup on each host of the new inventory.
+      Scale to three nodes first. Otherwise, make a backup, stop all nodes, and restore the backup on each host of the
+      new inventory.
 
   start-empty:
     severity: [preflight, start]

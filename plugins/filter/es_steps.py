@@ -6,7 +6,12 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Playbook,
+    Problem,
+    ProblemFacts,
+    Remedy,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import OTHER_VERSION
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
@@ -92,27 +97,33 @@ def es_steps(
         refusals = refusals or conversion.check_way(plan, gossip, way, lost=lost, confirmed=stop_cluster)
     else:
         refusals = scaling.check_scaling(plan, gossip, nodes, lost=lost, confirmed=stop_cluster)
-    problems = [problem.facts() for problem in refusals]
-    staying = {host: look for host, look in looks.items() if not plan["hosts"][host]["leaving"]}
     outdated = scaling.list_outdated_machines(plan, gossip, nodes) if lost else []
-    found = all_machines.check_all_machines(gossip, plan, staying, sizes_change=True)
-    problems += [problem for problem in found if not outdated or problem["code"] != OTHER_VERSION]
-    problems = problems or [problem.facts() for problem in check_pending_changes("scale", plan, staying)]
-    leader = gossip["master"]["name"] if gossip["master"] else ""
-    is_joined = any(node.get("has_data") is False for node in identity.index_seen_nodes(staying).values())
-    if is_joined and last_verification.has_corrupt_log(nodes.get(leader, {})):  # es_service would refuse only halfway
-        problems.append(report_corrupt_leader(leader).facts())
+    problems = _check_hosts(gossip, plan, looks, refusals, is_half_upgraded=bool(outdated))
     if problems:
         return {"problems": problems, "way": []}
     finish = Remedy("To finish the upgrade", Playbook("rolling_upgrade", {"upgrade_accept": plan["version"]}))
-    advice = [str(finish)] if outdated else []
-    step = conversion.describe_next_step(plan, described, way.steps) if way.steps else None
-    return {
-        "problems": [],
-        "outdated": outdated,
-        "advice": advice,
-        **(step or scaling.plan_next_step(plan, gossip, nodes)),
-    }
+    if way.steps:
+        step = conversion.describe_next_step(plan, described, way.steps)
+    else:
+        step = scaling.plan_next_step(plan, gossip, nodes)
+    return {"problems": [], "outdated": outdated, "advice": [str(finish)] if outdated else [], **step}
+
+
+def _check_hosts(
+    gossip: GossipFacts, plan: Plan, looks: HostVars, refusals: t.Iterable[Problem], *, is_half_upgraded: bool
+) -> list[ProblemFacts]:
+    """Return the refusals of the next step, together with the problems of the hosts that stay."""
+    problems = [problem.facts() for problem in refusals]
+    staying = {host: look for host, look in looks.items() if not plan["hosts"][host]["leaving"]}
+    found = all_machines.check_all_machines(gossip, plan, staying, sizes_change=True)
+    problems += [problem for problem in found if not is_half_upgraded or problem["code"] != OTHER_VERSION]
+    problems = problems or [problem.facts() for problem in check_pending_changes("scale", plan, staying)]
+    leader = gossip["master"]["name"] if gossip["master"] else ""
+    seen = identity.index_seen_nodes(looks).get(leader, {})
+    is_joined = any(node.get("has_data") is False for node in identity.index_seen_nodes(staying).values())
+    if is_joined and last_verification.has_corrupt_log(seen):  # es_service would refuse only halfway
+        problems.append(report_corrupt_leader(leader).facts())
+    return problems
 
 
 class FilterModule:

@@ -26,7 +26,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
         NET,
         family="24.10",
         eventstore_database_options={"EnableAtomPubOverHttp": True},
-        eventstore_admin_password="changeit",
+        eventstore_admin_password="changeit",  # noqa: S106 -- the default of every server
         eventstore_backup_dir=f"{folder}/backups/{{{{ inventory_hostname }}}}",
     )
     try:

@@ -12,7 +12,8 @@ argument_specs:
         description: Comma-separated addresses of dead nodes that will never return. A node that might return is not replaced.
         default: ""
       stop_cluster:
-        description: Set this to the cluster name to accept that writes stop while a node restarts. Up to 5.x, scaling down requires it.
+        description: Set this to the cluster name to accept that writes stop while a node restarts. A change between one node and three requires it, and so does
+          scaling down up to 5.x.
       eventstore_admin_user:
         description: A member of C($ops) or C($admins), used for the switchover.
       eventstore_admin_password:

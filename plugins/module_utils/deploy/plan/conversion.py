@@ -240,12 +240,18 @@ def _shrink(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_l
     if last.size not in (1, CLUSTER_SIZE):
         return Way()  # scaling refuses that
     stopping = sorted(left, key=lambda node: (node.votes, node.runs)) + ([last] if last.size > 1 else [])
-    is_begun = any(node.is_held for node in stopping)
-    problem = _check_source(last) or _check_leaving(gossip, last, leaving, has_lost=has_lost)
+    problem = (
+        _check_source(last) or _check_voters(gossip, last, leaving, has_lost=has_lost) or _check_leaving(last, leaving)
+    )
     if problem:
         return Way(problem=problem)
     if any(node.runs or not node.is_held for node in stopping):
-        return _halt(gossip, last, stopping, is_begun=is_begun)
+        return _halt(gossip, last, stopping)
+    return _compare_logs(last, left)
+
+
+def _compare_logs(last: Node, left: t.Sequence[Node]) -> Way:
+    """Return the last step if the stopped nodes that leave have nothing that ``last`` lacks."""
     ahead = [node.host for node in left if node.has_data and not is_copy(node.log, last.log)]
     if ahead and last.size == 1:
         text = f"{', '.join(ahead)} may have acknowledged events that the single node {last.host} lacks"
@@ -256,8 +262,8 @@ def _shrink(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_l
     return Way([_isolate(last, left)])
 
 
-def _check_leaving(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> Problem | None:
-    """Refuse unless the nodes that could elect another leader can be stopped, and their logs can be compared."""
+def _check_voters(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> Problem | None:
+    """Refuse unless the nodes that could elect another leader can be stopped."""
     strangers = [member["address"] for member in gossip["members"] if member["is_alive"] and not member["asked"]]
     gone = [node for node in leaving if last.is_held and not node.size and node.log.get("aside")]
     known = [node for node in leaving if node.votes and (node.size == CLUSTER_SIZE or node in gone)]
@@ -268,6 +274,11 @@ def _check_leaving(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *
             "stopped: two of them would elect a second leader (split brain)",
             f"{_UNCHANGED}. Put their hosts into the inventory with eventstore_leaving: true. At most one may be lost",
         )
+    return None
+
+
+def _check_leaving(last: Node, leaving: t.Sequence[Node]) -> Problem | None:
+    """Refuse leaving nodes that are of a larger cluster, or whose logs cannot be compared with that of ``last``."""
     voters = [node for node in leaving if node.votes and node.size]
     if len(voters) >= CLUSTER_SIZE or any(node.size != CLUSTER_SIZE for node in voters):
         shown = ", ".join(f"{node.host} ({node.size})" for node in voters)
@@ -283,10 +294,11 @@ def _check_leaving(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *
     return None
 
 
-def _halt(gossip: GossipFacts, last: Node, stopping: t.Sequence[Node], *, is_begun: bool) -> Way:
+def _halt(gossip: GossipFacts, last: Node, stopping: t.Sequence[Node]) -> Way:
     """Return the steps from the switchover on. The node that stays is the leader, and stops last."""
     leader = gossip["master"]["host"] if gossip["master"] else ""
     is_in_sync = any(member["in_sync"] and member["host"] == last.host for member in gossip["members"])
+    is_begun = any(node.is_held for node in stopping)
     if last.size > 1 and not is_begun and not (leader and is_in_sync):
         text = f"a cluster becomes a single node only while it has a leader, and {last.host} is in sync"
         status = Playbook("status", {"eventstore_leaving": "false"})
