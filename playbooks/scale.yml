@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Changes the number of nodes of a running cluster between 1, 3, 5 and so on, while clients write. To add machines, add them to the inventory, and
+# Changes the number of nodes of a running cluster between 1, 3, 5 and so on, while clients write. To add hosts, add them to the inventory, and
 # run this instead of site. To remove machines, set eventstore_leaving: true for them, run this, and then take them out of the inventory. One node after the
 # other starts, stops or gets the new ClusterSize, in an order in which two leaders are never possible. With --check it shows the steps. After an interruption,
 # run it again.

@@ -1963,10 +1963,11 @@ codes:
   scale-not-new:
     severity: [refusal]
     meaning: >-
-      Next to a single node, another host has data that are not a copy of that node's, or a node that could start.
-      If it won an election, the single node would delete its events.
+      On the way from or to a single node, another host has events that this node lacks, or a node that could win an
+      election. One side would lose its events.
     remedy: >-
-      Remove the service of that host with playbook `remove` and `--limit`, and move its data to another directory.
+      Find out which database the clients use. On the other hosts, remove the service with playbook `remove` and
+      `--limit`, and move the data to another directory.
   scale-unfinished:
     severity: [warning]
     meaning: >-
@@ -1974,7 +1975,7 @@ codes:
       cannot be abandoned once the data of both other nodes were set aside.
     remedy: >-
       Run `scale` again. To abandon scaling down, add `-e eventstore_leaving=false`. To abandon scaling up, first set
-      `eventstore_leaving` for the new hosts.
+      `eventstore_leaving` for the new hosts. Once a single node was restarted as one of three, finish that first.
   scavenge-repeats-deletion:
     severity: [refusal]
     meaning: >-

@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     list_voting_nodes,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import ANY_HISTORY
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import ANY_HISTORY, NodeData
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
@@ -41,6 +41,7 @@ SEED, JOIN, ENLARGE = "seed", "join", "enlarge"
 HAND_OVER, HALT, ISOLATE = "hand-over", "halt", "isolate"
 REVIVE = "revive"
 _UNCHANGED = "Nothing was changed"
+_STATUS = Playbook("status", {"eventstore_leaving": "false"})
 
 
 @dataclass(frozen=True)
@@ -114,7 +115,8 @@ def find_way(plan: Plan, gossip: GossipFacts, nodes: t.Sequence[Node], *, has_lo
         return Way()
     singles = [node for node in staying if node.size == 1]
     if singles:
-        return _grow(plan, gossip, singles[0], [node for node in nodes if node is not singles[0]])
+        first = max(singles, key=lambda node: node.runs)
+        return _grow(plan, gossip, first, [node for node in nodes if node is not first])
     return Way() if has_lost else _resume(gossip, staying)
 
 
@@ -123,8 +125,9 @@ def is_copy(log: Log, original: Log) -> bool:
     if not log or not original or log["end"] > original["end"]:
         return False
     if log["kept"] and original["kept"]:
-        epochs = log["kept"]["epochs"]
-        return max(epochs, key=epochs.get) in original["kept"]["epochs"]
+        own, epochs = log["kept"]["epochs"], original["kept"]["epochs"]
+        last = max(own, key=own.get)
+        return last in epochs and all(log["end"] <= start for start in epochs.values() if start > epochs[last])
     return all(log[key] == original[key] for key in ("epoch", "database"))  # the chunks are encrypted
 
 
@@ -135,7 +138,13 @@ def _grow(plan: Plan, gossip: GossipFacts, first: Node, new: t.Sequence[Node]) -
     """Return the steps until the single node ``first`` and one of the new ones have a leader."""
     voters = [node for node in new if node.votes and not node.leaves]
     second = max(voters, key=lambda node: (node.runs, node.starts_at_boot, bool(node.has_data)))
-    problem = _check_source(first) or _check_new_nodes(first, second, new) or _check_served_certificates(plan, gossip)
+    problem = (
+        _check_source(first)
+        or _check_copies(first, new)
+        or _check_new_nodes(first, second, new)
+        or _check_strangers(gossip, first)
+        or _check_served_certificates(plan, gossip)
+    )
     if problem:
         return Way(problem=problem)
     steps = []
@@ -162,20 +171,46 @@ def _check_source(node: Node) -> Problem | None:
     return None
 
 
+def _check_copies(single: Node, others: t.Sequence[Node]) -> Problem | None:
+    """Refuse hosts with events that the single node may lack. Only the operator knows which database counts."""
+    differing = [node for node in others if node.has_data and not is_copy(node.log, single.log)]
+    return _report_other_data(single, differing) if differing else None
+
+
+def _report_other_data(kept: Node, others: t.Sequence[Node]) -> Problem:
+    shown = "; ".join(
+        f"{node.host} {'runs' if node.runs else 'is stopped'}, and its log ends at {node.log.get('end', '?')}"
+        for node in (kept, *others)
+    )
+    text = f"{', '.join(node.host for node in others)} may have acknowledged events that {kept.host} lacks: {shown}"
+    hint = (
+        f"{_UNCHANGED}. Find out which database the clients use. On the hosts of the other one, remove the service, "
+        "and move the data to another directory"
+    )
+    return Problem("scale-not-new", text, hint, remedies=[Remedy("To see each node", _STATUS)])
+
+
+def _check_strangers(gossip: GossipFacts, kept: Node) -> Problem | None:
+    """Refuse live nodes that the inventory does not have: with one more node, each of them is a majority."""
+    strangers = [member["address"] for member in gossip["members"] if member["is_alive"] and not member["asked"]]
+    if not strangers:
+        return None
+    text = f"{', '.join(strangers)} is not in the inventory, and could elect a leader without {kept.host} (split brain)"
+    hint = f"{_UNCHANGED}. Put its host into the inventory with eventstore_leaving: true, or disable its service"
+    return Problem("may-return", text, hint)
+
+
 def _check_new_nodes(first: Node, second: Node, new: t.Sequence[Node]) -> Problem | None:
     """Refuse new nodes that could elect a leader without the log of the single node."""
     for node in new:
         may_start = node.runs or node.starts_at_boot
-        if node.has_data and not is_copy(node.log, first.log):
-            fault = f"has data that are not a copy of those of {first.host}"
-        elif may_start and (node is not second or node.size != CLUSTER_SIZE or not node.has_data):
-            fault = "has a node that runs, or starts at the next boot"
-        else:
-            continue
-        hint = f"{_UNCHANGED}. Remove its service, and move its data to another directory"
-        remove = Remedy("To remove the service", Playbook("remove", {"eventstore_leaving": "false"}, [node.host]))
-        text = f"the new host {fault}: it could win an election, and {first.host} would delete its events"
-        return Problem("scale-not-new", text, hint, node.host, [remove])
+        if may_start and (node is not second or node.size != CLUSTER_SIZE or not node.has_data):
+            remove = Playbook("remove", {"eventstore_leaving": "false"}, [node.host])
+            text = (
+                "the new host has a node that runs, or starts at the next boot: it could win an election, and "
+                f"{first.host} would delete its events"
+            )
+            return Problem("scale-not-new", text, _UNCHANGED, node.host, [Remedy("To remove its service", remove)])
     return None
 
 
@@ -238,11 +273,9 @@ def _shrink(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_l
         is_unfinished = last.is_held or (leaving and last.has_data and not last.runs)
         return Way([_isolate(last, left)] if is_unfinished else [])
     if last.size not in (1, CLUSTER_SIZE):
-        return Way()  # scaling refuses that
+        return Way(problem=None if last.size else _check_kept_host(last, left))  # scaling refuses other sizes
     stopping = sorted(left, key=lambda node: (node.votes, node.runs)) + ([last] if last.size > 1 else [])
-    problem = (
-        _check_source(last) or _check_voters(gossip, last, leaving, has_lost=has_lost) or _check_leaving(last, leaving)
-    )
+    problem = _check_shrinking(gossip, last, leaving, has_lost=has_lost)
     if problem:
         return Way(problem=problem)
     if any(node.runs or not node.is_held for node in stopping):
@@ -250,31 +283,56 @@ def _shrink(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_l
     return _compare_logs(last, left)
 
 
+def _check_shrinking(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> Problem | None:
+    return (
+        _check_source(last)
+        or _check_strangers(gossip, last)
+        or _check_voters(last, leaving, has_lost=has_lost)
+        or _check_databases(last, [node for node in leaving if node.size or node.runs])
+        or _check_leaving(last, leaving)
+    )
+
+
+def _check_kept_host(last: Node, left: t.Sequence[Node]) -> Problem | None:
+    """Refuse to remove all nodes in favour of a host that has none."""
+    if not left:
+        return None
+    text = f"{last.host} is the only host that stays, and has no node; {', '.join(node.host for node in left)} would go"
+    hint = f"{_UNCHANGED}. Keep a host that has the data. To move a single node, scale to three nodes first"
+    return Problem("single-node", text, hint)
+
+
+def _check_databases(last: Node, left: t.Sequence[Node]) -> Problem | None:
+    """Refuse leaving nodes with events that replication will not bring to ``last``."""
+    if last.size == 1:
+        return _check_copies(last, [node for node in left if node.log])
+    own = NodeData(True, last.log["database"], last.log["history"])
+    readable = [node for node in left if node.has_data and node.log]
+    others = [node for node in readable if own.differs_from(NodeData(True, node.log["database"], node.log["history"]))]
+    return _report_other_data(last, others) if others else None
+
+
 def _compare_logs(last: Node, left: t.Sequence[Node]) -> Way:
     """Return the last step if the stopped nodes that leave have nothing that ``last`` lacks."""
     ahead = [node.host for node in left if node.has_data and not is_copy(node.log, last.log)]
-    if ahead and last.size == 1:
-        text = f"{', '.join(ahead)} may have acknowledged events that the single node {last.host} lacks"
-        hint = "These nodes stay stopped. Export the events with playbook inspect, and move their data away"
-        return Way(problem=Problem("scale-not-new", text, hint))
     if ahead:  # there was an election just before the stop
         return Way([_revive([last, *(node for node in left if node.has_data)])])
     return Way([_isolate(last, left)])
 
 
-def _check_voters(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> Problem | None:
+def _check_voters(last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> Problem | None:
     """Refuse unless the nodes that could elect another leader can be stopped."""
-    strangers = [member["address"] for member in gossip["members"] if member["is_alive"] and not member["asked"]]
     gone = [node for node in leaving if last.is_held and not node.size and node.log.get("aside")]
     known = [node for node in leaving if node.votes and (node.size == CLUSTER_SIZE or node in gone)]
-    if strangers or (last.size > 1 and 1 + len(known) + has_lost < CLUSTER_SIZE):
-        return Problem(
-            "may-return",
-            f"{last.host} is one of {CLUSTER_SIZE} voting nodes, and {', '.join(strangers) or 'the others'} cannot be "
-            "stopped: two of them would elect a second leader (split brain)",
-            f"{_UNCHANGED}. Put their hosts into the inventory with eventstore_leaving: true. At most one may be lost",
-        )
-    return None
+    if last.size == 1 or 1 + len(known) + has_lost >= CLUSTER_SIZE:
+        return None
+    text = f"{last.host} is one of {CLUSTER_SIZE} voting nodes, and {CLUSTER_SIZE - 1 - len(known)} cannot be found"
+    empty = [node.host for node in leaving if node.votes and not node.size and node not in gone]
+    if empty:
+        hint = f"{', '.join(empty)} has no node. If scaling up was interrupted, finish that first"
+    else:
+        hint = "Put their hosts into the inventory with eventstore_leaving: true. At most one may be lost"
+    return Problem("may-return", f"{text}: they could elect a second leader (split brain)", f"{_UNCHANGED}. {hint}")
 
 
 def _check_leaving(last: Node, leaving: t.Sequence[Node]) -> Problem | None:
@@ -301,8 +359,7 @@ def _halt(gossip: GossipFacts, last: Node, stopping: t.Sequence[Node]) -> Way:
     is_begun = any(node.is_held for node in stopping)
     if last.size > 1 and not is_begun and not (leader and is_in_sync):
         text = f"a cluster becomes a single node only while it has a leader, and {last.host} is in sync"
-        status = Playbook("status", {"eventstore_leaving": "false"})
-        remedy = Remedy("To see what to correct, and then continue", status, Again())
+        remedy = Remedy("To see what to correct, and then continue", _STATUS, Again())
         return Way(problem=Problem("not-healthy", text, "", remedies=[remedy]))
     steps = []
     if last.size > 1 and is_in_sync and leader not in ("", last.host):
@@ -322,11 +379,16 @@ def _isolate(last: Node, left: t.Sequence[Node]) -> Step:
 # -- for other playbooks -----------------------------------------------------------------------------------------------
 
 
-def check_no_conversion(plan: Plan, nodes: t.Mapping[str, t.Any], *, writes_files: bool) -> Problem | None:
+def check_no_conversion(
+    plan: Plan, nodes: t.Mapping[str, t.Any], *, writes_files: bool, is_new: bool = False
+) -> Problem | None:
     """Refuse to start or rewrite nodes if the inventory converts a single node, or a cluster into one.
 
-    ``nodes``: as es_preflight has seen them. ``sizes`` refuses new files for those that run.
+    ``nodes``: as es_preflight has seen them. ``sizes`` refuses new files for those that run. ``is_new``: the operator
+    has typed new_cluster, or the playbook brings the data.
     """
+    if is_new or server_traits.traits(plan["version"]).managers:
+        return None
     sizes = {name: nodes[name]["cluster_size"] for name in list_voting_nodes(plan) if name in nodes}
     is_single = plan["cluster_size"] == 1
     changing = [
@@ -336,7 +398,7 @@ def check_no_conversion(plan: Plan, nodes: t.Mapping[str, t.Any], *, writes_file
     ]
     may_outvote = not is_single and sum(bool(size and size > 1) for size in sizes.values()) > 1
     is_rewritten = writes_files and not all(nodes[name]["running"] for name in changing)
-    if not changing or not (may_outvote or is_rewritten) or server_traits.traits(plan["version"]).managers:
+    if not changing or not (may_outvote or is_rewritten):
         return None
     text = f"the plan has ClusterSize {plan['cluster_size']}, and {changing[0]} has {sizes[changing[0]]}"
     remedies = [Remedy("To change the size of the cluster", Playbook(PLAYBOOK))]

@@ -12,6 +12,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found, Settings, build_settings
 
 if t.TYPE_CHECKING:
@@ -19,9 +20,9 @@ if t.TYPE_CHECKING:
 
 SET_KEY = "Set LicenseKey in the section Licensing of eventstore_database_options, even if a JSON file has it too"
 LAST_WITHOUT = "26.0 (long-term) and 26.1 are the last series that run as a cluster without a licence"
-SCALE_DOWN = (
-    "A single node needs no licence. To keep only one, set eventstore_leaving: true for the other hosts, and run "
-    "playbook scale before the upgrade"
+SCALE_DOWN = Remedy(
+    "A single node needs no licence. To keep only one, set eventstore_leaving: true for the other hosts, and first",
+    Playbook("scale"),
 )
 
 

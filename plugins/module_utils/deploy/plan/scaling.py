@@ -107,6 +107,8 @@ def check_size_change(voters: t.Sequence[Voter]) -> Problem | None:
             "three or come from one, from 20.6 on, on Linux, with one node on each host",
             "Make a backup, stop all nodes, and restore the backup on each planned host",
         )
+    if sizes == {1} and any(voter.size and not voter.planned for voter in voters):
+        return Problem("single-node", "the only node would be removed", "To move it, scale to three nodes first")
     if max(sizes) - min(sizes) > HOP:
         text = f"the ClusterSize would change from {min(sizes)} to {max(sizes)}, by more than {HOP} nodes"
         return Problem("two-hops", text, f"Add or remove {HOP} nodes, run the playbook, and then go on")

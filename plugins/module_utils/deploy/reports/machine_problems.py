@@ -42,7 +42,7 @@ def find_machine_problems(
     if refused:  # the other problems were found for another version
         return [refused.facts()]
     nodes, is_new = identity.index_seen_nodes(looks), new_cluster == plan["cluster_name"]
-    converts = None if is_new else conversion.check_no_conversion(plan, nodes, writes_files=not only_version)
+    converts = conversion.check_no_conversion(plan, nodes, writes_files=not only_version, is_new=is_new)
     if converts:  # the advice for empty nodes would lose the data
         return [converts.facts()]
     found = all_machines.check_all_machines(
@@ -59,9 +59,13 @@ def find_machine_problems(
     if is_new and playbook in ("", "site", "start"):  # restore and clone set new_cluster too, and bring the data
         more += [recovery.check_new_nodes(gossip, plan, looks, is_typed=True)]
     found += (problem.facts() for problem in more if problem)
-    if any(problem["code"] != in_use.CHANGES_TOGETHER for problem in found):  # these say more about the same change
+    if _has_more_than_a_joint_change(found):  # these say more about the same change
         return found
     return _choose_problems(found, check_record(playbook, plan, looks, gossip, writes_files=not only_version), playbook)
+
+
+def _has_more_than_a_joint_change(found: t.Iterable[ProblemFacts]) -> bool:
+    return any(problem["code"] != in_use.CHANGES_TOGETHER for problem in found)
 
 
 def _choose_problems(together: list[ProblemFacts], of_record: list[Problem], playbook: str) -> list[ProblemFacts]:

@@ -177,7 +177,7 @@ def _format_head(
     if plan["cluster_size"] > 1 and server_traits.has(str(route.target), "26.0.0"):
         yield from _wrap(licence.LAST_WITHOUT)
         if licence.lacks_key(plan, str(route.target)):
-            yield from _wrap(licence.SCALE_DOWN)
+            yield from _wrap(str(licence.SCALE_DOWN))
     if route.interrupted:
         yield "An upgrade was interrupted; hop 1 finishes it"
     if not is_as_healthy_as_planned(gossip, plan):

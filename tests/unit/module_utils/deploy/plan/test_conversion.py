@@ -8,7 +8,7 @@ from dataclasses import replace
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_steps import es_steps
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import conversion
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import conversion, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.conversion import Node
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
@@ -17,7 +17,7 @@ HOSTS = ("es1", "es2", "es3")
 USAGES = ("digitalSignature", "keyEncipherment", "serverAuth", "clientAuth")
 
 
-def planned(*leaving: str, version: str = "24.10.4", roles: dict[str, str] | None = None):
+def planned(*leaving: str, version: str = "24.10.4", roles: dict[str, str] | None = None, with_leaving: bool = True):
     common = {"eventstore_version": version, "eventstore_discovery": "seeds", "eventstore_tls": "insecure"}
     hosts = {
         host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", "eventstore_leaving": host in leaving, **common}
@@ -25,14 +25,20 @@ def planned(*leaving: str, version: str = "24.10.4", roles: dict[str, str] | Non
     }
     for host, role in (roles or {}).items():
         hosts[host]["eventstore_role"] = role
-    return plan(hosts, with_leaving=True)
+    return plan(hosts, with_leaving=with_leaving)
 
 
 THREE, ONE = planned(), planned("es2", "es3")
 
 
 def log(end: int, **epochs: int) -> dict[str, object]:
-    return {"end": end, "kept": {"epochs": epochs or {"a": 0}}, "history": "", "aside": ""}
+    return {
+        "end": end,
+        "kept": {"epochs": epochs or {"a": 0}},
+        "database": next(iter(epochs), "a"),
+        "history": "original",
+        "aside": "",
+    }
 
 
 def gossip(leader: str = "es1", *, away: str = "", stranger: str = "", **certificates: object):
@@ -103,6 +109,7 @@ def test_only_the_two_nodes_with_data_start_for_the_first_election():
         ((replace(SINGLE, log={}), NEW2, NEW3), "data-missing"),
         ((SINGLE, replace(SEEDED, log=log(101)), NEW3), "scale-not-new"),
         ((SINGLE, replace(SEEDED, log=log(50, a=0, own=40)), NEW3), "scale-not-new"),
+        ((replace(SINGLE, log=log(100, a=0, restored=40)), SEEDED, NEW3), "scale-not-new"),
         ((SINGLE, replace(SEEDED, log={}), NEW3), "scale-not-new"),
         ((SINGLE, replace(JOINED, has_data=False), NEW3), "scale-not-new"),
         ((SINGLE, replace(JOINED, size=1), NEW3), "scale-not-new"),
@@ -112,6 +119,21 @@ def test_only_the_two_nodes_with_data_start_for_the_first_election():
 )
 def test_growing_is_refused_if_the_log_of_the_single_node_could_lose(nodes, code):
     assert find(THREE, *nodes) == code
+
+
+def test_of_two_single_nodes_neither_is_offered_for_removal():
+    former, live = replace(SINGLE, runs=False), running("es2", 1, log=log(90, other=0))
+    problem = conversion.find_way(THREE, gossip("es2"), (former, live, NEW3)).problem
+    assert "es2 runs, and its log ends at 90; es1 is stopped, and its log ends at 100" in problem.text
+    assert [command.name for remedy in problem.remedies for command in remedy.commands] == ["status"]
+
+
+def test_no_node_joins_while_a_former_peer_is_back():
+    assert find(THREE, SINGLE, SEEDED, NEW3, seen=gossip(stranger="es3")) == "may-return"
+
+
+def test_scaling_does_not_remove_the_only_node():
+    assert scaling.check_size_change([scaling.Voter("es1", 1, 0), scaling.Voter("es2", 0, 1)]).code == "single-node"
 
 
 def test_certificates_that_only_a_single_node_accepts_are_refused_before_the_restart():
@@ -124,12 +146,14 @@ def test_certificates_that_only_a_single_node_accepts_are_refused_before_the_res
 
 
 def test_only_a_single_node_of_26_2_is_planned_without_a_licence():
-    assert planned("es2", "es3", version="26.2.0")["problems"] == []
+    assert planned("es2", "es3", version="26.2.0", with_leaving=False)["problems"] == []
     assert {problem["code"] for problem in planned(version="26.2.0")["problems"]} == {"no-licence"}
 
 
 def test_a_single_node_is_not_planned_with_a_replica():
-    assert [problem["code"] for problem in planned("es2", roles={"es3": "read_only"})["problems"]] == ["no-start"]
+    assert [
+        problem["code"] for problem in planned("es2", roles={"es3": "read_only"}, with_leaving=False)["problems"]
+    ] == ["no-start"]
 
 
 @pytest.mark.parametrize(
@@ -167,6 +191,9 @@ def test_the_steps_to_one_node(nodes, leader, steps):
         ((LEADER, LEAVING2, LEAVING3), gossip(stranger="es3"), "may-return"),
         ((LEADER, LEAVING2, LEAVING3, held("es4", size=5)), gossip(), "two-hops"),
         ((SINGLE, held("es2", 101), GONE3), gossip(), "scale-not-new"),
+        ((SINGLE, replace(LEAVING2, log=log(90, a=0, own=50)), LEAVING3), gossip("es2"), "scale-not-new"),
+        ((LEADER, replace(LEAVING2, runs=False, log=log(50, other=0)), LEAVING3), gossip(), "scale-not-new"),
+        ((Node("es1", {}), running("es2", 1, leaves=True), GONE3), gossip("es2"), "single-node"),
     ],
 )
 def test_shrinking_is_refused_if_events_could_be_lost_or_a_second_leader_elected(nodes, seen, code):
