@@ -346,6 +346,8 @@ class ActionModule(Action):
         """Run es_repository if the inventory names a repository, and the machine stays in the cluster."""
         if self.resolve(self.variables.get("preflight_playbook")) == "promote":  # a failover needs no storage
             return
+        if self.variables.get("services_hold") == "scale" and self.plan["cluster_size"] == 1:  # no node runs meanwhile
+            return
         if self.resolve(self.variables.get("eventstore_backup_repository")) and build_service_entries(self._machine):
             self._call("es_repository", {})
 

@@ -16,6 +16,9 @@ from tests.watcher import Writer
 NET = "127.0.234"
 SCALE = ("playbooks/scale.yml", "-e", "stop_cluster=cluster1")
 
+# It must not matter while no node runs.
+UNREACHABLE_REPOSITORY = ("-e", "eventstore_backup_repository=/dev/null/backups eventstore_backup_passphrase=secret")
+
 
 @pytest.fixture
 def site(tmp_path_factory: pytest.TempPathFactory) -> t.Iterator[Site]:
@@ -74,7 +77,7 @@ def test_no_acknowledged_event_is_lost_either_way(site: Site) -> None:
         last = list_states(site).index("follower")  # so it needs a switchover
         host = f"node{last + 1}"
         keep_only(site, host)
-        site.done(*SCALE)
+        site.done(*SCALE, *UNREACHABLE_REPOSITORY)
         before = len(writer.acknowledged)
         wait_for(lambda: len(writer.acknowledged) > before, 30)
     assert not writer.lost(site.nodes[last])

@@ -53,7 +53,11 @@
   when: scaling_step.hands_over
   run_once: true
 
-# The machines that run must let a new one in before it starts.
+- name: Check that the conversion can be finished
+  ansible.builtin.include_tasks: convert_check.yml
+  when: scaling_step.converts or (scaling_step.hands_over and preflight_plan.cluster_size == 1)
+
+# The hosts that run must let a new one in before it starts.
 - name: Open the firewall to all hosts, on Windows
   eventstore.cluster.es_firewall:
   when:

@@ -151,7 +151,7 @@ def _grow(plan: Plan, gossip: GossipFacts, first: Node, new: t.Sequence[Node]) -
     if not first.runs:
         steps.append(Step(REVIVE, f"start {first.host} as a single node", first.host))
     if not second.has_data:
-        line = f"copy a backup of {first.host} to {second.host}: writes go on"
+        line = f"copy a backup of {first.host} to {second.host}, and leave it on both hosts: writes go on"
         steps.append(Step(SEED, line, second.host, [first.host]))
     if not second.runs:
         line = f"start {second.host}, which waits for {first.host}: writes go on"
