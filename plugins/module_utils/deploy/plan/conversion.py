@@ -62,6 +62,11 @@ class Node:
     has_data: bool | None = False
     is_corrupt: bool = False
 
+    @property
+    def is_down(self) -> bool:
+        """True if the node is stopped, and either is held or has neither data nor a service."""
+        return not self.runs and (self.is_held or (self.has_data is False and not self.starts_at_boot))
+
 
 class Step(t.NamedTuple):
     """An action for the node of ``host``. ``others``: the other hosts that it concerns, in their order."""
@@ -278,7 +283,7 @@ def _shrink(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_l
     problem = _check_shrinking(gossip, last, leaving, has_lost=has_lost)
     if problem:
         return Way(problem=problem)
-    if any(node.runs or not node.is_held for node in stopping):
+    if not all(node.is_down for node in stopping):
         return _halt(gossip, last, stopping)
     return _compare_logs(last, left)
 

@@ -167,6 +167,12 @@ def test_a_single_node_is_not_planned_with_a_replica():
         ((held("es1"), held("es2", 60), held("es3", 101)), "", ["revive es1 es2 es3"]),
         ((held("es1"), held("es2"), held("es3", log=log(90, a=0, b=80))), "", ["revive es1 es2 es3"]),
         ((held("es1"), held("es2", has_data=False), held("es3")), "", ["isolate es1 es2 es3"]),
+        ((held("es1"), replace(GONE2, size=3), held("es3")), "", ["isolate es1 es2 es3"]),
+        (
+            (held("es1"), replace(GONE2, size=3, starts_at_boot=True), GONE3),
+            "",
+            ["halt es1 es2 es1", "isolate es1 es2"],
+        ),
         ((held("es1"), GONE2, GONE3), "", ["isolate es1"]),
         ((held("es1", size=1), GONE2, GONE3), "", ["isolate es1"]),
         ((SINGLE, GONE2, GONE3), "es1", []),
