@@ -329,11 +329,14 @@ def _check_voters(last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> P
     """Refuse unless the nodes that could elect another leader can be stopped."""
     gone = [node for node in leaving if last.is_held and not node.size and node.log.get("aside")]
     known = [node for node in leaving if node.votes and (node.size == CLUSTER_SIZE or node in gone)]
-    if last.size == 1 or 1 + len(known) + has_lost >= CLUSTER_SIZE:
+    is_halted = last.is_held and not last.runs  # it stops last, so the others were stopped and held before
+    if last.size == 1 or 1 + len(known) + has_lost >= CLUSTER_SIZE or (is_halted and has_lost):
         return None
     text = f"{last.host} is one of {CLUSTER_SIZE} voting nodes, and {CLUSTER_SIZE - 1 - len(known)} cannot be found"
     empty = [node.host for node in leaving if node.votes and not node.size and node not in gone]
-    if empty:
+    if is_halted:
+        hint = "Put their hosts back into the inventory. If they never return, give their addresses in the option lost"
+    elif empty:
         hint = f"{', '.join(empty)} has no node. If scaling up was interrupted, finish that first"
     else:
         hint = "Put their hosts into the inventory with eventstore_leaving: true. At most one may be lost"

@@ -211,6 +211,11 @@ def test_one_of_three_nodes_may_be_lost_but_not_two():
     assert find(ONE, LEADER, has_lost=True) == "may-return"
 
 
+def test_both_leaving_hosts_may_be_lost_once_all_nodes_were_stopped():
+    assert find(ONE, held("es1"), seen=gossip("")) == "may-return"
+    assert find(ONE, held("es1"), seen=gossip(""), has_lost=True) == ["isolate es1"]
+
+
 def test_an_abandoned_way_to_one_node_starts_an_emptied_node_last():
     emptied = held("es3", leaves=False, has_data=False)
     assert find(THREE, held("es1"), held("es2", leaves=False), emptied, seen=gossip("")) == ["revive es1 es2"]
