@@ -25,8 +25,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     list_voting_nodes,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Found
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import ANY_HISTORY, NodeData
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import (
+    ANY_HISTORY,
+    NodeData,
+    index_seen_nodes,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
@@ -41,6 +46,7 @@ SEED, JOIN, ENLARGE = "seed", "join", "enlarge"
 HAND_OVER, HALT, ISOLATE = "hand-over", "halt", "isolate"
 REVIVE = "revive"
 _UNCHANGED = "Nothing was changed"
+_KEEP_THE_DATA = f"{_UNCHANGED}. Keep a host that has the data. To move a single node, scale to three nodes first"
 _STATUS = Playbook("status", {"eventstore_leaving": "false"})
 
 
@@ -303,8 +309,7 @@ def _check_kept_host(last: Node, left: t.Sequence[Node]) -> Problem | None:
     if not left:
         return None
     text = f"{last.host} is the only host that stays, and has no node; {', '.join(node.host for node in left)} would go"
-    hint = f"{_UNCHANGED}. Keep a host that has the data. To move a single node, scale to three nodes first"
-    return Problem("single-node", text, hint)
+    return Problem("single-node", text, _KEEP_THE_DATA)
 
 
 def _check_databases(last: Node, left: t.Sequence[Node]) -> Problem | None:
@@ -420,6 +425,17 @@ def check_no_conversion(
     return Problem("cluster-size-changes", text, hint, remedies=remedies)
 
 
+def check_no_empty_successor(plan: Plan, looks: Looks, *, is_new: bool = False) -> Problem | None:
+    """Refuse to deploy an empty single node while a leaving host still has a node: clients would be sent to it."""
+    leaving = [host for host, planned in plan["hosts"].items() if planned["leaving"]]
+    former = index_own_nodes({host: looks[host] for host in leaving if host in looks})
+    empty = [name for name, node in index_seen_nodes(looks).items() if node.get("has_data") is False]
+    if is_new or plan["cluster_size"] != 1 or not former or not empty:
+        return None
+    text = f"{empty[0]} would start as an empty single node, and the data are on {', '.join(former)}"
+    return Problem("single-node", text, _KEEP_THE_DATA)
+
+
 # -- for the role ------------------------------------------------------------------------------------------------------
 
 
@@ -478,6 +494,7 @@ __all__ = [
     "PLAYBOOK",
     "Node",
     "check_no_conversion",
+    "check_no_empty_successor",
     "check_way",
     "describe_next_step",
     "describe_nodes",

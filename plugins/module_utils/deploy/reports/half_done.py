@@ -28,7 +28,7 @@ def add_half_done_changes(gossip: Facts, plan: Plan, looks: Looks) -> list[Probl
     is_shrinking = any(machine["leaving"] for machine in plan["hosts"].values())
     found = [
         *filter(None, [report_half_done_upgrade(gossip, plan, looks)]),
-        *report_unfinished_scaling(index_seen_nodes(looks), is_shrinking=is_shrinking),
+        *report_unfinished_scaling(index_seen_nodes(looks), is_shrinking=is_shrinking, planned=plan["cluster_size"]),
         *report_unfinished_take_over(plan, looks),
     ]
     codes = {problem.code for problem in found}  # gossip alone has seen less of the same
@@ -36,12 +36,17 @@ def add_half_done_changes(gossip: Facts, plan: Plan, looks: Looks) -> list[Probl
     return [*others, *(problem.facts() for problem in found)]
 
 
-def report_unfinished_scaling(nodes: t.Mapping[str, Facts], *, is_shrinking: bool = False) -> t.Iterator[Problem]:
-    """Report running nodes with different ClusterSizes. ``nodes``: as es_preflight saw them."""
+def report_unfinished_scaling(
+    nodes: t.Mapping[str, Facts], *, is_shrinking: bool = False, planned: int = 0
+) -> t.Iterator[Problem]:
+    """Report running nodes with different ClusterSizes, or a member of a cluster that is to be left alone.
+
+    ``nodes``: as es_preflight saw them. ``planned``: the ClusterSize of the inventory.
+    """
     sizes = group_by_statement(
         (node["cluster_size"], name) for name, node in nodes.items() if node.get("running") and node.get("cluster_size")
     )
-    if len(sizes) < 2:
+    if len(sizes) < 2 and not (planned == 1 and sizes.keys() - {1}):
         return
     shown = "; ".join(f"{size} on {', '.join(names)}" for size, names in sorted(sizes.items()))
     if is_shrinking:

@@ -43,6 +43,7 @@ def find_machine_problems(
         return [refused.facts()]
     nodes, is_new = identity.index_seen_nodes(looks), new_cluster == plan["cluster_name"]
     converts = conversion.check_no_conversion(plan, nodes, writes_files=not only_version, is_new=is_new)
+    converts = converts or conversion.check_no_empty_successor(plan, looks, is_new=is_new)
     if converts:  # the advice for empty nodes would lose the data
         return [converts.facts()]
     found = all_machines.check_all_machines(
@@ -50,8 +51,7 @@ def find_machine_problems(
     )
     if playbook in ("start", "recover") and is_half_upgraded(plan, looks):  # each node starts in its last version
         found = [problem for problem in found if problem["code"] != OTHER_VERSION]
-    starts = any(not node["running"] for node in nodes.values()) and not is_new
-    more = [summary.report_two_databases(nodes, plan) if starts else None]
+    more = [None if is_new else _check_databases(nodes, plan)]
     if not only_version:  # else nothing is written, and the playbook starts the nodes in its own order
         more += [] if other_version else in_use.check_cluster_wide_changes(plan, looks)
         more += scaling.check_successors(plan, t.cast("t.Any", gossip), nodes)
@@ -62,6 +62,11 @@ def find_machine_problems(
     if _has_more_than_a_joint_change(found):  # these say more about the same change
         return found
     return _choose_problems(found, check_record(playbook, plan, looks, gossip, writes_files=not only_version), playbook)
+
+
+def _check_databases(nodes: t.Mapping[str, t.Any], plan: Plan) -> Problem | None:
+    """Refuse two databases if a node is about to start."""
+    return None if all(node["running"] for node in nodes.values()) else summary.report_two_databases(nodes, plan)
 
 
 def _has_more_than_a_joint_change(found: t.Iterable[ProblemFacts]) -> bool:

@@ -260,6 +260,14 @@ def test_other_playbooks_do_not_convert_stopped_nodes(made, sizes, writes_files,
     assert (problem and problem.code) == ("cluster-size-changes" if is_refused else None)
 
 
+def test_other_playbooks_start_no_empty_single_node_in_the_place_of_one_that_leaves():
+    looks = {"es1": {"nodes": [seen_node(None)]}, "es2": {"nodes": [], "deployed": {"nodes": []}}}
+    assert not conversion.check_no_empty_successor(ONE, looks)
+    looks["es2"]["deployed"]["nodes"] = [{"name": "database", "is_ours": True}]
+    assert conversion.check_no_empty_successor(ONE, looks).code == "single-node"
+    assert not conversion.check_no_empty_successor(ONE, looks, is_new=True)
+
+
 def test_release_hold_does_not_free_a_node_that_scale_has_stopped():
     nodes = {"es2/database": {"hold": holds.Hold("scale", "me", "now", {"stop_cluster": "cluster1"})._asdict()}}
     (problem,) = holds.find_holds(nodes, released=["es2"])

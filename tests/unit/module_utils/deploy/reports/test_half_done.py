@@ -8,7 +8,10 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.half_done import add_half_done_changes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.half_done import (
+    add_half_done_changes,
+    report_unfinished_scaling,
+)
 from tests.advice import read_advice
 
 VARIABLES = {"eventstore_version": "24.10.14", "eventstore_tls": "insecure", "eventstore_cluster_name": "orders"}
@@ -56,3 +59,10 @@ def test_a_take_over() -> None:
 def test_a_shrink() -> None:
     found = find({}, {"cluster_size": 5}, {}, leaving=2)
     assert found == {"scale-unfinished": ["scale", "scale -e eventstore_leaving=false"]}
+
+
+def test_a_shrink_to_one_node() -> None:
+    nodes = {"es1/database": {"running": True, "cluster_size": 3}}
+    (problem,) = report_unfinished_scaling(nodes, is_shrinking=True, planned=1)
+    assert problem.code == "scale-unfinished"
+    assert not list(report_unfinished_scaling({"es1/database": {"running": True, "cluster_size": 1}}, planned=1))
