@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ProblemFacts,
     Remedy,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import OTHER_VERSION
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
@@ -91,7 +92,7 @@ def es_steps(
     nodes = identity.index_seen_nodes(looks)
     logs = {host: hostvars[host].get("scaling_seen", {}).get("log", {}) for host in looks}
     described = conversion.describe_nodes(plan, looks, logs)
-    way = conversion.find_way(plan, gossip, described, has_lost=bool(lost))
+    way = conversion.find_way(plan, gossip, described, lost=len({*parse_hosts(lost)}))
     if way.steps or way.problem:
         refusals = holds.find_holds(nodes, operation=conversion.PLAYBOOK, is_running=is_other_run_here)
         refusals = refusals or conversion.check_way(plan, gossip, way, lost=lost, confirmed=stop_cluster)

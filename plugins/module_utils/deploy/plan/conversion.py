@@ -117,18 +117,18 @@ def describe_nodes(plan: Plan, looks: Looks, logs: t.Mapping[str, Log]) -> list[
     return nodes
 
 
-def find_way(plan: Plan, gossip: GossipFacts, nodes: t.Sequence[Node], *, has_lost: bool = False) -> Way:
-    """Return what is left of a conversion. ``has_lost``: the operator has declared a node lost."""
+def find_way(plan: Plan, gossip: GossipFacts, nodes: t.Sequence[Node], *, lost: int = 0) -> Way:
+    """Return what is left of a conversion. ``lost``: how many nodes the operator has declared lost."""
     staying = [node for node in nodes if node.votes and not node.leaves]
     if plan["cluster_size"] == 1 and staying:
-        return _shrink(gossip, staying[0], [node for node in nodes if node.leaves], has_lost=has_lost)
+        return _shrink(gossip, staying[0], [node for node in nodes if node.leaves], lost=lost)
     if plan["cluster_size"] != CLUSTER_SIZE or len(staying) != CLUSTER_SIZE:
         return Way()
     singles = [node for node in staying if node.size == 1]
     if singles:
         first = max(singles, key=lambda node: node.runs)
         return _grow(plan, gossip, first, [node for node in nodes if node is not first])
-    return Way() if has_lost else _resume(gossip, staying)
+    return Way() if lost else _resume(gossip, staying)
 
 
 def is_copy(log: Log, original: Log) -> bool:
@@ -277,7 +277,7 @@ def _revive(nodes: t.Sequence[Node]) -> Step:
 # -- from three nodes to one -------------------------------------------------------------------------------------------
 
 
-def _shrink(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> Way:
+def _shrink(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, lost: int) -> Way:
     """Return the steps until the node ``last`` runs alone."""
     left = [node for node in leaving if node.size or node.runs]
     if last.size == 1 and not left:
@@ -286,7 +286,7 @@ def _shrink(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_l
     if last.size not in (1, CLUSTER_SIZE):
         return Way(problem=None if last.size else _check_kept_host(last, left))  # scaling refuses other sizes
     stopping = sorted(left, key=lambda node: (node.votes, node.runs)) + ([last] if last.size > 1 else [])
-    problem = _check_shrinking(gossip, last, leaving, has_lost=has_lost)
+    problem = _check_shrinking(gossip, last, leaving, lost=lost)
     if problem:
         return Way(problem=problem)
     if not all(node.is_down for node in stopping):
@@ -294,11 +294,11 @@ def _shrink(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_l
     return _compare_logs(last, left)
 
 
-def _check_shrinking(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> Problem | None:
+def _check_shrinking(gossip: GossipFacts, last: Node, leaving: t.Sequence[Node], *, lost: int) -> Problem | None:
     return (
         _check_source(last)
         or _check_strangers(gossip, last)
-        or _check_voters(last, leaving, has_lost=has_lost)
+        or _check_voters(last, leaving, lost=lost)
         or _check_databases(last, [node for node in leaving if node.size or node.runs])
         or _check_leaving(last, leaving)
     )
@@ -330,12 +330,12 @@ def _compare_logs(last: Node, left: t.Sequence[Node]) -> Way:
     return Way([_isolate(last, left)])
 
 
-def _check_voters(last: Node, leaving: t.Sequence[Node], *, has_lost: bool) -> Problem | None:
+def _check_voters(last: Node, leaving: t.Sequence[Node], *, lost: int) -> Problem | None:
     """Refuse unless the nodes that could elect another leader can be stopped."""
     gone = [node for node in leaving if last.is_held and not node.size and node.log.get("aside")]
     known = [node for node in leaving if node.votes and (node.size == CLUSTER_SIZE or node in gone)]
     is_halted = last.is_held and not last.runs  # it stops last, so the others were stopped and held before
-    if last.size == 1 or 1 + len(known) + has_lost >= CLUSTER_SIZE or (is_halted and has_lost):
+    if last.size == 1 or 1 + len(known) + (lost if is_halted else min(lost, 1)) >= CLUSTER_SIZE:
         return None
     text = f"{last.host} is one of {CLUSTER_SIZE} voting nodes, and {CLUSTER_SIZE - 1 - len(known)} cannot be found"
     empty = [node.host for node in leaving if node.votes and not node.size and node not in gone]

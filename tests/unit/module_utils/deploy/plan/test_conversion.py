@@ -69,9 +69,9 @@ def held(host: str, end: int = 100, **more: object) -> Node:
     return replace(running(host, 3, end, runs=False, is_held=True, leaves=host != "es1"), **more)
 
 
-def find(made, *nodes: Node, seen=None, has_lost: bool = False) -> list[str] | str:
+def find(made, *nodes: Node, seen=None, lost: int = 0) -> list[str] | str:
     """Return the steps as words, or the code of the refusal."""
-    way = conversion.find_way(made, seen or gossip(), nodes, has_lost=has_lost)
+    way = conversion.find_way(made, seen or gossip(), nodes, lost=lost)
     assert not (way.steps and way.problem)
     return way.problem.code if way.problem else [" ".join([step.action, step.host, *step.others]) for step in way.steps]
 
@@ -207,13 +207,14 @@ def test_shrinking_is_refused_if_events_could_be_lost_or_a_second_leader_elected
 
 
 def test_one_of_three_nodes_may_be_lost_but_not_two():
-    assert find(ONE, LEADER, LEAVING2, has_lost=True) == ["halt es1 es2 es1", "isolate es1 es2"]
-    assert find(ONE, LEADER, has_lost=True) == "may-return"
+    assert find(ONE, LEADER, LEAVING2, lost=1) == ["halt es1 es2 es1", "isolate es1 es2"]
+    assert find(ONE, LEADER, lost=2) == "may-return"
 
 
 def test_both_leaving_hosts_may_be_lost_once_all_nodes_were_stopped():
     assert find(ONE, held("es1"), seen=gossip("")) == "may-return"
-    assert find(ONE, held("es1"), seen=gossip(""), has_lost=True) == ["isolate es1"]
+    assert find(ONE, held("es1"), seen=gossip(""), lost=2) == ["isolate es1"]
+    assert find(ONE, held("es1"), seen=gossip(""), lost=1) == "may-return"
 
 
 def test_an_abandoned_way_to_one_node_starts_an_emptied_node_last():
@@ -233,7 +234,7 @@ def test_the_restart_needs_the_name_of_the_cluster(made, nodes):
 
 def test_a_node_that_is_alive_is_not_taken_for_lost():
     made = {**ONE, "lost": ["es3"]}
-    way = conversion.find_way(made, gossip(), (LEADER, LEAVING2), has_lost=True)
+    way = conversion.find_way(made, gossip(), (LEADER, LEAVING2), lost=1)
     (problem,) = conversion.check_way(made, gossip(), way, lost="es3", confirmed="cluster1")
     assert problem.code == "lost-node-runs"
 
