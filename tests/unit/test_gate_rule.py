@@ -41,6 +41,8 @@ ALLOWED = {
     "plugins/plugin_utils/windows/disk.py": (1, "by the mirror, which replaces nothing"),
     "plugins/plugin_utils/windows/certificates.py": (2, "certificates"),
     "plugins/plugin_utils/windows/mirror.py": (8, "the mirror on the controller"),
+    "roles/scaling/tasks/convert_isolate.yml": (1, "configuration files"),
+    "roles/scaling/tasks/convert_join.yml": (1, "its own copy of a backup on the controller"),
     "roles/services/tasks/data.yml": (1, "the notes next to a configuration"),
     "roles/services/tasks/exporter_absent.yml": (1, "configuration files"),
     "roles/services/tasks/remove.yml": (2, "configuration files, and the built-in manager"),

@@ -31,15 +31,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.identi
     index_seen_nodes,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
-    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import Looks
 
+Looks = t.Mapping[str, t.Mapping[str, t.Any]]  # host -> the result of es_preflight
 Log = t.Mapping[str, t.Any]  # as es_promotion describes it
 PLAYBOOK, CLUSTER_SIZE = holds.SCALE, 3
 SEED, JOIN, ENLARGE = "seed", "join", "enlarge"
@@ -99,7 +98,6 @@ def describe_nodes(plan: Plan, looks: Looks, logs: t.Mapping[str, Log]) -> list[
     nodes = []
     for host, look in looks.items():
         for planned, seen in zip(hosts[host]["nodes"], look.get("nodes", ())):
-            deployed = look.get("deployed", {}).get("nodes", ())
             nodes.append(
                 Node(
                     host,
@@ -108,13 +106,17 @@ def describe_nodes(plan: Plan, looks: Looks, logs: t.Mapping[str, Log]) -> list[
                     votes=planned["role"] == "voting",
                     leaves=hosts[host]["leaving"],
                     runs=seen["running"],
-                    starts_at_boot=any(node["is_ours"] and node["starts_at_boot"] for node in deployed),
+                    starts_at_boot=any(node["starts_at_boot"] for node in _list_deployed(look)),
                     is_held=seen.get("hold", {}).get("operation") == PLAYBOOK,
                     has_data=seen.get("has_data"),
                     is_corrupt=last_verification.has_corrupt_log(seen),
                 )
             )
     return nodes
+
+
+def _list_deployed(look: t.Mapping[str, t.Any]) -> list[t.Mapping[str, t.Any]]:
+    return [node for node in look.get("deployed", {}).get("nodes", ()) if node["is_ours"]]
 
 
 def find_way(plan: Plan, gossip: GossipFacts, nodes: t.Sequence[Node], *, lost: int = 0) -> Way:
@@ -428,7 +430,7 @@ def check_no_conversion(
 def check_no_empty_successor(plan: Plan, looks: Looks, *, is_new: bool = False) -> Problem | None:
     """Refuse to deploy an empty single node while a leaving host still has a node: clients would be sent to it."""
     leaving = [host for host, planned in plan["hosts"].items() if planned["leaving"]]
-    former = index_own_nodes({host: looks[host] for host in leaving if host in looks})
+    former = [host for host in leaving if _list_deployed(looks.get(host, {}))]
     empty = [name for name, node in index_seen_nodes(looks).items() if node.get("has_data") is False]
     if is_new or plan["cluster_size"] != 1 or not former or not empty:
         return None
