@@ -33,6 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.identi
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.sizes import ON_ALL_MACHINES
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 if t.TYPE_CHECKING:
@@ -432,8 +433,12 @@ def check_no_empty_successor(plan: Plan, looks: Looks, *, is_new: bool = False) 
     leaving = [host for host, planned in plan["hosts"].items() if planned["leaving"]]
     former = [host for host in leaving if _list_deployed(looks.get(host, {}))]
     empty = [name for name, node in index_seen_nodes(looks).items() if node.get("has_data") is False]
-    if is_new or plan["cluster_size"] != 1 or not former or not empty:
+    unseen = [host for host in leaving if "deployed" not in looks.get(host, {}) and host not in list_lost(plan)]
+    if is_new or plan["cluster_size"] != 1 or not empty or not (former or unseen):
         return None
+    if not former:
+        text = f"{empty[0]} would start as an empty single node, and whether {', '.join(unseen)} has one is not known"
+        return Problem("cluster-size-unknown", text, _UNCHANGED, remedies=[ON_ALL_MACHINES])
     text = f"{empty[0]} would start as an empty single node, and the data are on {', '.join(former)}"
     return Problem("single-node", text, _KEEP_THE_DATA)
 

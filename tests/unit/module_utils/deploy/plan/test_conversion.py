@@ -263,6 +263,8 @@ def test_other_playbooks_do_not_convert_stopped_nodes(made, sizes, writes_files,
 
 def test_other_playbooks_start_no_empty_single_node_in_the_place_of_one_that_leaves():
     looks = {"es1": {"nodes": [seen_node(None)]}, "es2": {"nodes": [], "deployed": {"nodes": []}}}
+    assert conversion.check_no_empty_successor(ONE, looks).code == "cluster-size-unknown"  # es3 was left out
+    looks["es3"] = {"nodes": [], "deployed": {"nodes": []}}
     assert not conversion.check_no_empty_successor(ONE, looks)
     looks["es2"]["deployed"]["nodes"] = [{"name": "database", "is_ours": True}]
     assert conversion.check_no_empty_successor(ONE, looks).code == "single-node"
