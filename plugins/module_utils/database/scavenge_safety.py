@@ -40,8 +40,6 @@ def find_seam(base: Log | None, donor: Log) -> int:
     """Return the position up to which a restore can take chunks from the backup ``base``; 0 if it can take none.
 
     The rest then comes from the later log ``donor``, in which a file begins at that position.
-
-    A file of the donor begins there, so the rest can come from the donor.
     """
     if base:
         for chunk in reversed(base.chunks):
