@@ -70,7 +70,7 @@ def test_a_failing_backup_disk_is_named(disks: Disks, fault: Fault) -> None:
 
 def test_a_bad_sector_of_the_copy_never_shortens_the_backup(disks: Disks) -> None:
     host = Host(disks)
-    for failure in disks.inject(Fault.UNREADABLE, host.run, on=host.copy, quick=20):
+    for failure in disks.inject(Fault.UNREADABLE, host.run, on=host.copy):
         if failure.error:
             assert isinstance(failure.error, ServiceError)
             assert failure.error.where.startswith(str(host.copy))

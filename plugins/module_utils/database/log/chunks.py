@@ -106,7 +106,11 @@ class Reader:
 
     def _read(self, offset: int, count: int) -> bytes:
         """Read exactly ``count`` bytes at an offset from the first record; FormatError if the file is too short."""
-        block = os.pread(self._descriptor, count, HEADER_BYTES + offset)
+        try:
+            block = os.pread(self._descriptor, count, HEADER_BYTES + offset)
+        except OSError as error:  # the caller of a walk over several chunks reads outside the block of open_chunk
+            error.filename = str(self._chunk.location)
+            raise
         if len(block) < count:
             raise FormatError("the file has become shorter while it was read")
         return block
