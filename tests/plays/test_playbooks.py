@@ -187,7 +187,7 @@ def test_status_without_quorum_fails_after_the_table_unless_it_is_told_not_to(pl
     done = play("status", {"eventstore": A})
     assert done.returncode == 2, done.stdout
     assert "cluster1 NO QUORUM, 0 of 3 nodes in sync, 2 needed. Not healthy: no-quorum" in text(done)
-    assert done.stdout.index("  address  ") < done.stdout.index("Not healthy:")
+    assert done.stdout.index("  state  ") < done.stdout.index("Not healthy:")
     assert play("status", {"eventstore": A}, "-e", "status_fail=false").returncode == 0
 
 
