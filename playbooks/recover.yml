@@ -27,15 +27,32 @@
         name: eventstore.cluster.preflight
         tasks_from: follow
 
-    - name: Read the log position of each node
-      ansible.builtin.slurp:
-        src: "{{ (recover_nodes | selectattr('name', 'equalto', item.0) | first).options.Db }}/{{ item.1 }}"
+    - name: Read the checkpoints
+      when: preflight_plan.hosts[inventory_hostname].platform == 'linux' # on Windows, preflight has read them
       vars:
         recover_nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
-      loop: "{{ recover_nodes | map(attribute='name') | product(['epoch.chk', 'writer.chk', 'truncate.chk']) }}" # names: a loop's items are shown with -v
-      register: recover_checkpoints
-      failed_when: recover_checkpoints is failed and 'not found' not in recover_checkpoints.msg
-      when: preflight_plan.hosts[inventory_hostname].platform == 'linux' # on Windows, preflight has read them
+        # names: a loop's items are shown with -v
+        recover_items: "{{ recover_nodes | map(attribute='name') | product(['epoch.chk', 'writer.chk', 'truncate.chk']) }}"
+        recover_path: "{{ (recover_nodes | selectattr('name', 'equalto', item.0) | first).options.Db }}/{{ item.1 }}"
+      block:
+        - name: Find the checkpoints of each node
+          ansible.builtin.stat:
+            path: "{{ recover_path }}"
+            follow: true
+            get_attributes: false
+            get_checksum: false
+            get_mime: false
+          loop: "{{ recover_items }}"
+          register: __recover_found
+
+        - name: Read the log position of each node
+          ansible.builtin.slurp:
+            src: "{{ recover_path }}"
+          loop: "{{ recover_items }}"
+          loop_control:
+            index_var: recover_index
+          when: __recover_found.results[recover_index].stat.exists
+          register: recover_checkpoints
 
     - name: Look for corrupt files
       eventstore.cluster.es_servers:

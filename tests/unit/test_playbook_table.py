@@ -65,7 +65,7 @@ def list_set(path: Path) -> t.Iterator[str]:
     for key, value in walk(load(path), path.parent.name):
         if key in ("vars", "ansible.builtin.set_fact", "options"):
             yield from value if isinstance(value, dict) else ()
-        elif key in ("register", "loop_var"):
+        elif key in ("register", "loop_var", "index_var"):
             yield value
 
 

@@ -12,6 +12,7 @@ import bisect
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk, read_ends
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import Lineage
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.scavenge_note import read_position
 
 if t.TYPE_CHECKING:
@@ -25,15 +26,10 @@ def is_beginning(base: Log, donor: Log) -> bool:
 
     It is not if an election or a restore has since removed its last bytes.
     """
-    if (
-        base.findings
-        or not base.epochs
-        or base.start
-        or base.end > donor.end
-        or base.chunks[0].chunk_size != donor.chunks[0].chunk_size
-    ):
+    if base.findings or not base.epochs or base.start or base.end > donor.end:
         return False
-    return donor.find_epoch(base.end) == base.epochs[-1]
+    has_same_chunk_size = base.chunks[0].chunk_size == donor.chunks[0].chunk_size
+    return has_same_chunk_size and Lineage.of_log(base).is_beginning_of(Lineage.of_log(donor))
 
 
 def find_seam(base: Log | None, donor: Log) -> int:
