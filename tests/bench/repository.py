@@ -120,7 +120,7 @@ class Site:
         while time.monotonic() < deadline:
             until("a write", functools.partial(self._append, str(uuid.uuid4())))
             self.acknowledged.append(time.monotonic())
-            time.sleep(0.2)
+            time.sleep(0.2)  # the rate of the writer
 
     def _append(self, event_id: str) -> bool:
         stream = f"event-{len(self.acknowledged)}_"
@@ -327,7 +327,7 @@ def watch(command: list[str]) -> tuple[float, float]:
                 # A child that has yet to become rclone shows its parent's memory.
                 family = [process, *(each for each in process.children() if each.name() == "rclone")]
                 peak = max(peak, sum(each.memory_info().rss for each in family))
-            time.sleep(0.05)
+            time.sleep(0.05)  # between two samples of the memory
     assert process.returncode == 0
     return time.monotonic() - began, peak / MIB
 

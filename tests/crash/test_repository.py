@@ -220,7 +220,7 @@ def test_an_upload_after_an_outage_syncs_the_files_that_it_reuses(disks: Disks, 
         site.back_up()
 
     for requests in site.list_outages(site.back_up, quick=8):
-        for _crash in disks.cut_power(lambda: fail_and_repeat(requests), only_end=True):  # noqa: B023
+        for _crash in disks.cut_power(lambda: fail_and_repeat(requests), only_end=True):  # noqa: B023 -- used here
             site.assert_backed_up()
 
 
@@ -303,7 +303,7 @@ def test_the_continuous_backup_catches_up_after_an_outage(disks: Disks, site: Si
 
     site.write(3)
     for requests in site.list_outages(site.upload_log, quick=10):
-        for _crash in disks.cut_power(lambda: fail_and_repeat(requests), only_end=True):  # noqa: B023
+        for _crash in disks.cut_power(lambda: fail_and_repeat(requests), only_end=True):  # noqa: B023 -- used here
             assert site.list_continued()
 
 

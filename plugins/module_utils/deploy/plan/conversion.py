@@ -31,6 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.identi
     index_seen_nodes,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import Lineage
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, scaling
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.sizes import ON_ALL_MACHINES
@@ -139,9 +140,8 @@ def is_copy(log: Log, original: Log) -> bool:
     if not log or not original or log["end"] > original["end"]:
         return False
     if log["kept"] and original["kept"]:
-        own, epochs = log["kept"]["epochs"], original["kept"]["epochs"]
-        last = max(own, key=own.get)
-        return last in epochs and all(log["end"] <= start for start in epochs.values() if start > epochs[last])
+        own = Lineage.of_facts(log["kept"])
+        return bool(own.epochs) and own.is_beginning_of(Lineage.of_facts(original["kept"]))
     return all(log[key] == original[key] for key in ("epoch", "database"))  # the chunks are encrypted
 
 

@@ -34,7 +34,7 @@ THREE, ONE = planned(), planned("es2", "es3")
 def log(end: int, **epochs: int) -> dict[str, object]:
     return {
         "end": end,
-        "kept": {"epochs": epochs or {"a": 0}},
+        "kept": {"end": end, "database": next(iter(epochs), "a"), "epochs": epochs or {"a": 0}},
         "database": next(iter(epochs), "a"),
         "history": "original",
         "aside": "",
