@@ -13,7 +13,7 @@ removed nodes that started again elected a leader too, and the single node sent 
 from __future__ import annotations
 
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
@@ -140,7 +140,7 @@ def is_copy(log: Log, original: Log) -> bool:
     if not log or not original or log["end"] > original["end"]:
         return False
     if log["kept"] and original["kept"]:
-        own = Lineage.of_facts(log["kept"])
+        own = replace(Lineage.of_facts(log["kept"]), end=log["end"])  # a corrupt log is described only in part
         return bool(own.epochs) and own.is_beginning_of(Lineage.of_facts(original["kept"]))
     return all(log[key] == original[key] for key in ("epoch", "database"))  # the chunks are encrypted
 

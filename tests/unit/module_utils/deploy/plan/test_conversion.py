@@ -285,3 +285,9 @@ def test_no_conversion_begins_during_another_operation():
     }
     told = es_steps(gossip(""), THREE, HOSTS, hostvars, stop_cluster="cluster1")
     assert [problem["code"] for problem in told["problems"]] == ["held"]
+
+
+def test_a_corrupt_log_is_compared_up_to_its_checkpoint_and_not_only_as_far_as_it_can_be_read() -> None:
+    corrupt = {**log(50, a=0), "end": 800}
+    assert conversion.is_copy(corrupt, log(900, a=0))
+    assert not conversion.is_copy(corrupt, log(900, a=0, b=100))
