@@ -35,6 +35,8 @@ os.environ["ANSIBLE_CALLBACK_PLUGINS"] = os.path.join(os.path.dirname(__file__),
 settings.register_profile("patient", deadline=None, max_examples=50, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("patient")
 
+pytest.register_assert_rewrite("tests.lab_site")  # so that its failures show what differs
+
 MODULES = "ansible_collections.eventstore.cluster.plugins.modules"
 
 

@@ -292,6 +292,35 @@ def lose_power(site: Site, *hosts: str) -> None:
     psutil.wait_procs(lost, timeout=10)
 
 
+def kill_controller(run: subprocess.Popen[str]) -> None:
+    """Kill ansible-playbook and its workers, and wait for the modules, which outlive them on a host too."""
+    if run.poll() is not None:
+        return
+    main = psutil.Process(run.pid)
+    _freeze(main)
+    workers = main.children()
+    for worker in workers:
+        _freeze(worker)  # or it could start its module after the list is made
+    descendants = main.children(recursive=True)
+    for process in (*workers, main):
+        with contextlib.suppress(psutil.NoSuchProcess):
+            process.kill()
+    wait_for(lambda: not any(map(_is_alive, descendants)))
+
+
+def _freeze(process: psutil.Process) -> None:
+    with contextlib.suppress(psutil.NoSuchProcess):
+        process.suspend()
+        wait_for(lambda: process.status() in (psutil.STATUS_STOPPED, psutil.STATUS_ZOMBIE))
+
+
+def _is_alive(process: psutil.Process) -> bool:
+    try:
+        return process.status() != psutil.STATUS_ZOMBIE
+    except psutil.NoSuchProcess:
+        return False
+
+
 def changed(output: str) -> dict[str, int]:
     recap = output.partition("PLAY RECAP")[2]
     return {host: int(count) for host, count in re.findall(r"^(\w+)\s+: .*changed=(\d+)", recap, re.MULTILINE)}

@@ -11,7 +11,7 @@ import uuid
 import pytest
 
 from tests.advice import Advice, read_advice
-from tests.lab_site import Site, append, curl, lose_power, stored, wait_for
+from tests.lab_site import Site, append, curl, kill_controller, lose_power, stored, wait_for
 
 OLD, NEW = "24.10.14", "26.1.0"
 STATUS, RESTORE = "playbooks/status.yml", "playbooks/restore.yml"
@@ -80,7 +80,7 @@ def test_a_restore_that_has_replaced_all_data_is_abandoned(site: Site) -> None:
     with site.start(RESTORE, "-e", "backup_name=latest", "-e", "stop_cluster=cluster1") as killed:
         wait_for(lambda: len(list(site.lab.glob("node*/data/before-restore-*/writer.chk"))) == 3)
         wait_for(lambda: not list(site.lab.glob("node*/data/.restore-*")))
-        killed.kill()
+        kill_controller(killed)
     follow(site, find_advice(site, "restore_until"))
     assert all(event in stored(address) for address in site.nodes)
 

@@ -8,8 +8,8 @@ import shutil
 
 import pytest
 
-from tests.lab_site import Site, append, curl, has_full_cluster, stored, wait_for
-from tests.plays.test_restore import added, kill_controller
+from tests.lab_site import Site, append, curl, has_full_cluster, kill_controller, stored, wait_for
+from tests.plays.test_restore import added
 
 CLONE = "playbooks/clone.yml"
 NEW = "of-staging"

@@ -7,9 +7,7 @@ import json
 import shutil
 import uuid
 
-import psutil
-
-from tests.lab_site import HOSTS, Site, append, changed, has_full_cluster, stored, wait_for
+from tests.lab_site import HOSTS, Site, append, changed, has_full_cluster, kill_controller, stored, wait_for
 
 MOVE = "playbooks/move_data.yml"
 MOVED = {"eventstore_data_dir": "{{ lab_machine }}/moved"}
@@ -26,9 +24,7 @@ def test_data_move_to_the_planned_directories_also_after_a_kill(cluster: Site) -
     wait_for(lambda: append(cluster.nodes[0], event) == 201)
     with cluster.start(MOVE, *moved) as killed:
         wait_for(lambda: list(cluster.lab.glob("node*/moved/writer.chk")))  # of the first machine, which is stopped
-        killed.kill()
-    python = str(cluster.folder / "python")  # the module outlives its controller
-    wait_for(lambda: not any(python in (each.info["cmdline"] or ()) for each in psutil.process_iter(["cmdline"])))
+        kill_controller(killed)
     assert "held by playbook move_data" in cluster.refused("playbooks/start.yml")
     late = str(uuid.uuid4())
     wait_for(lambda: any(append(address, late) == 201 for address in cluster.nodes))

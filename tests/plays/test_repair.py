@@ -13,7 +13,18 @@ import pytest
 import yaml
 
 from tests.doubles import corruption
-from tests.lab_site import HOSTS, Site, append, as_needed, changed, has_full_cluster, lose_power, stored, wait_for
+from tests.lab_site import (
+    HOSTS,
+    Site,
+    append,
+    as_needed,
+    changed,
+    has_full_cluster,
+    kill_controller,
+    lose_power,
+    stored,
+    wait_for,
+)
 
 REPAIR, START = "playbooks/repair.yml", "playbooks/start.yml"
 FIRST = "chunk-000000.000000"
@@ -93,7 +104,7 @@ def test_a_killed_repair_finishes_in_the_next_run(site: Site) -> None:
     corruption.renew_checksum(db / FIRST)
     with site.start(REPAIR, "--limit", "node2") as killed:
         wait_for(lambda: killed.poll() is not None or (site.lab / "node2/config/database.yaml.hold").exists())
-        killed.kill()
+        kill_controller(killed)
     assert "held by playbook repair" in " ".join(site.play(START, "--check").stdout.split())
     site.done(REPAIR, "--limit", "node2")
     require_intact(site, event)

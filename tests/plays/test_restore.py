@@ -3,18 +3,15 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import re
 import shutil
-import subprocess
 import sys
 import uuid
 
-import psutil
 import pytest
 
-from tests.lab_site import HOSTS, Site, append, has_full_cluster, stored, wait_for
+from tests.lab_site import HOSTS, Site, append, has_full_cluster, kill_controller, stored, wait_for
 
 RESTORE = "playbooks/restore.yml"
 
@@ -24,24 +21,6 @@ def back_up(cluster: Site) -> tuple[str, ...]:
     where = ("-e", json.dumps({"eventstore_backup_dir": f"{cluster.folder}/backups/{{{{ inventory_hostname }}}}"}))
     (name,) = re.findall(r"backups/node./cluster1/(\S+)", cluster.done("playbooks/backup.yml", *where))
     return (*where, "-e", f"backup_name={name}", "-e", f"eventstore_backup_fetch={cluster.folder}/fetched")
-
-
-def kill_controller(run: subprocess.Popen[str]) -> None:
-    """Kill ansible-playbook and its workers, and wait for the modules, which outlive them on a host too."""
-    main = psutil.Process(run.pid)
-    main.suspend()
-    workers, descendants = main.children(), main.children(recursive=True)
-    for process in (*workers, main):
-        with contextlib.suppress(psutil.NoSuchProcess):
-            process.kill()
-    wait_for(lambda: not any(map(_is_alive, descendants)))
-
-
-def _is_alive(process: psutil.Process) -> bool:
-    try:
-        return process.status() != psutil.STATUS_ZOMBIE
-    except psutil.NoSuchProcess:
-        return False
 
 
 def added(cluster: Site) -> str:
