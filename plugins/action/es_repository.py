@@ -6,10 +6,13 @@ from __future__ import annotations
 import hashlib
 import json
 
+from ansible.errors import AnsibleError
+
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import host_setup, settings
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.notes import open_run_state
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
 
@@ -55,6 +58,19 @@ class ActionModule(HostAction):
         is_joining = self.variables.get("preflight_playbook") in ("scale", "replace")
         return set(self.plan["hosts"]) - {self.host, *(() if is_joining else self.variables["ansible_play_hosts_all"])}
 
+    def _require_first_use(self, wanted: settings.Settings, cluster: str) -> None:
+        """Raise StorageError if another host has used a repository here, or may have. A new one would hide its loss."""
+        if unasked := self._list_hosts_left_out():
+            raise host_setup.report_unasked(wanted, cluster, unasked)
+        question = {"cluster": cluster, "state": "recalled", "settings": settings.Settings(wanted.location).to_text()}
+        for host in sorted(set(self.plan["hosts"]) - {self.host}):
+            try:
+                with visit_host(self, host) as visitor:
+                    recalled = visitor.run_module({**question, "config": settings.locate(self.plan["hosts"][host])})
+            except AnsibleError as error:
+                recalled = {"msg": error.message}
+            host_setup.require_unused(wanted, cluster, host, recalled)
+
     def _install_rclone(self) -> Result:
         """Install the distribution's rclone. A new Debian host may have no package lists yet."""
         result = self.run_step("ansible.builtin.package", {"name": "rclone"})
@@ -73,8 +89,8 @@ class ActionModule(HostAction):
         with state.lock(name):
             first = state.load(name)
             if result.get("needs"):
-                if not (first or arguments["forget"]) and (unasked := self._list_hosts_left_out()):
-                    raise host_setup.report_unasked(wanted, arguments["cluster"], unasked)
+                if not (first or arguments["forget"]):
+                    self._require_first_use(wanted, arguments["cluster"])
                 result = self.run_module({**arguments, **({"seen_by": first["host"]} if first else {"create": True})})
             if "id" in result and not first:
                 state.store(name, {"host": self.host, "id": result["id"]})

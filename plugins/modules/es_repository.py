@@ -48,9 +48,12 @@ options:
     type: str
     default: ""
   state:
-    description: With V(absent), the settings are deleted from the host. The repository stays.
+    description:
+      - With V(absent), the settings are deleted from the host. The repository stays.
+      - V(recalled) only returns the ID of the repository that the host has used. The action plugin asks all hosts for
+        it before one of them begins a repository.
     type: str
-    choices: [present, absent]
+    choices: [present, absent, recalled]
     default: present
 """
 
@@ -86,7 +89,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "create": {"type": "bool", "default": False},
     "forget": {"type": "bool", "default": False},
     "seen_by": {"type": "str", "default": ""},
-    "state": {"type": "str", "choices": ["present", "absent"], "default": "present"},
+    "state": {"type": "str", "choices": ["present", "absent", "recalled"], "default": "present"},
 }
 
 
@@ -97,6 +100,8 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if not params["settings"]:
         return {"changed": False}
     wanted = settings.Settings.from_dict(json.loads(params["settings"]))
+    if params["state"] == "recalled":
+        return host_setup.recall(wanted.location, params["cluster"], Path(params["config"]))
     leave = host_setup.Leave(params["create"], params["forget"], params["seen_by"])
     return host_setup.set_up(wanted, params["cluster"], Path(params["config"]), leave, check=check)
 

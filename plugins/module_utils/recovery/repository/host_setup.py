@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout, rclone, storage
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
+    NEW_REPOSITORY,
     STORAGE,
     Settings,
     load,
@@ -95,6 +96,29 @@ def remove(path: Path, *, check: bool) -> dict[str, t.Any]:
         atomic.clear(path)  # a killed run can have left a copy
         atomic.remove(path)
     return {"changed": exists}
+
+
+def recall(location: str, cluster: str, path: Path) -> dict[str, t.Any]:
+    """Return the ID of the repository that this host has used at a location, which is None if there was none."""
+    stored = _load_if_usable(path)
+    return {"changed": False, "id": stored.ids.get(cluster) if stored and stored.location == location else None}
+
+
+def require_unused(wanted: Settings, cluster: str, host: str, recalled: t.Mapping[str, t.Any]) -> None:
+    """Raise StorageError unless another host is known to have used no repository where this one finds none.
+
+    ``recalled``: the result of ``recall`` on that host, or its failure.
+    """
+    if "id" not in recalled:
+        raise StorageError(
+            f"this host finds no repository, and {host} cannot say whether it has used one: {recalled.get('msg')}",
+            where=wanted.location,
+            codes=[STORAGE],
+            remedies=[Remedy("To begin one anyway", Playbook("site", {NEW_REPOSITORY: cluster}))],
+        )
+    if recalled["id"] is not None:
+        problem = f"{host} has used the repository {recalled['id'] or 'there'}, but this host finds none"
+        raise storage.report_lost(problem, wanted.location, cluster)
 
 
 def report_unshared(wanted: Settings, finding: str) -> StorageError:
@@ -185,4 +209,4 @@ def _prove_access(files: rclone.Rclone) -> list[str]:
     return warnings
 
 
-__all__ = ["Leave", "remove", "report_unasked", "report_unshared", "set_up"]
+__all__ = ["Leave", "recall", "remove", "report_unasked", "report_unshared", "require_unused", "set_up"]

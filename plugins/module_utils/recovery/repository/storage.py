@@ -242,12 +242,18 @@ def _require_known(repository: Repository, known_id: str, *, exists: bool) -> No
     if exists and (repository.id == known_id or not (repository.id and known_id)):
         return
     found = f"another one, {repository.id}, is in its place" if exists else "it is gone"
-    raise LostRepository(
-        f"this host has used the repository {known_id or 'there'}, but {found}",
-        where=repository.rclone.location,
+    problem = f"this host has used the repository {known_id or 'there'}, but {found}"
+    raise report_lost(problem, repository.rclone.location, repository.rclone.cluster)
+
+
+def report_lost(problem: str, location: str, cluster: str) -> LostRepository:
+    """Return the error for a repository that a host has used, and that is no longer there."""
+    return LostRepository(
+        problem,
+        where=location,
         hint=f"Check that its storage is mounted. With {AS_OF}, a restore reads a versioned bucket as it was",
         codes=[STORAGE],
-        remedies=[Remedy("To give it up", Playbook("site", {NEW_REPOSITORY: repository.rclone.cluster}))],
+        remedies=[Remedy("To give it up", Playbook("site", {NEW_REPOSITORY: cluster}))],
     )
 
 
@@ -315,5 +321,6 @@ __all__ = [
     "Unreadable",
     "WrongPassphrase",
     "open_repository",
+    "report_lost",
     "require_apart_from_data",
 ]

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import shutil
 import typing as t
@@ -35,6 +36,8 @@ class Hosts:
     def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.folder, self.share, self.plays = folder, folder / "share", 0
         self.left_out: list[str] = []  # planned hosts that are not in the play
+        self.in_play: list[str] = []
+        monkeypatch.setattr(action_plugin, "visit_host", lambda action, _host: contextlib.nullcontext(action))
         monkeypatch.setattr(action_plugin, "open_run_state", lambda: RunState(str(folder)))
         monkeypatch.setattr(action_plugin.ansible_internals, "identify_play", lambda: str(self.plays))
 
@@ -45,7 +48,7 @@ class Hosts:
 
     def site(self, disks: t.Mapping[str, str], *, check: bool = False, **variables: object) -> list[Result]:
         """Run one play, in which each host sees the named disk."""
-        self.plays += 1
+        self.plays, self.in_play = self.plays + 1, list(disks)
         given = {"eventstore_backup_repository": str(self.share), "eventstore_backup_encryption": False, **variables}
         results = []
         for host, disk in disks.items():
@@ -58,9 +61,9 @@ class Hosts:
         action: t.Any = action_plugin.ActionModule(
             MagicMock(args=arguments, check_mode=check), *(MagicMock() for _argument in range(5))
         )
-        plan: Result = {"cluster_name": "orders", "hosts": {host: {"config_dir": str(self.folder / host)}}}
-        plan["hosts"] |= {name: {} for name in self.left_out}
-        variables = {"ansible_play_hosts_all": [host], **variables}
+        machines = {name: {"config_dir": str(self.folder / name)} for name in (host, *self.in_play, *self.left_out)}
+        plan: Result = {"cluster_name": "orders", "hosts": machines}
+        variables = {"ansible_play_hosts_all": [host, *self.in_play], **variables}
         action.variables = {**variables, "preflight_plan": plan, "inventory_hostname": host}
         action._templar = MagicMock(template=lambda value: value)
         defaults = {name: option.get("default") for name, option in es_repository.ARGUMENTS.items()}
@@ -100,6 +103,9 @@ def test_hosts_must_share_the_directory(hosts: Hosts) -> None:
     assert not [*hosts.share.iterdir(), *(hosts.folder / "es2").iterdir()]
     with pytest.raises(StorageError, match="es2 has no repository there, and es1 has the repository"):
         hosts.site({"es2": "own", "es1": "nas"}, check=True)
+    with pytest.raises(StorageError, match=r"es1 has used the repository \w+, but this host finds none"):
+        hosts.site({"es2": "own", "es1": "nas"})
+    hosts.site({"es2": "own"})
     with pytest.raises(StorageError, match=r"es2 has the repository \w+ there, and es1 has the repository"):
         hosts.site({"es2": "own", "es1": "nas"})
     results = hosts.site({"es1": "nas", "es2": "nas"}, new_repository="orders")
@@ -134,6 +140,27 @@ def test_a_new_host_alone_begins_no_repository(hosts: Hosts, run: Result) -> Non
     assert not list(hosts.share.iterdir())
     assert hosts.site({"es4": "own"}, new_repository="orders", **run)[0]["id"]
     assert hosts.site({"es5": "own"}, **run)[0]["id"] == hosts.open("es4").id
+
+
+def test_a_new_host_that_comes_first_does_not_replace_a_lost_repository(hosts: Hosts) -> None:
+    hosts.site({"es2": "nas"})
+    shutil.rmtree(hosts.share / "orders")
+    with pytest.raises(storage.LostRepository, match=r"es2 has used the repository \w+, but.*new_repository=orders"):
+        hosts.site({"es1": "nas", "es2": "nas"})
+    assert not list(hosts.share.iterdir())
+    elsewhere = str(hosts.share / "other")
+    first, second = hosts.site({"es1": "nas", "es2": "nas"}, eventstore_backup_repository=elsewhere)
+    assert first["id"] == second["id"]
+
+
+def test_no_repository_is_begun_while_another_host_cannot_be_asked(
+    hosts: Hosts, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    silent = MagicMock(run_module=lambda _arguments: {"unreachable": True, "msg": "No route to host"})
+    monkeypatch.setattr(action_plugin, "visit_host", lambda _action, _host: contextlib.nullcontext(silent))
+    with pytest.raises(StorageError, match="es2 cannot say whether it has used one: No route to host"):
+        hosts.site({"es1": "nas", "es2": "nas"})
+    assert not list(hosts.share.iterdir())
 
 
 def test_the_settings_are_removed_without_the_variables(hosts: Hosts) -> None:
