@@ -110,10 +110,11 @@ class ActionModule(ControllerAction):
             return unfinished
         unknown = lookup.check_repository(name, places) or lookup.check_latest(places)
         unknown = unknown or lookup.check_latest_has_events(name, places)
+        is_own = params["source"] == self.plan["cluster_name"]
         if unknown or not name:
             text = f"there is no backup of {params['source']} that has events and has not failed a check"
-            raise ServiceError.of(unknown or Problem("backup-missing", text, "Nothing was changed"))
-        is_own = params["source"] == self.plan["cluster_name"]
+            hint = "Nothing was changed" if is_own else "Nothing was changed. Check the name in eventstore_clone_of"
+            raise ServiceError.of(unknown or Problem("backup-missing", text, hint))
         if foreign := lookup.check_latest_is_own(LogName.find_backup(name), places, nodes if is_own else {}):
             raise ServiceError.of(foreign)
         # A clone is made again and again from the newest backup, and a point is known by its name.

@@ -81,7 +81,9 @@ class CommandLine:
         # A file with options would change what the suggested command does.
         has_options = any(name in NAMES and name not in typed and _is_option(name) for name in self.names)
         files = [shlex.join(["-e", each]) for each in self.extra_vars if each.startswith("@") and not has_options]
-        prefixes = ("ansible_", "eventstore_") if playbook == self.playbook else _FOR_ANY_PLAYBOOK
+        prefixes: tuple[str, ...] = ("ansible_", "eventstore_") if playbook == self.playbook else _FOR_ANY_PLAYBOOK
+        if playbook == "backups":  # it must list the bucket as this run has read it
+            prefixes += ("repository_as_of",)
         kept = {
             name: str(value)
             for name, value in typed.items()

@@ -211,6 +211,12 @@ def test_no_input_causes_a_traceback() -> None:
             "start -e @v.yml -i a",
         ),
         (
+            "restore -e backup_name=b -e repository_as_of=2026-12-18T14:05:00Z",
+            Playbook("backups"),
+            "backups -e repository_as_of=2026-12-18T14:05:00Z",
+        ),
+        ("restore -e repository_as_of=2026-12-18T14:05:00Z", Playbook("site"), "site"),
+        (
             "rolling_upgrade -e eventstore_version=5.0.1 -e lost=a",
             Playbook("rolling_upgrade"),
             "rolling_upgrade -e eventstore_version=5.0.1",
