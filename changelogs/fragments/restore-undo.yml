@@ -3,6 +3,7 @@ minor_changes:
   - restore - each run ends with the command that undoes it, or says why there is none. ``restore_until=before-restore-TIME`` restores the longest
     log that a restore has set aside.
   - restore - the preview says when the log that is cut goes on after the point.
+  - restore - the preview warns if an earlier restore may have left out events from just before the time in ``restore_until``.
 bugfixes:
   - restore - the time in the name ``before-restore-TIME`` is refused as ``restore_until`` if that log goes on after it. Going forward to it left out
     the events that were written while the earlier restore prepared its files.

@@ -30,7 +30,7 @@ class _Request:
         self.world, self.target, self.full, self.discards = world, target, full, discards
         self.has_started = self.has_filled_disks = False
         self._staged: set[File] = set()
-        self.asked_at = world.machines.now
+        self.asked_at, self.first_line = world.machines.now, len(world.story)
         self.is_at_the_end = target.state is world.cluster.ledger.current
         self._options = {**target.options, "stop_cluster": NAME, **({"restore_discard": NAME} if discards else {})}
 
@@ -94,7 +94,7 @@ class _RestoreWatch(Watch):
         """Only the first start of a request takes the cluster back. What was written since then has to stay."""
         request, ledger = self._request, self.world.cluster.ledger
         if not request.has_started:
-            for state in (*request.target.others, *_list_remains(self.world, request.target)):
+            for state in (*request.target.others, *_list_remains(request)):
                 if state.records[-1:] == node.data.records[-1:]:
                     request.target = request.target._replace(state=state)
             self.world.count("restore forward", request.target.state not in ledger.current.list_lineage())
@@ -104,10 +104,11 @@ class _RestoreWatch(Watch):
         self.world.count("index kept", bool(node.data.tables))
 
 
-def _list_remains(world: World, target: Target) -> t.Iterator[State]:
-    """Yield the earlier states that a time may give, because its last writes were lost together with every host."""
-    state = target.state
-    if not target.time or any(moment.state is state for moment in list_restorable(world)):
+def _list_remains(request: _Request) -> t.Iterator[State]:
+    """Yield the earlier states that a time may give after a warning: its last writes were lost with every host."""
+    world, state = request.world, request.target.state
+    is_warned = any("Warning: the log has no record between" in line for line in world.story[request.first_line :])
+    if not is_warned or any(moment.state is state for moment in list_restorable(world)):
         return
     while state in world.storage.unsaved and state.parent:
         state = state.parent

@@ -252,6 +252,12 @@ def test_a_clone_tells_an_unmounted_share_from_an_original_without_a_repository(
         stored_task.find_stored_point({**params, "until": "100", "backup": ""})
 
 
+def test_a_misspelt_original_of_a_clone_is_named(cluster: Cluster, original: Original) -> None:
+    original.back_up()
+    with pytest.raises(Failed, match=r"no backup of prod .* Check the name in eventstore_clone_of"):
+        cluster.plan(backup="latest", source="prod", clone_of="prod")
+
+
 def test_an_unreadable_newest_manifest_is_not_passed_over(cluster: Cluster, original: Original) -> None:
     older = original.back_up()
     original.write(7)
@@ -278,6 +284,24 @@ def test_a_time_without_segments_is_cut_from_the_next_backup(cluster: Cluster, o
     name = original.back_up()
     cluster.plan(until="2026-12-18T12:00:03Z")
     assert f"It comes from backup {name} on es1" in cluster.said
+
+
+def test_a_time_after_the_last_upload_of_lost_hosts_is_restored_with_a_warning(
+    cluster: Cluster, original: Original
+) -> None:
+    original.back_up()
+    original.ship(7)
+    original.history_began, original.writer.time = NOON + 20 * SECOND, NOON + 21 * SECOND
+    original.writer.elect()
+    original.ship(22)
+    original.writer.time = NOON + 30 * SECOND
+    original.writer.elect()
+    original.ship(31)
+    warning = "Warning: the log has no record between 2026-12-18T12:00:07.0000000Z and an election at"
+    cluster.plan(until="2026-12-18T12:00:15Z")
+    assert warning in "".join(cluster.said)
+    cluster.plan(until="2026-12-18T12:00:25Z")  # no restore lies before this election
+    assert "has no record between" not in "".join(cluster.said)
 
 
 @pytest.mark.slow

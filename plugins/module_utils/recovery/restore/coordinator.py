@@ -202,9 +202,10 @@ class RestoreCoordinator:
             return dataclasses.replace(plan, backup="", backup_hosts=())
         return self._add_stored_log(dataclasses.replace(plan, backup_hosts=()), plan.backup)
 
-    def _add_stored_log(self, plan: RestorePlan, name: str) -> RestorePlan:
+    def _add_stored_log(self, plan: RestorePlan, name: str, warnings: t.Sequence[str] = ()) -> RestorePlan:
         """Describe a backup or a log of the repository, and return the plan with it as the source of all hosts."""
         description = self._read_repository("describe_stored", backup=name)["description"]
+        description["lines"] += warnings
         if self._request.clone_of:
             draft = dataclasses.replace(blueprint.Blueprint.unpack(description["blueprint"]), is_draft=True)
             description["blueprint"] = draft.pack()
@@ -294,7 +295,7 @@ class RestoreCoordinator:
         while request.point and not run.plan.backup and (refusal := self._explain_missing_point()):
             found = self._find_point_in_repository(refusal)
             if found.exact:
-                run.store_plan(self._add_stored_log(run.plan, found.exact))
+                run.store_plan(self._add_stored_log(run.plan, found.exact, found.warnings))
                 break
             name = self._pick_download(refusal, request.point, found, downloaded)
             if not name:

@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.space im
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import CommonEnd, Lineage
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages, summary
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import open_chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import CutFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import Source, share_cache
@@ -167,6 +168,14 @@ def format_revival(base: str) -> str:
     )
 
 
+def format_possible_gap(last_record: int, election: int) -> str:
+    """Warn that the time of a restore falls where an earlier restore may have left out events. Times are in ticks."""
+    return (
+        f"Warning: the log has no record between {format_time(last_record)} and an election at {format_time(election)}"
+        ". If events of that time were dropped by a restore, or lost before their upload, they do not come back"
+    )
+
+
 def warn_of_rebuild(directory: Path) -> list[str]:
     """Warn if a node has the database of its secondary indexes and schema registry, which no restore brings back."""
     if not (directory / "kurrent.ddb").exists():
@@ -208,6 +217,7 @@ __all__ = [
     "format_applied",
     "format_kept",
     "format_loss",
+    "format_possible_gap",
     "format_revival",
     "measure",
     "warn_of_rebuild",

@@ -70,6 +70,15 @@ class StoredLog(t.NamedTuple):
         time = max(backup.time, re.sub("[-:]", "", format_second(self.last_ticks)))
         return str(LogName(time, self.end, self.segments[-1].epoch_id[:EPOCH_DIGITS], backup.name))
 
+    def is_restored_at(self, position: int) -> bool:
+        """Tell whether the epoch at this position of the log is the first after a restore or a promotion."""
+        began = History.parse(self.manifest.backup.history).began
+        for segment in self.segments:
+            if segment.epoch_position == position:
+                return segment.history_began > began
+            began = segment.history_began
+        return False
+
     def cut(self, end: int) -> StoredLog:
         """Return this log up to a position, which must not be before the end of the backup."""
         if end <= self.manifest.backup.position:

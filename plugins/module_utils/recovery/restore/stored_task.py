@@ -93,12 +93,21 @@ class FoundPoint(t.NamedTuple):
     """The names of the logs that end at the point (``exact``) and just after it (``covering``), or the ``problem``.
 
     ``backups``: the names of all backups, since a later one may have a point that no segment has.
+    ``warnings``: lines for the preview.
     """
 
     exact: str = ""
     covering: str = ""
     backups: t.Sequence[str] = ()
     problem: ProblemFacts | None = None
+    warnings: t.Sequence[str] = ()
+
+
+class _Cut(t.NamedTuple):
+    """The ``position`` at which a restored log ends, and the ``warnings`` about the events before it."""
+
+    position: int
+    warnings: list[str]
 
 
 class _Reader:
@@ -397,13 +406,14 @@ def find_stored_point(params: Params) -> Result:
     found = FoundPoint(backups=[manifest.backup.name for manifest in backups if not manifest.backup.is_empty])
     for log in stored_logs.list_logs_through(point, backups, listed):
         cut = _find_cut(_Reader(repository, log), point, listed)
-        if cut is not None and cut >= log.manifest.backup.position:  # else the backup has later events
-            return {"changed": False, "found": found._replace(exact=log.cut(cut).name, covering=log.name)._asdict()}
+        if cut and cut.position >= log.manifest.backup.position:  # else the backup has later events
+            found = found._replace(exact=log.cut(cut.position).name, covering=log.name, warnings=cut.warnings)
+            return {"changed": False, "found": found._asdict()}
     problem = stored_logs.report_missing_point(point, _find_latest(repository, backups, listed))
     return {"changed": False, "found": found._replace(problem=problem.facts())._asdict()}
 
 
-def _find_cut(reader: _Reader, point: Point, listed: t.Sequence[segments.Segment]) -> int | None:
+def _find_cut(reader: _Reader, point: Point, listed: t.Sequence[segments.Segment]) -> _Cut | None:
     """Return where a log ends if it has only the writes before a point; None if its last chunks do not tell.
 
     Raise ServiceError for a position at which no record begins or ends, which is probably mistyped.
@@ -417,7 +427,10 @@ def _find_cut(reader: _Reader, point: Point, listed: t.Sequence[segments.Segment
         if position not in (before.end, after.position if after else log.end):
             hint = f"{stored_logs.UNCHANGED}. Give the position of a record, or a time as 2026-12-18T14:05:00Z"
             raise ServiceError(f"no record begins or ends at {point}", hint=hint, codes=[NOT_IN_LOG])
-        return search.find_cut(log, Point(position, is_time=False))
+        warnings = []
+        if point.is_time and after and reader.log.is_restored_at(after.position):
+            warnings.append(losses.format_possible_gap(before.time, after.time))
+        return _Cut(search.find_cut(log, Point(position, is_time=False)), warnings)
 
 
 def receive(backups: store.Store, name: str, settings_path: str, as_of: str) -> None:

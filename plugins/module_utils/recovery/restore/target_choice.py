@@ -8,6 +8,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import losses, source_choice
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Candidate
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import ASIDE
 
 if t.TYPE_CHECKING:
@@ -133,7 +134,7 @@ def _warn_of_unread_logs(surveys: t.Mapping[str, Survey]) -> t.Iterator[str]:
 
 
 def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer) -> t.Iterator[str]:
-    """Warn of a position that may be meant as a time, of corrupt logs, and of erased events that may return."""
+    """Warn of a position that may be meant as a time, of corrupt logs, and of events that may be missing or return."""
     if point.looks_like_time:
         yield f"Warning: {point.value} was read as a position, not as a time"
     last_faults = {}
@@ -142,6 +143,10 @@ def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer
             last_faults[offer["machine"]] = offer["faults"][-1]
     for host, fault in last_faults.items():
         yield f"Warning: corruption on {host or 'the controller'} in {fault}"
+    log = Candidate.parse(source["machine"], source)
+    # A log records only its last restore. The traces of earlier ones can have expired, or been lost with the hosts.
+    if point.is_time and log.election_after and log.history.began and not log.history.had_begun_at(log.record_before):
+        yield losses.format_possible_gap(log.record_before.time, log.election_after.time)
     if source["may_revive"]:
         yield losses.format_revival(source["base"])
 
