@@ -76,7 +76,7 @@ def _delete_expired(repository: Repository, keep_days: int, outcome: Outcome) ->
         names = ", ".join(layout.locate_manifest(each.name) for each in inventory.unreadable)
         outcome.warnings.append(f"nothing expires while a manifest is unreadable. Restore or delete {names}")
         return
-    listed = segments.list_segments(repository)
+    listed, unfinished = segments.list_uploads(repository)
     plan = expiry_plan.plan_expiry(inventory, listed, keep_days)
     if inventory.vanished or not _is_listed_again(repository, inventory, listed, plan):
         outcome.warnings.append("nothing has expired, because two listings differ. The next backup tries again")
@@ -96,7 +96,7 @@ def _delete_expired(repository: Repository, keep_days: int, outcome: Outcome) ->
     if repository.rclone.settings.is_directory and inventory.backups:
         # After a power cut, no deleted manifest may come back without its copies.
         atomic.sync(Path(repository.rclone.location, layout.BACKUPS))
-    repository.rclone.delete(plan.segments)
+    repository.rclone.delete([*expiry_plan.list_abandoned(unfinished, listed, plan), *plan.segments])
     outcome.segments = len(plan.segments)
     if not _spare_uploads(repository, inventory):
         outcome.copies = _delete_copies(repository, inventory)

@@ -154,6 +154,21 @@ def _list_segments_before(
     return earlier
 
 
+def list_abandoned(unfinished: t.Iterable[Segment], segments: t.Iterable[Segment], plan: Plan) -> list[str]:
+    """Return the paths of the unfinished segments that lie, in both position and time, before one that expires.
+
+    No restore reads them, and no upload takes that long. If one did, it would fail and be repeated.
+    """
+    paths = set(plan.segments)
+    expiring = [segment for segment in segments if segment.path in paths]
+
+    def is_outlived(left: Segment) -> bool:
+        """Tell whether a later segment of the same database expires."""
+        return any(left.database == it.database and left.end <= it.end and left.ticks <= it.ticks for it in expiring)
+
+    return [left.path for left in unfinished if is_outlived(left)]
+
+
 def list_needless_copies(inventory: Inventory) -> set[str]:
     """Return the stored files that no remaining backup needs; none if a manifest is unreadable, or there is none.
 
@@ -182,4 +197,4 @@ def is_upload_dead(began_after: int, backups: t.Sequence[StoredBackup]) -> bool:
     return len(ages) >= BACKUPS_AFTER_DEAD_UPLOAD and max(ages) >= DAY
 
 
-__all__ = ["DAY", "Plan", "is_upload_dead", "list_needless_copies", "measure_ages", "plan_expiry"]
+__all__ = ["DAY", "Plan", "is_upload_dead", "list_abandoned", "list_needless_copies", "measure_ages", "plan_expiry"]

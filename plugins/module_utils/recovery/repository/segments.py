@@ -17,6 +17,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
 
 NO_EPOCH = "none"  # before the first one
+UNFINISHED = ".part"  # ends the name of a segment in a directory until it is on the disk
 _PATH = re.compile(
     rf"{layout.SEGMENTS}/([0-9a-f-]+)/(\d+)_([0-9a-f-]+)_([0-9a-f-]+|{NO_EPOCH})_(\d+)"
     r"/(\d+)-(\d+)-(\d+)-(\d+)-(\d+)\.[0-9a-f]+",
@@ -49,11 +50,17 @@ class Segment(t.NamedTuple):
     @classmethod
     def parse(cls, path: str, size: int) -> Segment | None:
         """Describe a listed file; None if it is no segment, or only the part of one that a killed upload has left."""
-        found = _PATH.fullmatch(path)
-        if not found or int(found[10]) != size:
+        named = cls.parse_name(path)
+        return named if named and named.size == size and not path.endswith(UNFINISHED) else None
+
+    @classmethod
+    def parse_name(cls, path: str) -> Segment | None:
+        """Describe the segment that a file is or was to become; None if no upload gives a file this name."""
+        found = _PATH.fullmatch(path.removesuffix(UNFINISHED))
+        if not found:
             return None
         numbers = map(int, found.group(5, 6, 7, 8, 9))
-        return cls(path, size, found[1], int(found[2]), found[3], found[4], *numbers)
+        return cls(path, int(found[10]), found[1], int(found[2]), found[3], found[4], *numbers)
 
     @property
     def fork(self) -> int:
@@ -80,8 +87,18 @@ class Chain(t.NamedTuple):
 
 def list_segments(repository: Repository, database: str = "") -> list[Segment]:
     """List the complete segments of one database, by default of all."""
-    files = repository.rclone.list_files(f"{layout.SEGMENTS}/{database}".rstrip("/"))
-    return list(filter(None, map(Segment.parse, files, files.values())))
+    return list_uploads(repository, database)[0]
+
+
+def list_uploads(repository: Repository, database: str = "") -> tuple[list[Segment], list[Segment]]:
+    """List the complete segments, and apart from them those whose upload is running or was killed."""
+    complete, unfinished = [], []
+    for path, size in repository.rclone.list_files(f"{layout.SEGMENTS}/{database}".rstrip("/")).items():
+        if segment := Segment.parse(path, size):
+            complete.append(segment)
+        elif segment := Segment.parse_name(path):
+            unfinished.append(segment)
+    return complete, unfinished
 
 
 def find_tip(segments: t.Iterable[Segment]) -> Segment | None:
@@ -156,4 +173,14 @@ def join(position: int, segments: t.Iterable[Segment]) -> list[Segment]:
     return chain
 
 
-__all__ = ["NO_EPOCH", "Chain", "Segment", "find_chain", "find_tip", "join", "list_segments"]
+__all__ = [
+    "NO_EPOCH",
+    "UNFINISHED",
+    "Chain",
+    "Segment",
+    "find_chain",
+    "find_tip",
+    "join",
+    "list_segments",
+    "list_uploads",
+]

@@ -19,6 +19,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import UNFINISHED
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone
@@ -57,7 +58,7 @@ class Sender:
 
     def _copy_to_directory(self, source: Path, path: str) -> None:
         """Give a file its name only once it is on the disk. A power cut can leave the right size with wrong bytes."""
-        files, unfinished = self._rclone, f"{path}.part"
+        files, unfinished = self._rclone, path + UNFINISHED
         os.stat(files.location)  # rclone would fill the mount point of a share that is away
         self._copy(source, unfinished)
         files.sync([unfinished])

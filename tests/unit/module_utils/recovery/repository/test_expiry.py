@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     aftercare,
     layout,
+    segments,
     storage,
     upload,
 )
@@ -237,6 +238,41 @@ def test_segments_expire_up_to_the_oldest_backup_of_their_database():
     other = add_segment(files, 0, 10, 0, database=OTHER_DATABASE)
     assert expire(connect(files), 2).segments == 7
     assert {path for path in files if path.startswith("segments/")} == {*paths[7:], other}
+
+
+def test_what_a_killed_upload_has_left_expires_with_the_segments_of_its_time():
+    def add_remains(start, end, day, **fields):
+        whole, torn = (add_segment(files, start, end, day, size=size, **fields) for size in (1, 2))
+        files[f"{whole}.part"] = files.pop(whole)
+        return {f"{whole}.part", torn}
+
+    files, _names = fill(range(5))
+    old = add_remains(400, 700, 0) | add_remains(2400, 2800, 1)
+    staying = add_remains(2800, 2900, 1) | add_remains(5000, 5100, 4)
+    staying |= add_remains(400, 700, 4, epoch_id=name_epoch(9))  # the first upload after a restore to an early point
+    staying |= add_remains(400, 700, 0, database=OTHER_DATABASE)
+    files["segments/notes.part"] = b"the operator's"
+    expire(connect(files), 2)
+    assert old <= set(files)
+
+    add_segment(files, 400, 2800, 1)
+    assert expire(connect(files), 2).segments == 1
+    assert {path for path in files if path.startswith("segments/")} == {*staying, "segments/notes.part"}
+
+
+@backup_repository.needs_rclone
+def test_an_encrypted_file_that_a_kill_has_cut_anywhere_is_found_and_deleted(tmp_path):
+    repository = backup_repository.create(tmp_path)
+    paths = []
+    for size in (0, 20, 40, 60):  # rclone's header has 32 bytes, and the checksum of a block 16
+        paths.append(f"{add_segment({}, 0, 10, 0, size=100)}.part")
+        stored = repository.rclone.locate(paths[-1])
+        stored.parent.mkdir(parents=True, exist_ok=True)
+        stored.write_bytes(bytes(size))
+    complete, unfinished = segments.list_uploads(repository)
+    assert (complete, sorted(each.path for each in unfinished)) == ([], sorted(paths))
+    repository.rclone.delete(paths)
+    assert not list(stored.parent.iterdir())
 
 
 def test_a_restored_branch_without_a_backup_keeps_the_backup_and_segments_that_lead_to_it():
