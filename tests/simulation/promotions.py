@@ -59,7 +59,8 @@ def _promote(world: World, steps: tuple[str, ...]) -> None:
     outcome = watch.run(lambda: world.product.promote(watch, {"stop_cluster": NAME}))
     if outcome.end is End.KILLED:
         world.count("kill in a promotion")
-        watch = Watch(world)
+        copies, watch = watch.list_copies(), Watch(world)
+        watch.copies = copies  # a failback begins again from the old data
         outcome = watch.run(lambda: world.product.promote(watch, {"stop_cluster": NAME}))
     require(outcome.end is End.DONE, f"promote was refused: {outcome.message}")
     require(world.cluster.running == world.cluster.present, "promote has left a node stopped")

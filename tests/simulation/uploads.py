@@ -86,7 +86,11 @@ def _upload(world: World, node: Node, *, is_local: bool = False) -> bool:
         world.machines.kill_after(None)
     if is_local:
         backups.update_catalog(world, node)
-    _take_stock(world, name)
+    # A lagging node whose clock is behind makes a backup that counts as old, and another one has its events.
+    is_outdated = world.machines.clock_error < 0 and any(
+        read_position(manifest) > node.data.end for manifest in storage.read_manifests().values()
+    )
+    _take_stock(world, None if is_outdated and name not in storage.read_manifests() else name)
     return bool(name)
 
 

@@ -51,12 +51,13 @@ class Outcome(t.NamedTuple):
 class Watch:
     """The services of one run. It fails if a running node's files change, a refusal changes any, or a chunk vanishes.
 
-    ``may_delete``: the nodes whose old data the operator has given up.
+    ``may_delete``: the nodes whose old data the operator has given up. ``copies``: what a killed run has made.
     """
 
     def __init__(self, world: World, kill: Kill | None = None, meanwhile: Meanwhile | None = None) -> None:
         self.world, self._kill, self._meanwhile = world, kill, meanwhile
         self.may_delete: t.Container[Node] = ()
+        self.copies: t.Container[File] = ()
         self.steps: list[str] = []
         self._files: dict[Node, dict[str, File]] = {}
 
@@ -86,6 +87,11 @@ class Watch:
         world.machines.now += 2
         world.cluster.settle()
         return outcome
+
+    def list_copies(self) -> set[File]:
+        """List the files that this run has made on nodes which it has not started."""
+        stopped = [node for node in self._files if not node.runs]
+        return {file for node in stopped for file in {*_list_data(node).values()} - {*self._files[node].values()}}
 
     def announce(self, step: str) -> None:
         if step in self.steps[-1:]:
@@ -142,7 +148,7 @@ class Watch:
     def _require_old_chunks(self, node: Node) -> None:
         present = set(list_files(node.home).values())
         for path, file in self._files[node].items():
-            is_given_up = node in self.may_delete and path.startswith(node.db)
+            is_given_up = file in self.copies or (node in self.may_delete and path.startswith(node.db))
             if "/chunk-" in path and file not in present and not is_given_up:
                 raise Violation(f"{path} was deleted or overwritten")
 
