@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     Manifest,
     StoredFile,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Follow, Rclone
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
@@ -38,8 +38,11 @@ class MemoryRclone(Rclone):
         self.before("list", directory)
         return {path: len(content) for path, content in self.files.items() if path.startswith(f"{directory}/")}
 
-    def download(self, paths: t.Iterable[str], target: Path, *, decrypts: bool = True) -> None:
+    def download(
+        self, paths: t.Iterable[str], target: Path, *, decrypts: bool = True, follow: Follow | None = None
+    ) -> None:
         assert decrypts
+        assert not follow
         for path in paths:
             self.before("get", path)
             if path in self.files:

@@ -328,11 +328,11 @@ def test_an_interrupted_download_goes_on(cluster: Cluster, original: Original, m
     cluster.plan(backup="latest")
     real, asked = download.download_paths, list[str]()
 
-    def fail_at_last_segment(repository: t.Any, sizes: dict[str, int], scratch: Path) -> None:
+    def fail_at_last_segment(repository: t.Any, sizes: dict[str, int], *where: t.Any) -> None:
         asked.extend(sizes)
         if len(asked) == 6:
             raise StorageError("outage")
-        real(repository, sizes, scratch)
+        real(repository, sizes, *where)
 
     monkeypatch.setattr(download, "download_paths", fail_at_last_segment)
     monkeypatch.setattr(stored_files, "_SEGMENT_BATCH_BYTES", 1)
@@ -482,9 +482,9 @@ def test_the_preview_downloads_the_earlier_segments_only_if_the_last_have_no_eve
         original.ship()
     paths, download_paths = list[str](), download.download_paths
 
-    def record(repository: t.Any, sizes: dict[str, int], scratch: Path) -> None:
+    def record(repository: t.Any, sizes: dict[str, int], *where: t.Any) -> None:
         paths.extend(path for path in sizes if path.startswith("segments/"))
-        download_paths(repository, sizes, scratch)
+        download_paths(repository, sizes, *where)
 
     reader = stored_task._open_log(original.repository, list_stored(cluster)["latest"])
     monkeypatch.setattr(stored_files, "_TAIL_SEGMENTS", 2)

@@ -9,14 +9,14 @@ import functools
 import hashlib
 import os
 import subprocess
+import tempfile
 import typing as t
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import arrivals, layout
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.layout import Copy
@@ -26,7 +26,8 @@ if t.TYPE_CHECKING:
 # One rclone process gets this much, so an interruption loses no more.
 BATCH_BYTES = 2 * 1024**3
 _BLOCK_BYTES = 1024 * 1024
-_HASHING_THREADS = 4
+# A larger file, which can only be an index table, is left to rclone to download in several pieces at once.
+_LARGEST_FOLLOWED_BYTES = 1024**3
 _SCRATCH = ".download"
 
 
@@ -36,11 +37,20 @@ class Downloader:
     def __init__(self, repository: Repository, manifest: Manifest) -> None:
         """Prepare the downloads. The objects are listed at their first use."""
         self.repository, self._manifest = repository, manifest
+        self._previews: set[Path] = set()
 
     @functools.cached_property
     def _copies(self) -> dict[str, list[Copy]]:
-        """The stored copies of each content, by its SHA-256."""
-        return self.repository.list_copies()
+        """The stored copies of each content, by its SHA-256. Failed checks matter only where there is a choice."""
+        copies = self.repository.list_copies(with_damage=False)
+        return self.repository.list_copies() if any(same[1:] for same in copies.values()) else copies
+
+    @contextlib.contextmanager
+    def open_preview(self) -> t.Iterator[Path]:
+        """Yield a temporary directory with room for a few chunks. What is downloaded into it is not synced."""
+        with tempfile.TemporaryDirectory(prefix="eventstore-preview-", dir=locate_temporary_files()) as name:
+            self._previews.add(Path(name))
+            yield Path(name)
 
     def list_copies(self, key: str) -> list[Copy]:
         """List the stored copies of a file that have its size. Those that have failed a check come last."""
@@ -61,10 +71,10 @@ class Downloader:
 
     def _download_batch(self, batch: t.Mapping[str, Copy], directory: Path) -> list[str]:
         """Download one copy of each file, and move the intact ones into the directory. Return their keys."""
-        arrived = []
-        with open_scratch(directory) as scratch, ThreadPoolExecutor(_HASHING_THREADS) as pool:
-            download_paths(self.repository, {copy.path: copy.size for copy in batch.values()}, scratch)
-            digests = pool.map(_hash_and_sync, [scratch / copy.path for copy in batch.values()])
+        arrived, syncs = [], self._previews.isdisjoint((directory, *directory.parents))
+        with open_scratch(directory) as scratch, arrivals.Arrivals(scratch / layout.OBJECTS, syncs=syncs) as arriving:
+            download_paths(self.repository, {copy.path: copy.size for copy in batch.values()}, scratch, arriving)
+            digests = arriving.finish(scratch / copy.path for copy in batch.values())
             for (key, copy), digest in zip(batch.items(), digests):
                 if digest == copy.sha256:
                     os.truncate(scratch / copy.path, self._manifest.backup.files[key].size)
@@ -109,11 +119,16 @@ def _take_batch(untried: t.Mapping[str, list[Copy]]) -> dict[str, Copy]:
     return batch
 
 
-def download_paths(repository: Repository, sizes: t.Mapping[str, int], scratch: Path) -> None:
+def download_paths(
+    repository: Repository, sizes: t.Mapping[str, int], scratch: Path, arriving: arrivals.Arrivals | None = None
+) -> None:
     """Download files to the same paths below ``scratch``, without those that are missing or cannot be decrypted."""
+    is_followed = arrivals.FOLLOWED_BYTES <= max(sizes.values(), default=0) <= _LARGEST_FOLLOWED_BYTES
     try:
-        repository.rclone.download(sizes, scratch)
+        repository.rclone.download(sizes, scratch, follow=arriving.follow if arriving and is_followed else None)
     except StorageError:
+        if arriving:
+            arriving.forget()
         for path, size in sizes.items():  # one by one, which tells a damaged file from an outage
             if not (scratch / path).exists() or (scratch / path).stat().st_size != size:
                 repository.download_readable([path], scratch)
@@ -140,17 +155,6 @@ def remove_scratch(directory: Path, name: str = _SCRATCH) -> None:
     """Delete what a download has left in a directory."""
     if (directory / name).exists():
         gate.remove_scratch(directory / name)
-
-
-def _hash_and_sync(path: Path) -> str:
-    """Bring a downloaded file to the disk and return its SHA-256; empty if it has not arrived."""
-    try:
-        with open(path, "rb") as stream:
-            digest = _hash_stream(stream)
-            os.fsync(stream.fileno())
-    except FileNotFoundError:
-        return ""
-    return digest
 
 
 def _hash_stream(stream: t.BinaryIO) -> str:

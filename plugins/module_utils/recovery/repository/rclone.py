@@ -25,8 +25,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     Settings,
 )
 
+Follow = t.Callable[[], None]
 _NOT_FOUND = 3  # rclone's exit code for a directory that does not exist
-_KEEP_ALIVE_S = 2.0
+_KEEP_ALIVE_S, _FOLLOW_S = 2.0, 0.1
+# Each file is written once, from its start to its end. A second attempt would overwrite all files of the first.
+_ONLY_APPEND = ("--retries=1", "--multi-thread-streams=0", "--buffer-size=0")
 _OPTIONS = {
     "RCLONE_CONFIG": os.devnull,
     "RCLONE_ASK_PASSWORD": "false",
@@ -40,6 +43,8 @@ _OPTIONS = {
     "RCLONE_LOCAL_NO_PREALLOCATE": "true",
     # Otherwise each upload asks to create the bucket, which a key that is limited to one bucket may not do.
     "RCLONE_S3_NO_CHECK_BUCKET": "true",
+    # Otherwise a third of each start goes into a table for the text interface of rclone ncdu.
+    "TCELL_MINIMIZE": "1",
 }
 _SECRET_OPTION = re.compile(r"pass|secret|key|token|credential|sas_url|header")
 _URL_SECRETS = re.compile(r"(?<=://)[^/\s]+@|\?[^\s\"]+")
@@ -124,11 +129,14 @@ class Rclone:
         past = [f"--s3-version-at={self.settings.as_of}"] if self.settings.as_of else []
         return programs.Program([self._require_program(), *arguments, *past], **options)
 
-    def run(self, *arguments: str, accepts_missing: bool = False) -> bytes:
-        """Run rclone and return its output. With ``accepts_missing``, a directory that does not exist gives none."""
+    def run(self, *arguments: str, accepts_missing: bool = False, follow: Follow | None = None) -> bytes:
+        """Run rclone and return its output. With ``accepts_missing``, a directory that does not exist gives none.
+
+        ``follow`` is called several times a second meanwhile.
+        """
         with self.start(*arguments, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as program:
             try:
-                output, errors = self._await_output(program)
+                output, errors = self._await_output(program, follow)
             finally:
                 program.kill()
         if accepts_missing and program.returncode == _NOT_FOUND:
@@ -137,12 +145,14 @@ class Rclone:
             raise self.explain_failure(arguments[0], errors)
         return output
 
-    def _await_output(self, program: programs.Program) -> tuple[bytes, bytes]:
-        """Return the output and the errors of rclone when it ends, and call ``keep_alive`` meanwhile."""
+    def _await_output(self, program: programs.Program, follow: Follow | None) -> tuple[bytes, bytes]:
+        """Return the output and the errors of rclone when it ends, and call ``keep_alive`` and ``follow`` meanwhile."""
         while True:
             self.keep_alive()
+            if follow:
+                follow()
             with contextlib.suppress(subprocess.TimeoutExpired):  # it is still at work
-                return program.communicate(timeout=_KEEP_ALIVE_S)
+                return program.communicate(timeout=_FOLLOW_S if follow else _KEEP_ALIVE_S)
 
     def explain_failure(self, command: str, errors: bytes) -> StorageError:
         """Return the error for a failed command, with rclone's last message and without secrets."""
@@ -172,10 +182,16 @@ class Rclone:
         """List the files and directories at the root as the storage has them, which needs no passphrase."""
         return self.run("lsf", f"{self.location}/", accepts_missing=True).decode("utf-8", "replace").splitlines()
 
-    def download(self, paths: t.Iterable[str], target: Path, *, decrypts: bool = True) -> None:
-        """Copy files to the same paths below ``target``. A file that the repository lacks is left out silently."""
+    def download(
+        self, paths: t.Iterable[str], target: Path, *, decrypts: bool = True, follow: Follow | None = None
+    ) -> None:
+        """Copy files to the same paths below ``target``. A file that the repository lacks is left out silently.
+
+        ``follow`` may read the files while they grow. rclone then overwrites none, and makes only one attempt.
+        """
         source = self.remote() if decrypts else f"{self.location}/"
-        self._run_on_files(paths, "copy", "--no-check-dest", "--transfers=8", source, str(target))
+        options = ("--no-check-dest", "--transfers=8", *(_ONLY_APPEND if follow else ()))
+        self._run_on_files(paths, "copy", *options, source, str(target), follow=follow)
 
     def read(self, path: str) -> bytes | None:
         """Return the content of a small file; None if it does not exist."""
@@ -218,13 +234,13 @@ class Rclone:
         """Delete exactly these files from the repository. Those that do not exist are ignored."""
         self._run_on_files(paths, "delete", self.remote())
 
-    def _run_on_files(self, paths: t.Iterable[str], *arguments: str) -> None:
+    def _run_on_files(self, paths: t.Iterable[str], *arguments: str, follow: Follow | None = None) -> None:
         """Run a command that is limited to these files; do nothing if there is none."""
         lines = "".join(f"{path}\n" for path in paths)
         if lines:
             with make_scratch() as scratch:
                 (scratch / "files").write_text(lines, "utf-8")
-                self.run(*arguments, f"--files-from-raw={scratch / 'files'}")
+                self.run(*arguments, f"--files-from-raw={scratch / 'files'}", follow=follow)
 
 
 @contextlib.contextmanager
@@ -234,4 +250,4 @@ def make_scratch() -> t.Iterator[Path]:
         yield Path(name)
 
 
-__all__ = ["Rclone", "find_program", "make_scratch"]
+__all__ = ["Follow", "Rclone", "find_program", "make_scratch"]

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import typing as t
 from pathlib import Path
 
@@ -27,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 )
 
 _SAMPLED_COPIES = 2  # one can be torn
+_SAFE_NAME = re.compile(r"\w[\w.-]{,200}", re.ASCII)  # which can be asked for without a listing
 
 
 class WrongPassphrase(ServiceError):
@@ -120,15 +122,19 @@ class Repository:
 
     def load_manifest(self, name: str) -> manifest.Manifest | None:
         """Return the manifest of a backup, or None if there is none; raise FormatError if it is unreadable."""
-        for found in list(self.read_manifests([name] if name in self.list_names() else [])):
+        may_exist = _SAFE_NAME.fullmatch(name) or name in self.list_names()
+        for found in list(self.read_manifests([name] if may_exist else [])):
             if isinstance(found, Unreadable):
                 raise FormatError(found.reason, where=f"{self.rclone.location}: {name}", hint="Use another backup")
             return found
         return None
 
-    def list_copies(self) -> dict[str, list[layout.Copy]]:
-        """Map the SHA-256 of each stored content to its copies. Those that have failed a check come last."""
-        notes = self.rclone.list_files(layout.DAMAGED)
+    def list_copies(self, *, with_damage: bool = True) -> dict[str, list[layout.Copy]]:
+        """Map the SHA-256 of each stored content to its copies. Those that have failed a check come last.
+
+        Without ``with_damage``, the notes of failed checks are not read, and no copy counts as damaged.
+        """
+        notes = self.rclone.list_files(layout.DAMAGED) if with_damage else {}
         copies: dict[str, list[layout.Copy]] = {}
         for path, size in sorted(self.rclone.list_files(layout.OBJECTS).items()):
             if copy := layout.parse_copy(path, size):

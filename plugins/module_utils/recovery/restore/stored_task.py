@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
-import tempfile
 import typing as t
 import zlib
 from pathlib import Path
@@ -49,12 +48,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.su
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import download as local_download
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    download,
-    segments,
-    settings,
-    storage,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segments, settings, storage
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
@@ -191,7 +185,7 @@ class _Reader:
     @contextlib.contextmanager
     def download_end(self, chunks: int | None = _PREVIEWED_CHUNKS) -> t.Iterator[tuple[Path, dict[str, int]]]:
         """Yield a temporary directory with the last chunks of the log, for None with all, and its checkpoints."""
-        with _make_preview_directory() as db:
+        with self.files.downloader.open_preview() as db:
             positions = self.read_checkpoints(db)
             self._download_chunks(db, chunks)
             yield db, positions
@@ -206,7 +200,7 @@ class _Reader:
     @contextlib.contextmanager
     def _download_last_event(self) -> t.Iterator[tuple[Path, dict[str, int]]]:
         """Do as ``download_end``, but download only as much as it takes to find a client's last event."""
-        with _make_preview_directory() as db:
+        with self.files.downloader.open_preview() as db:
             positions = self.read_checkpoints(db)
             if not self.log.segments:
                 self._download_chunks(db, 1)
@@ -279,13 +273,6 @@ class _Reader:
         if kept["last"]:
             return kept, losses.format_kept(kept)
         return kept, f"Last event kept:     not known; the log ends at about {format_time(self.log.last_ticks)}"
-
-
-@contextlib.contextmanager
-def _make_preview_directory() -> t.Iterator[Path]:
-    """Yield a private temporary directory with room for a few chunks, and delete it afterwards."""
-    with tempfile.TemporaryDirectory(prefix="eventstore-preview-", dir=download.locate_temporary_files()) as name:
-        yield Path(name)
 
 
 def _is_checkpoint(key: str, file: disk.File) -> bool:
