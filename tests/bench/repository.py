@@ -86,6 +86,7 @@ class Site:
         self.nodes.secure()
         self.services: dict[int, psutil.Popen] = {}
         self.acknowledged: list[float] = []
+        self.start_s = 0.0  # from the start of the services to the first upload
 
     def start(self) -> None:
         """Start the nodes, back one up, and write until the services have begun their work."""
@@ -107,10 +108,11 @@ class Site:
 
         def has_uploaded() -> bool:
             said = [path.read_text() for path in self._folder.glob("*/journal")]
-            assert time.monotonic() < deadline, said
+            self.start_s = time.monotonic() - began
+            assert self.start_s < 120, said
             return any("the committed log is in the repository" in text for text in said)
 
-        deadline = time.monotonic() + 120
+        began = time.monotonic()
         while not has_uploaded():
             self.write(1)
 
@@ -163,6 +165,7 @@ def measure_loss(server: s3_server.Server, folder: Path) -> bool:
         assert kept
         assert found == [f"event-{number}" for number in range(kept)]
         losses.append(site.acknowledged[-1] - site.acknowledged[kept - 1])
+    print("seconds until the first upload:", *(f"{site.start_s:.0f}" for site in sites))
     print("seconds of acknowledged events lost:", *(f"{each:.1f}" for each in losses))
     print(f"median {statistics.median(losses):.1f} s, worst {max(losses):.1f} s (at most {LOSS_S:g})")
     return max(losses) <= LOSS_S
