@@ -3,6 +3,7 @@
 # The first play of the other playbooks, which take its plan. Ansible reports success for a play without hosts. This play has hosts if the inventory has any, so
 # it can fail. The name of the group comes from the name of this play, because Ansible resolves "hosts" with extra variables only.
 # It connects to machines only if some are declared lost (-e lost=<hosts>), or if the playbook needs all of them.
+# check_probes_later: unless hosts are declared lost, the playbook finds out by itself whether all answer.
 - name: Check the plan of {{ eventstore_inventory_group | default('eventstore') }}
   hosts: "{{ eventstore_inventory_group | default('eventstore') }},all,localhost"
   strategy: ansible.builtin.linear
@@ -27,7 +28,7 @@
     - name: Continue if the options and the inventory are valid
       ansible.builtin.meta: end_play
       when: not (check_plan or check_problems | length > 0)
-        or (preflight_plan.problems | length == 0 and check_lost | length == 0 and not check_command.needs_all)
+        or (preflight_plan.problems | length == 0 and check_lost | length == 0 and (check_probes_later | default(false) or not check_command.needs_all))
       tags: always
 
     - name: Find out which hosts are lost

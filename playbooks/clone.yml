@@ -22,7 +22,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true
-  vars_files: [vars/restore.yml]
+  vars_files: [vars/restore.yml, ../roles/services/vars/main.yml]
   vars:
     __restore_source: "{{ eventstore_clone_of }}"
     __clone_host: "{{ __restore_plan.worker }}"
@@ -39,7 +39,9 @@
       run_once: true
 
     - name: Plan the clone
-      ansible.builtin.import_tasks: tasks/restore_plan.yml
+      ansible.builtin.import_tasks: tasks/restore_steps.yml
+      vars:
+        __restore_only_plans: true
 
     - name: Check that the planned directories are those of the nodes
       eventstore.cluster.es_refuse:
@@ -65,7 +67,7 @@
       eventstore.cluster.es_clone:
         name: "{{ inventory_hostname }}/{{ clone_node.name }}"
         source: "{{ eventstore_clone_of }}"
-        backup: "{{ __clone_cut.backup | default(__restore_plan.stored or __restore_steps.backup) }}"
+        backup: "{{ __clone_cut.backup | default(__restore_plan.stored or __restore_plan.backup) }}"
         draft: "{{ __restore_plan.draft }}"
         path: "{{ eventstore_backup_dir | default(omit) }}"
         fetch: "{{ omit if __restore_plan.draft else eventstore_backup_fetch | default('backups') }}"
@@ -92,7 +94,7 @@
 
     - name: Restore that copy
       ansible.builtin.set_fact:
-        __restore_copy: "{{ hostvars[__clone_host]['__clone_made'].backup if __clone_host else __restore_steps.named or 'none' }}"
+        __restore_copy: "{{ hostvars[__clone_host]['__clone_made'].backup if __clone_host else __restore_plan.named or 'none' }}"
       when: not ansible_check_mode
 
 - name: Restore the copy on all hosts

@@ -19,14 +19,3 @@
   delegate_to: "{{ item }}"
   ignore_unreachable: true
   run_once: true
-
-- name: Find the backup
-  eventstore.cluster.es_restore_step: {step: decide, request: "{{ __restore_request }}"}
-  register: __restore_steps
-  run_once: true
-
-- name: List the files of the backup on the hosts outside of --limit
-  eventstore.cluster.es_restore_step: {step: describe, request: "{{ __restore_request }}"}
-  loop: "{{ __restore_steps.outside }}"
-  delegate_to: "{{ item }}"
-  run_once: true

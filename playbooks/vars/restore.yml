@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# What the operator has asked of restore or clone. The steps are in plugins/module_utils/recovery/restore/coordinator.py.
+# What the operator has asked of restore or clone. The steps are in plugins/module_utils/recovery/restore/schedule.py.
 __restore_request:
   source: "{{ __restore_source }}"
   clone_of: "{{ eventstore_clone_of if services_hold == 'clone' else '' }}"
@@ -16,11 +16,24 @@ __restore_request:
   repository: "{{ eventstore_backup_repository | default('', true) }}"
   as_of: "{{ repository_as_of | default('') | string }}"
   report: "{{ eventstore_report | default('', true) }}"
+# What the steps pass on to es_preflight and es_service.
+__restore_host:
+  cluster: "{{ __services_cluster }}"
+  start_empty: "{{ start_empty is defined and inventory_hostname in lookup('eventstore.cluster.es_option', 'start_empty') }}"
+  checks:
+    only_version: true # a start must not change the version of a node
+    last_version: "{{ preflight_last_version | default('') }}"
+    other_version: "{{ preflight_other_version | default(false) }}"
+    accepted: "{{ upgrade_accept | default('') }}"
+    new_cluster: "{{ new_cluster }}"
+    playbook: "{{ preflight_playbook }}"
+    hold: "{{ services_hold }}"
+    release_hold: "{{ lookup('eventstore.cluster.es_option', 'release_hold') | join(',') }}"
 # The hosts that a restore with --limit leaves as they are.
 __restore_others: "{{ preflight_plan.hosts | difference(ansible_play_hosts_all + preflight_plan.lost | default([])) | sort }}"
-# The options that finish a killed run, with a name in place of "latest".
+# The options that finish a killed run. The steps add the name of the backup.
 services_hold_arguments:
-  backup_name: "{{ __restore_steps.named | default('') }}"
+  backup_name: ""
   restore_until: "{{ restore_until | default('') }}"
   repository_as_of: "{{ repository_as_of | default('') | string }}"
   restore_again: "{{ restore_again | default('') }}"

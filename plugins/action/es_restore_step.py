@@ -1,18 +1,19 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs one step of the playbook restore or clone. The steps are in ``module_utils/recovery/restore/coordinator.py``."""
+"""Runs steps of the playbook restore or clone. ``module_utils/recovery/restore/schedule.py`` has their order."""
 
 from __future__ import annotations
 
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
     collect_preflight_results,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import schedule
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.coordinator import (
     EXECUTING_STEPS,
     PLANNING_STEPS,
@@ -21,9 +22,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.planner import Refusal
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.request import RestoreRequest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.run import RestoreRun
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, Spec, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.lockstep import Lockstep
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.ansible_hosts import AnsibleHosts
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_steps import RestoreSteps
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_transfers import RestoreTransfers
 
 if t.TYPE_CHECKING:
@@ -37,9 +41,19 @@ _REQUEST: Spec = {
     "as_of": {"type": "str", "default": ""},
     **{name: {"type": "str", "default": ""} for name in _TEXTS},
 }
+_INSPECT = "inspect"
+_SCHEDULED = sorted({step.name for phase in schedule.PHASES for step in phase.steps if not step.file})
 _ARGUMENTS: Spec = {
-    "step": {"choices": (*PLANNING_STEPS, *EXECUTING_STEPS), "required": True},
+    "step": {"choices": (_INSPECT, *PLANNING_STEPS, *EXECUTING_STEPS)},
+    "steps": {"type": "list", "elements": "str", "choices": _SCHEDULED},
     "request": {"type": "dict", "options": _REQUEST},
+    "host": {"type": "dict"},
+}
+_RULES: Result = {
+    "required_one_of": [("step", "steps")],
+    "mutually_exclusive": [("step", "steps")],
+    "required_by": {"steps": "host"},
+    "required_if": [("step", _INSPECT, ["host"])],
 }
 
 
@@ -47,19 +61,45 @@ class ActionModule(Action):
     """Gives the coordinator the arguments, variables and connection of a task, and turns its errors into failures."""
 
     def act(self) -> Result:
-        """Run the step for the host of this task."""
-        params = self.validate_argument_spec(_ARGUMENTS)[1]
+        """Run the steps for the host of this task."""
+        params = self.validate_argument_spec(_ARGUMENTS, **_RULES)[1]
         hosts = [str(host) for host in self.variables["ansible_play_hosts_all"]]
         try:
             request = self._parse_request(params["request"], hosts)
         except ConfigError:
-            if params["step"] == PLANNING_STEPS[0] and self.target != hosts[0]:
+            if params["step"] in (_INSPECT, PLANNING_STEPS[0]) and self.target != hosts[0]:
                 return {"changed": False}  # the first host reports the invalid point, and so ends the run
             raise
         state, backup_directory = notes.open_run_state(), self._read_backup_directory()
-        run = RestoreRun(request, self.plan, self.target, AnsibleHosts(self), state, backup_directory)
+
+        def open_run() -> RestoreRun:
+            return RestoreRun(request, self.plan, self.target, AnsibleHosts(self), state, backup_directory)
+
+        if params["step"] and params["step"] != _INSPECT:
+            return self.coordinate(open_run(), params["step"])
+        steps = RestoreSteps(self, params["host"], open_run, self.coordinate)
+        return steps.inspect() if params["step"] else self._walk(steps, params["steps"])
+
+    def _walk(self, steps: RestoreSteps, names: list[str]) -> Result:
+        """Do steps together with the other hosts. A failure keeps the warnings of the steps before it."""
+        hosts = [str(host) for host in self.variables["ansible_play_batch"]]
         try:
-            result = RestoreCoordinator(run, RestoreTransfers(run, self), self).run_step(params["step"])
+            Lockstep(notes.open_run_state(), ansible_internals.identify_task(), self.host, hosts).walk(names, steps.do)
+            result = steps.summarize(names)
+        except ModuleFailed as failed:
+            result = failed.result
+        except OSError as error:
+            raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
+        except (EventStoreError, TaskFailure) as error:
+            if not steps.warnings:
+                raise
+            result = _describe_failure(error)
+        return {**result, **({"warnings": steps.warnings} if steps.warnings else {})}
+
+    def coordinate(self, run: RestoreRun, step: str) -> Result:
+        """Let the coordinator do one step on this host."""
+        try:
+            result = RestoreCoordinator(run, RestoreTransfers(run, self), self).run_step(step)
         except ModuleFailed as failed:
             return failed.result
         except Refusal as refusal:
@@ -105,3 +145,11 @@ class ActionModule(Action):
     def read_nodes(self) -> Nodes:
         """Return what es_preflight has found in the files of each node."""
         return identity.index_seen_nodes(collect_preflight_results(self.plan["hosts"], self.variables["hostvars"]))
+
+
+def _describe_failure(error: EventStoreError | TaskFailure) -> Result:
+    """Return the result of a task that has failed with this error."""
+    if isinstance(error, EventStoreError):
+        return {"failed": True, **error.facts()}
+    known = {name: value for name, value in error.result.items() if name in ("codes", "remedies")}
+    return {**known, "failed": True, "msg": error.text}

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: es_restore_step
-short_description: Internal - Run one step of a restore
+short_description: Internal - Run steps of a restore
 version_added: 2.4.0
 description:
   - Private to the playbooks C(eventstore.cluster.restore) and C(clone). It may change in any release.
@@ -20,10 +20,10 @@ attributes:
   diff_mode: {support: none}
 options:
   step:
-    description: The step. Each one must have ended on all hosts before the next begins.
+    description: One step. Each one must have ended on all hosts before the next begins.
     type: str
-    required: true
     choices:
+      inspect: Returns what M(eventstore.cluster.es_preflight) finds on the host, or why it does not answer.
       look: Lists the backups of the host, and checks that its nodes would keep restored data.
       decide: Finds the backup, and decides whether the restore begins or continues. Runs once.
       survey: Finds the point in each log of the host.
@@ -41,6 +41,18 @@ options:
       advise: Adds the command that undoes the restore to its outcome. Runs once.
       finish: Records the end of the restore.
       tidy: Removes a directory of old data that is empty, and copies a backup that only the controller has to one host.
+  steps:
+    description:
+      - In place of O(step), the steps of a task of P(eventstore.cluster.es_restore_tasks#filter). Those that do not
+        apply to the host are passed over.
+      - The hosts wait for each other between the steps, so several steps need a fork for each host.
+    type: list
+    elements: str
+    version_added: 2.5.0
+  host:
+    description: What the checks and the services of the host need, as in C(playbooks/vars/restore.yml).
+    type: dict
+    version_added: 2.5.0
   request:
     description: The options of the playbook, as in C(playbooks/vars/restore.yml).
     type: dict

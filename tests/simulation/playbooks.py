@@ -35,6 +35,10 @@ _JINJA.filters["extract"] = lambda key, values, more=(): functools.reduce(operat
 _JINJA.tests.update(any=any, all=all)
 
 
+def add_filter(name: str, function: t.Callable[..., object]) -> None:
+    _JINJA.filters[f"eventstore.cluster.{name}"] = function
+
+
 @functools.cache
 def load(name: str) -> t.Any:
     return yaml.safe_load((DIRECTORY / name).read_text())

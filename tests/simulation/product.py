@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.action import (
     es_repair,
     es_restore_step,
 )
+from ansible_collections.eventstore.cluster.plugins.filter.es_restore_tasks import es_restore_tasks
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
@@ -81,7 +82,7 @@ from tests.simulation.storage import KEEP_DAYS, Storage
 NAME = "orders"
 RESERVE_BYTES = node_copy.RESERVE_BYTES  # that must stay free on a data disk
 _OWNER = "operator@controller:1:simulation"
-_ACTIONS = {"es_restore_step": es_restore_step, "es_backup_find": es_backup_find, "es_repair": es_repair}
+_ACTIONS = {"es_backup_find": es_backup_find, "es_repair": es_repair}
 _MODULES: dict[str, t.Callable[[Values, bool], Values]] = {
     "es_restore": lambda given, check: node_restore.run(
         node_restore.open_target(_fill(es_restore.ARGUMENTS, given)), check=check
@@ -96,6 +97,7 @@ _MODULES: dict[str, t.Callable[[Values, bool], Values]] = {
     "es_promotion": lambda given, check: logs.run(_fill(PROMOTION_ARGUMENTS, given), check=check),
 }
 _WITHOUT_DATA = ("es_backlogs", "es_fence", "set_fact", "debug", "quorum")  # tasks and roles that change no database
+playbooks.add_filter("es_restore_tasks", es_restore_tasks)
 
 
 class Failure(Exception):
@@ -251,10 +253,12 @@ class Product:
         return has_asked
 
     def restore(self, services: Services, options: Values) -> None:
+        """Run the playbook as with --forks 1."""
         run = _Run(self, services, "restore", {**options, "__restore_source": NAME, "__restore_others": []})
         for host, own in run.play.hostvars.items():
             template = playbooks.load("vars/restore.yml")["__restore_request"]
             own["__restore_request"] = playbooks.render(template, run.play.collect_variables(host))
+            own["__restore_host"] = {"cluster": {"hold_arguments": {}}, "start_empty": False, "checks": {}}
         run.play.run(playbooks.load("restore.yml")[-1]["tasks"], run.play.hosts)
 
     def repair(self, services: Services, options: Values, node: Node) -> None:
@@ -302,7 +306,7 @@ class _Run:
         _refuse(holds.find_holds(seen, operation=playbook))
         fetch = f"{product.machines.controller}/fetched"
         common: Values = {"preflight_plan": self.plan, "services_hold": playbook, "eventstore_backup_fetch": fetch}
-        common["ansible_check_mode"] = False
+        common |= {"ansible_check_mode": False, "ansible_play_batch": list(self.nodes), "ansible_forks": 1}
         if product.storage:
             common["eventstore_backup_repository"] = product.storage.location
         hostvars.update({host: {} for host in self.plan["lost"]})
@@ -314,17 +318,19 @@ class _Run:
         for node in self.product.cluster.nodes:
             role = "voting" if node.host in self.product.planned_voters else "replica"
             own = {"name": "db", "service": "db", "role": role, "config": node.config, "environment": {}}
-            hosts[node.host] = {"platform": "linux", "manager": None, "software": {"home": f"{node.home}/software"}}
-            hosts[node.host]["config_dir"] = node.home
-            hosts[node.host]["nodes"] = [{**own, "options": {"Db": node.db}}]
+            software = {"home": f"{node.home}/software", "executable": "kurrentd"}
+            hosts[node.host] = {"platform": "linux", "manager": None, "software": software, "config_dir": node.home}
+            hosts[node.host] |= dict.fromkeys(("user", "group", "run_dir", "timeout"))
+            hosts[node.host]["nodes"] = [{**own, "options": {"Db": node.db}, "directories": []}]
         lost = [host for host in hosts if host not in self.nodes]
         version = self.product.cluster.nodes[0].release.version
-        return {**cluster, "cluster_name": NAME, "cluster": cluster, "version": version, "hosts": hosts, "lost": lost}
+        plan = {"cluster_name": NAME, "cluster": cluster, "version": version, "hosts": hosts, "lost": lost}
+        return {**cluster, **plan, "dns": None, "provider": "process"}
 
     def perform(self, task: Task) -> Values:
         node = self.nodes[task.host]
         if task.name == "services":
-            self._control(node, task.arguments.get("services_state", "started"), is_check=task.is_check)
+            self.control(node, task.arguments.get("services_state", "started"), is_check=task.is_check)
         elif task.name == "preflight":
             self.play.hostvars[task.host]["preflight_look"] = _look(node)
         elif task.name == "es_machine":
@@ -334,13 +340,17 @@ class _Run:
             raise Failure({"msg": playbooks.render(task.arguments, task.variables)})
         elif task.name in _STAND_INS:
             arguments = playbooks.render(task.arguments, task.variables)
-            self._services.announce(arguments.get("step") or arguments["state"])
+            if task.name != "es_restore_step":  # which passes over some steps
+                self.announce(arguments.get("step") or arguments["state"])
             return _require_success(self.act(task._replace(arguments=arguments)))
         elif task.name not in _WITHOUT_DATA:
             raise LookupError(f"the playbook has a new task {task.name}: add it to _ACTIONS or _WITHOUT_DATA")
         return {}
 
-    def _control(self, node: Node, state: str, *, is_check: bool) -> None:
+    def announce(self, step: str) -> None:
+        self._services.announce(step)
+
+    def control(self, node: Node, state: str, *, is_check: bool) -> None:
         if state == "stopped" and not is_check:
             self._services.announce("stop")
             holds.acquire(node.config, self._playbook, _OWNER, arguments={"stop_cluster": NAME})
@@ -408,10 +418,28 @@ class _Promotion(_Action, es_promotion.ActionModule):  # type: ignore[misc]  # i
         return self._plan(divided, request, is_stopped=is_stopped)
 
 
+class _RestoreStep(_Action, es_restore_step.ActionModule):  # type: ignore[misc]  # as above
+    """Has the hosts and the services of the simulation."""
+
+    def coordinate(self, run: t.Any, step: str) -> Values:
+        self._run.announce(step)
+        return super().coordinate(run, step)
+
+    def run_step(self, name: str, arguments: Values, *, check: bool = False) -> Values:  # type: ignore[override]
+        node = self._run.nodes[self._given.host]
+        if name == "es_service":
+            self._run.control(node, arguments["state"], is_check=check)
+        elif name == "es_preflight" and "plan" in arguments:
+            return _look(node)
+        elif name not in ("es_probe", "es_preflight", *_WITHOUT_DATA):
+            return super().run_step(name, arguments, check=check)
+        return {"silent": ""} if name == "es_probe" else {}
+
+
 _STAND_INS: dict[str, type[_Action]] = {
     name: type(name, (_Action, plugin.ActionModule), {}) for name, plugin in _ACTIONS.items()
 }
-_STAND_INS["es_promotion"] = _Promotion
+_STAND_INS |= {"es_promotion": _Promotion, "es_restore_step": _RestoreStep}
 
 
 def _look(node: Node) -> Values:

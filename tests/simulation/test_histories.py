@@ -10,7 +10,8 @@ import typing as t
 
 import pytest
 
-from tests.simulation import activity, effects, history, playbooks, restores
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import schedule
+from tests.simulation import activity, effects, history, restores
 from tests.simulation.node import RECENT
 from tests.simulation.playbooks import Values
 from tests.simulation.product import Failure, Product, Services
@@ -47,9 +48,9 @@ def test_a_seed_always_gives_the_same_history(seed: int, has_repository: bool) -
     assert history.play(history.draw(seed, has_repository=has_repository)) == _play(seed, has_repository)
 
 
-def test_the_playbook_decides_the_order_of_the_steps(monkeypatch: pytest.MonkeyPatch) -> None:
-    play = playbooks.load("restore.yml")[-1]
-    monkeypatch.setitem(play, "tasks", [task for task in play["tasks"] if task["name"] != "Stop the services"])
+def test_the_product_decides_the_order_of_the_steps(monkeypatch: pytest.MonkeyPatch) -> None:
+    phases = [it._replace(steps=tuple(step for step in it.steps if step.name != "stop")) for it in schedule.PHASES]
+    monkeypatch.setattr(schedule, "PHASES", phases)
     assert "has the database in es1/data open" in history.play(ONE_RESTORE).error
 
 

@@ -74,6 +74,8 @@ class Run:
             "ANSIBLE_DISPLAY_SKIPPED_HOSTS": "0",
             "ANSIBLE_PIPELINING": "1",
         }
+        if gate.at and command.playbook in ("restore", "clone"):
+            environment["ANSIBLE_FORKS"] = "2"  # with fewer forks than hosts, the gate can be between any two steps
         environment.pop("PYTHONDONTWRITEBYTECODE", None)  # compilation takes a third of a play
         arguments = ["-i", str(inventory), str(collection / f"playbooks/{command.playbook}.yml"), *command.arguments]
         with (folder / "output").open("w") as output:

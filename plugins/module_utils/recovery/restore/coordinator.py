@@ -2,7 +2,7 @@
 # Private to this collection: may change in any release.
 """A restore or a clone, from top to bottom: gather, plan, confirm, execute.
 
-The playbook runs each step as a task, and begins no step before the last has ended on all hosts. ``decide``,
+schedule.py orders the steps, and none begins before the last has ended on all hosts. ``decide``,
 ``download``, ``approve`` and ``advise`` run on the first host only. A dry run ends after ``approve``. The services
 are stopped before ``discard``, and started after ``replace``.
 
