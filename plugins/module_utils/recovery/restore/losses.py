@@ -176,6 +176,14 @@ def format_possible_gap(last_record: int, election: int) -> str:
     )
 
 
+def format_possible_lag(last_record: int, copied_at: int) -> str:
+    """Warn that only a backup says that nothing was written before the time of a restore. Times are in ticks."""
+    return (
+        f"Warning: the log has no record between {format_time(last_record)} and its backup at {format_time(copied_at)}"
+        ". If the node was behind the leader then, the events that it lacked do not come back"
+    )
+
+
 def warn_of_rebuild(directory: Path) -> list[str]:
     """Warn if a node has the database of its secondary indexes and schema registry, which no restore brings back."""
     if not (directory / "kurrent.ddb").exists():
@@ -218,6 +226,7 @@ __all__ = [
     "format_kept",
     "format_loss",
     "format_possible_gap",
+    "format_possible_lag",
     "format_revival",
     "measure",
     "warn_of_rebuild",

@@ -328,7 +328,8 @@ def _list_witnesses_of_time(
         is_newest = log.record_before.time == newest.record_before.time
         is_same_history = log.history.is_known and log.is_marked_like(newest)
         # Nothing was written until the time: the log was set aside, or the database was idle until a later backup.
-        is_idle = (log.kind == ASIDE and is_past) or log.copied_at >= point.value
+        is_set_aside = log.kind == ASIDE and is_past and not _has_unreadable_successor(log, logs, point)
+        is_idle = is_set_aside or log.copied_at >= point.value
         is_final = is_idle and is_newest and not log.faults
         if (is_newest or is_same_history) and (log.reaches_point or is_final) and not _is_time_dropped(log, histories):
             witnesses.append(log)
@@ -339,6 +340,13 @@ def _list_witnesses_of_time(
         cause = "a restore or a promotion" if find_last_promotion((), histories) else "a restore"
         raise _Missing(f"no log is left of the database as it was at {point}: {cause} has replaced it. {last}")
     raise _Missing(f"no log has a record at or after {point}. {last}")
+
+
+def _has_unreadable_successor(log: Candidate, logs: t.Sequence[Candidate], point: Point) -> bool:
+    """Tell whether a later history may have been running at a time, and corruption hides that in all its logs."""
+    later = [other for other in logs if log.history.precedes(other.history) and other.history.began <= point.value]
+    readable = {other.history for other in later if other.reaches_point or not other.faults}
+    return any(other.history not in readable for other in later)
 
 
 def _is_time_dropped(log: Candidate, histories: t.Collection[History]) -> bool:

@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Remedy,
     ServiceError,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
@@ -116,6 +117,18 @@ def _list_usable(backups: t.Sequence[Manifest]) -> list[Manifest]:
     return usable
 
 
+def list_witnesses(backups: t.Sequence[Manifest]) -> list[str]:
+    """Name the backups that show the database as it was when they were made, so not those of a lagging node."""
+    names = []
+    longest: dict[tuple[str, str], int] = {}
+    for backup in sorted((manifest.backup for manifest in backups), key=lambda backup: backup.time):
+        log = (backup.database, backup.history)
+        if not backup.is_empty and (not backup.database or backup.position >= longest.get(log, 0)):
+            names.append(backup.name)
+            longest[log] = backup.position
+    return names
+
+
 def _select(listed: t.Iterable[Segment], database: str) -> list[Segment]:
     """Return the segments of one database."""
     return [segment for segment in listed if segment.database == database]
@@ -123,7 +136,7 @@ def _select(listed: t.Iterable[Segment], database: str) -> list[Segment]:
 
 def _find_newest_log(backups: t.Sequence[Manifest], own: t.Sequence[Segment]) -> StoredLog:
     """Return the longest log of one database's current branch. ``backups``: the newest first."""
-    tip = segments.find_tip(own)
+    tip, backups = segments.find_tip(own), _put_lagging_last(backups)
     if tip is None:
         return StoredLog(backups[0])
     interrupted = []
@@ -137,7 +150,23 @@ def _find_newest_log(backups: t.Sequence[Manifest], own: t.Sequence[Segment]) ->
             if chain.is_complete:
                 return StoredLog(manifest, chain.segments)
             interrupted.append(StoredLog(manifest, chain.segments, tip))
-    return interrupted[0] if interrupted else StoredLog(backups[0], (), tip)
+    if interrupted:
+        return interrupted[0]
+    # No backup leads to this branch, as after a restore to a point before all of them.
+    earlier = [segment for segment in own if segment.history_began < tip.history_began]
+    return _find_newest_log(backups, earlier)._replace(beyond_gap=tip)
+
+
+def _put_lagging_last(backups: t.Sequence[Manifest]) -> list[Manifest]:
+    """Move to the end each backup that has less of an epoch than an earlier one. ``backups``: the newest first."""
+    lagging, ends = set(), dict[tuple[str, str], int]()
+    for manifest in reversed(backups):
+        backup, epoch = manifest.backup, (manifest.backup.history, manifest.epoch_id)
+        if backup.position < ends.get(epoch, 0):
+            lagging.add(backup.name)
+        elif manifest.epoch_id and not BackupName.parse(backup.name).is_imported:
+            ends[epoch] = backup.position
+    return sorted(backups, key=lambda manifest: manifest.backup.name in lagging)
 
 
 def report_gap(log: StoredLog) -> Problem | None:
@@ -250,14 +279,18 @@ def _end_with_point(log: StoredLog, point: Point) -> StoredLog | None:
 
 
 def has_other_events_before(point: Point, log: StoredLog, position: int, listed: t.Iterable[Segment]) -> bool:
-    """Tell whether the database had, at a time, events that a restore has since removed from this log.
+    """Tell whether the database had, at a time, another log than this one, which a restore has since replaced.
 
     ``position``: where the log passes that time.
     """
     own = _list_without_old_sites(point, _select(listed, log.manifest.backup.database))
     earlier = [each for each in own if each.ticks < point.value]
     last = max(earlier, key=lambda each: each.ticks, default=None)
-    return point.is_time and last is not None and last.end > position
+    if not point.is_time or last is None:
+        return False
+    histories = [each.history_began for each in log.segments if each.start < position]
+    began = max([History.parse(log.manifest.backup.history).began, *histories])
+    return last.end > position or last.history_began > began
 
 
 def report_missing_point(point: Point, newest: StoredLog | None) -> Problem:
@@ -280,6 +313,7 @@ __all__ = [
     "has_other_events_before",
     "list_logs_through",
     "list_newest_logs",
+    "list_witnesses",
     "report_gap",
     "report_missing_point",
     "suggest_log",

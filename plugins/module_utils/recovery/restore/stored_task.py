@@ -86,7 +86,7 @@ class Description(t.TypedDict):
 class FoundPoint(t.NamedTuple):
     """The names of the logs that end at the point (``exact``) and just after it (``covering``), or the ``problem``.
 
-    ``backups``: the names of all backups, since a later one may have a point that no segment has.
+    ``backups``: the names of the backups to try, since a later one may have a point that no segment has.
     ``warnings``: lines for the preview.
     """
 
@@ -390,7 +390,7 @@ def find_stored_point(params: Params) -> Result:
     except _NoOriginal:
         return {"changed": False, "found": {}}
     backups, listed = repository.list_backups().backups, segments.list_segments(repository)
-    found = FoundPoint(backups=[manifest.backup.name for manifest in backups if not manifest.backup.is_empty])
+    found = FoundPoint(backups=stored_logs.list_witnesses(backups))
     for log in stored_logs.list_logs_through(point, backups, listed):
         cut = _find_cut(_Reader(repository, log), point, listed)
         if cut and cut.position >= log.manifest.backup.position:  # else the backup has later events

@@ -8,8 +8,11 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import losses, source_choice
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Candidate
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import ASIDE
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import (
+    Candidate,
+    list_candidates,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import ASIDE, BACKUP, NODE
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Offer, Survey
@@ -143,12 +146,20 @@ def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer
             last_faults[offer["machine"]] = offer["faults"][-1]
     for host, fault in last_faults.items():
         yield f"Warning: corruption on {host or 'the controller'} in {fault}"
-    log = Candidate.parse(source["machine"], source)
-    # A log records only its last restore. The traces of earlier ones can have expired, or been lost with the hosts.
-    if point.is_time and log.election_after and log.history.began and not log.history.had_begun_at(log.record_before):
-        yield losses.format_possible_gap(log.record_before.time, log.election_after.time)
+    if point.is_time:
+        yield from _warn_of_missing_events(surveys, Candidate.parse(source["machine"], source))
     if source["may_revive"]:
         yield losses.format_revival(source["base"])
+
+
+def _warn_of_missing_events(surveys: t.Mapping[str, Survey], log: Candidate) -> t.Iterator[str]:
+    """Warn if nothing proves that the database was idle between the last record that is kept and the time."""
+    # A log records only its last restore. The traces of earlier ones can have expired, or been lost with the hosts.
+    if log.election_after and log.history.began and not log.history.had_begun_at(log.record_before):
+        yield losses.format_possible_gap(log.record_before.time, log.election_after.time)
+    has_node = any(other.kind == NODE and other.database == log.database for other in list_candidates(surveys))
+    if log.kind == BACKUP and not (log.reaches_point or has_node):
+        yield losses.format_possible_lag(log.record_before.time, log.copied_at)
 
 
 __all__ = ["HostLogs", "NodeLog", "TargetChoice", "add_longest_log", "choose_target"]
