@@ -88,6 +88,8 @@ class ActionModule(HostAction):
         state, name = open_run_state(), f"repository {hashlib.sha256(key.encode()).hexdigest()}"
         with state.lock(name):
             first = state.load(name)
+            if result.get("needs") and not first:  # which can also mean that the passphrase is wrong
+                result = self.run_module({**arguments, "locked": True})
             if result.get("needs"):
                 if not (first or arguments["forget"]):
                     self._require_first_use(wanted, arguments["cluster"])

@@ -43,6 +43,10 @@ options:
       default true if the variable C(new_repository) is the name of the cluster.
     type: bool
     default: false
+  locked:
+    description: Whether no other host can be beginning the repository now, set by the action plugin.
+    type: bool
+    default: false
   seen_by:
     description: A host that has found the repository in this play, set by the action plugin.
     type: str
@@ -88,6 +92,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "settings": {"type": "str", "default": "", "no_log": True},
     "create": {"type": "bool", "default": False},
     "forget": {"type": "bool", "default": False},
+    "locked": {"type": "bool", "default": False},
     "seen_by": {"type": "str", "default": ""},
     "state": {"type": "str", "choices": ["present", "absent", "recalled"], "default": "present"},
 }
@@ -102,7 +107,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     wanted = settings.Settings.from_dict(json.loads(params["settings"]))
     if params["state"] == "recalled":
         return host_setup.recall(wanted.location, params["cluster"], Path(params["config"]))
-    leave = host_setup.Leave(params["create"], params["forget"], params["seen_by"])
+    leave = host_setup.Leave(params["create"], params["forget"], params["seen_by"], params["locked"])
     return host_setup.set_up(wanted, params["cluster"], Path(params["config"]), leave, check=check)
 
 

@@ -31,12 +31,14 @@ class Leave(t.NamedTuple):
     """What the action plugin permits, and what it knows of the other hosts.
 
     ``creates``: begin a repository if there is none. ``forgets``: give up the one that this host has used if it is not
-    there. ``seen_by``: a host that has found the repository in this run.
+    there. ``seen_by``: a host that has found the repository in this run. ``is_locked``: no other host is
+    beginning it now.
     """
 
     creates: bool = False
     forgets: bool = False
     seen_by: str = ""
+    is_locked: bool = False
 
 
 def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: bool) -> dict[str, t.Any]:
@@ -80,7 +82,7 @@ def _try_repository(
             raise report_unshared(wanted, f"{leave.seen_by} has a repository there, but this host has none") from None
         return None
     except storage.WrongPassphrase:
-        if leave.creates or leave.seen_by or check or is_stored:
+        if leave.is_locked or leave.creates or leave.seen_by or check or is_stored:
             raise
         return None  # another host may be writing the marker just now
     except StorageError as error:

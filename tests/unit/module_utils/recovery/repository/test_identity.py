@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     storage,
 )
 from ansible_collections.eventstore.cluster.plugins.modules import es_repository
-from tests.doubles.backup_repository import create, make_settings, needs_rclone
+from tests.doubles.backup_repository import PASSPHRASE, create, make_settings, needs_rclone
 from tests.doubles.memory_storage import locate
 
 if t.TYPE_CHECKING:
@@ -151,6 +151,20 @@ def test_a_new_host_that_comes_first_does_not_replace_a_lost_repository(hosts: H
     elsewhere = str(hosts.share / "other")
     first, second = hosts.site({"es1": "nas", "es2": "nas"}, eventstore_backup_repository=elsewhere)
     assert first["id"] == second["id"]
+
+
+def test_a_wrong_passphrase_is_not_taken_for_a_lost_repository(hosts: Hosts) -> None:
+    def site(*play: str, passphrase: str) -> None:
+        hosts.site(
+            dict.fromkeys(play, "nas"), eventstore_backup_encryption=True, eventstore_backup_passphrase=passphrase
+        )
+
+    site("es1", passphrase=PASSPHRASE)
+    with pytest.raises(storage.WrongPassphrase, match="the passphrase is wrong"):
+        site("es2", "es1", passphrase=PASSPHRASE.upper())
+    hosts.left_out = ["es1"]
+    with pytest.raises(storage.WrongPassphrase, match="the passphrase is wrong"):
+        site("es2", passphrase=PASSPHRASE.upper())
 
 
 def test_no_repository_is_begun_while_another_host_cannot_be_asked(
