@@ -114,3 +114,9 @@
           else 'site' }}"
       when: not ansible_check_mode
       run_once: true
+
+    - name: Say what a dry run would do
+      eventstore.cluster.es_report:
+        outcome: ["The inventory would be written to {{ adopt_path }} (check mode). With --diff, its content is shown."]
+      when: ansible_check_mode
+      run_once: true

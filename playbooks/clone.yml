@@ -106,6 +106,13 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
+    - name: Say what a dry run would do
+      eventstore.cluster.es_report:
+        outcome: "{{ preflight_plan | eventstore.cluster.es_outcome('a copy of ' ~ eventstore_clone_of,
+          ansible_play_hosts_all, ansible_play_hosts, check=true) }}"
+      when: ansible_check_mode
+      run_once: true
+
     - name: End the play if nothing was changed
       ansible.builtin.meta: end_play
       when: ansible_check_mode

@@ -68,3 +68,10 @@
         quorum_done: "{{ 'upgraded to ' ~ preflight_plan.version if upgrade_hop | length > 0 else 'checked, with nothing to upgrade,' }}"
       # With --check the nodes of the previous version still run, and those of 5.x do not answer as later ones do.
       when: not ansible_check_mode or (upgrade_previous.endpoints | default(preflight_plan.endpoints)) == preflight_plan.endpoints
+
+    - name: Say what a dry run would do
+      eventstore.cluster.es_report:
+        outcome: "{{ preflight_plan | eventstore.cluster.es_outcome('upgraded to ' ~ preflight_plan.version,
+          ansible_play_hosts_all, ansible_play_hosts, check=true) }}"
+      when: quorum_health is skipped
+      run_once: true

@@ -45,7 +45,7 @@
         tasks_from: end
       vars:
         quorum_until: healthy
-        quorum_done: checked
+        quorum_done: "{{ 'moved to the planned directories, where that is needed,' if ansible_check_mode else 'checked' }}"
         quorum_show: "{{ ansible_check_mode }}"
 
     - name: Check the subscriptions before the first stop

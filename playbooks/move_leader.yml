@@ -52,3 +52,11 @@
         - move_leader_now != move_leader_to | default(move_master_to) | default(move_leader_now)
           or move_leader_now == move_leader_done.restart
       run_once: true
+
+    - name: Say which node is the leader
+      eventstore.cluster.es_report:
+        outcome:
+          - "{{ preflight_plan.cluster_name }}: {{ move_leader_done.before ~ ' stays the leader' if move_leader_done.before == move_leader_done.after
+            else 'another node would be the leader in place of ' ~ move_leader_done.before ~ ' (check mode)' if ansible_check_mode
+            else (move_leader_done.after or ansible_facts.es_gossip.master.name) ~ ' is the leader in place of ' ~ move_leader_done.before }}"
+      run_once: true

@@ -125,7 +125,8 @@
     - name: Show which certificates are new
       eventstore.cluster.es_report:
         outcome:
-          - "{{ preflight_plan.cluster_name }}: {{ renew_done if renew_others | length > 0 else renew_nothing }}"
+          - "{{ preflight_plan.cluster_name }}: {{ renew_done if renew_others | length > 0 else renew_nothing if renew_machines | length > 0
+            else 'nothing to renew: the collection manages no certificates on these hosts' }}"
       vars:
         <<: *compared
         renew_asked: "{{ renew_before.ansible_facts.es_gossip }}"
@@ -134,5 +135,4 @@
         renew_nothing: >-
           nothing to renew: {{ renew_left }} days left. To replace certificates earlier, put new ones into eventstore_certificates; those of your own CA
           are signed again by the same command with `-e renew_days={{ renew_left | int + 2 }}`
-      when: renew_machines | length > 0
       run_once: true

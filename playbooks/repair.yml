@@ -68,6 +68,22 @@
   gather_facts: false
   vars: *repair
   tasks:
+    - name: Say what a dry run would do
+      eventstore.cluster.es_report:
+        outcome:
+          - "{{ preflight_plan.cluster_name }}: {{ 'would be repaired' if __repair_hosts else 'nothing to repair' }} on
+            {{ (__repair_hosts or ansible_play_hosts) | join(', ') }} (check mode)"
+      vars:
+        __repair_hosts: "{{ ansible_play_hosts | select('in', __repair_planned + __repair_resumed + __repair_corrupt) }}"
+        __repair_all: "{{ ansible_play_hosts | map('extract', hostvars) }}"
+        __repair_planned: "{{ __repair_all | selectattr('__repair_plan', 'defined') | selectattr('__repair_plan', 'changed')
+          | map(attribute='inventory_hostname') }}"
+        __repair_resumed: "{{ __repair_all | selectattr('__repair_found', 'changed') | map(attribute='inventory_hostname') }}"
+        __repair_corrupt: "{{ __repair_all | map(attribute='__repair_found.results') | flatten | selectattr('is_intact', 'defined') | rejectattr('is_intact')
+          | map(attribute='label') | map('split', '/') | map('first') }}"
+      when: ansible_check_mode
+      run_once: true
+
     - name: End a dry run
       ansible.builtin.meta: end_play
       when: ansible_check_mode

@@ -47,3 +47,11 @@
 - name: Change the roles
   ansible.builtin.include_tasks: promote_run.yml
   when: not ansible_check_mode
+
+- name: Say what a dry run would do
+  eventstore.cluster.es_report:
+    outcome:
+      - "{{ preflight_plan.cluster_name }}: {{ 'the steps above would be run' if promotion.steps + promotion.stops + promotion.new
+        else 'no node would change its role' }} (check mode)"
+  when: ansible_check_mode
+  run_once: true

@@ -71,5 +71,7 @@ class ActionModule(ExclusiveAction):
                 f"backup up to position {result['position']}, {size}, {copied} of them new, in "
                 f"{result['seconds']:.1f} s: {result['directory']}"
             )
+        elif "size" in result and self._task.check_mode:
+            yield f"a backup would copy about {format_byte_size(result['size'])} to {result['directory']}"
         if "uploaded" in result:
             yield f"backup {result['uploaded']} is in the repository"

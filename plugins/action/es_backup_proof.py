@@ -22,3 +22,5 @@ class ActionModule(HostAction):
                 f"a node started with backup {result['backup']} has its log up to "
                 f"{result['position']}{f' and the event {event}' if event else ''}; {result['seconds']:.1f} s"
             )
+        elif result.get("backup"):  # in check mode
+            yield f"backup {result['backup']} would be verified"

@@ -5,8 +5,10 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
 from ansible_collections.eventstore.cluster.plugins.modules.es_data import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
@@ -23,4 +25,14 @@ class ActionModule(HostAction):
         if self._task.args.get("content") != "logs":
             return super().on_windows(host)
         params = self.read_arguments(ARGUMENTS)
-        return logs.remove_old(host, params["directories"], params["days"])
+        result = logs.remove_old(host, params["directories"], params["days"])
+        for line in self.describe(result):
+            show(f"{self.subject}: {line}")
+        return result
+
+    def describe(self, result: Result) -> t.Iterator[str]:
+        days, removed = self._task.args.get("days"), result.get("removed")
+        if days is not None and removed:
+            yield f"{'would remove' if self._task.check_mode else 'removed'} the logs in {gate.list_names(removed)}"
+        elif days is not None:
+            yield f"no logs are older than {days} days"

@@ -68,5 +68,6 @@ class ActionModule(ControllerAction):
         if problem:
             raise ServiceError.of(problem)
         node = t.cast("ServerView", cluster.master)
-        show(f"{node.name} is restarted, as nodes up to 5.x cannot resign: {nodes.RESTART_COST}")
+        verb = "would be" if self._task.check_mode else "is"
+        show(f"{node.name} {verb} restarted, as nodes up to 5.x cannot resign: {nodes.RESTART_COST}")
         return {"changed": False, "before": node.name, "after": "", "restart": node.target.host if node.target else ""}

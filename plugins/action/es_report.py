@@ -127,7 +127,7 @@ class ActionModule(ControllerAction):
         gossip = params["gossip"]
         *notes, done = params["outcome"] or [""]
         is_idle = params["wait"] and gossip["healthy"] and not self._has_changes
-        if is_idle and done and all(line.startswith("- ") for line in notes):
+        if is_idle and done and not done.startswith("- ") and all(line.startswith("- ") for line in notes):
             return [*map(overview.Line, notes), *overview.format_cluster_sentence(gossip, done)]
         table = self._make_table(params, self.plan) if gossip else []
         return [*table, *map(overview.Line, params["outcome"])]

@@ -48,7 +48,16 @@ class ActionModule(ExclusiveAction):
 
     def describe(self, result: Result) -> list[str]:
         if "after" not in result:
-            return [f"scavenge: {note}" for note in result["notes"]]
+            return [f"scavenge: {line}" for line in (*self._describe_without_run(result), *result["notes"])]
         before, after = (format_byte_size(size) for size in (result["before"], result["after"]))
         growth = f" ({GROWTH})" if result["after"] > result["before"] else ""
         return [f"scavenge: {result['outcome']}, {before} before, {after} after{growth}", *result["notes"]]
+
+    def _describe_without_run(self, result: Result) -> list[str]:
+        """Say what a stop or a dry run has found. The notes say why any other node was passed over."""
+        is_dry_run = self._task.check_mode
+        if self._task.args.get("state") == "stopped":
+            return [("would be stopped" if is_dry_run else "stopped") if result["changed"] else "none is running"]
+        if is_dry_run and result.get("changed"):
+            return [f"would run on {format_byte_size(result['before'])}"]
+        return []

@@ -239,8 +239,10 @@ def test_only_day_directories_that_are_old_are_removed(cluster: Site) -> None:
         os.utime(path, (0, 0))
     today = {path.name for path in logs.iterdir()}
     assert "expected a number" in run(cluster, "clean_logs", "-e", "clean_logs_days=30d", fails=True)
-    assert "changed=1" in run(cluster, "clean_logs", "--check")
+    said = run(cluster, "clean_logs", "--check")
+    assert "changed=1" in said
+    assert f"would remove the logs in {old}" in said
     assert old.exists()
-    run(cluster, "clean_logs")
+    assert f"removed the logs in {old}" in run(cluster, "clean_logs")
     assert {path.name for path in logs.iterdir()} == today - {"2020-01-01"}
     assert "changed=1" not in run(cluster, "clean_logs")

@@ -13,6 +13,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_service_entries
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.summary import format_play_outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import Given, list_typed
@@ -22,7 +23,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
 
 # The first host does these for all.
-_ONCE = frozenset({"require_hosts", "check_hosts", "decide", "download", "warn", "approve", "advise"})
+_ONCE = frozenset({"require_hosts", "check_hosts", "decide", "download", "warn", "approve", "conclude", "advise"})
 # In the state of the run: the results of those steps, whether a host waits for relayed files, and its started services.
 _FOUND, _WAITS, _STARTED = "restore found", "restore waits {}", "restore started {}"
 
@@ -74,6 +75,7 @@ class RestoreSteps:
             "check_hosts": lambda: self._action.run_step("es_preflight", {"together": self._options["checks"]}),
             "warn": self._warn_of_subscriptions,
             "try_stop": self._try_stop,
+            "conclude": self._conclude,
             "stage": self._stage,
             "relay": self._relay,
             "retry_stop": lambda: self._bring_services_to("stopped", is_trial=True),
@@ -94,6 +96,8 @@ class RestoreSteps:
             return run.plan.must_replace and not request.clone_of
         if step == "try_stop":
             return run.plan.must_replace and not self._prepares_clone
+        if step == "conclude":  # a clone has more to check
+            return request.is_dry_run and not request.clone_of
         if step == "stage":
             return run.plan.must_stage
         if step in ("relay", "receive", "abandon"):  # a host that has refused to stage its files also waits
@@ -114,7 +118,7 @@ class RestoreSteps:
     def summarize(self, steps: t.Container[str]) -> Result:
         """Return the result of a task that has done these steps, with what the earlier tasks have found."""
         result = {**self._read_found(), "results": self._state.load(_STARTED.format(self._host)) or []}
-        if "try_stop" not in steps:  # the last of the plan; a later task would replace newer facts
+        if "try_stop" not in steps:  # the plan's last step on each host; a later task would replace newer facts
             result.pop("ansible_facts", None)
         if "relay" in steps:
             result["relays"] = bool(self._list_waiting())
@@ -158,6 +162,12 @@ class RestoreSteps:
         """Learn whether the stop would be refused. A dry run of the whole cluster needs no confirmation for that."""
         override = self._request.stop_cluster if self._request.other_hosts else self._request.cluster
         return self._bring_services_to("stopped", is_trial=True, override=override)
+
+    def _conclude(self) -> Result:
+        hosts = self._request.hosts
+        for line in format_play_outcome(self._run.cluster, "restored", hosts, hosts, check=True):
+            self._run.hosts.show(line)
+        return {}
 
     def _stop(self) -> Result:
         self._run.require_approved_plan()

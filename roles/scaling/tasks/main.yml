@@ -108,3 +108,9 @@
     quorum_done: "a cluster of {{ preflight_plan.cluster_size }}"
     quorum_outcome: "{{ scaling_step.advice }}"
   when: scaling_step.action == '' # with --check, steps can be left
+
+- name: Say what a dry run would do
+  eventstore.cluster.es_report:
+    outcome: ["{{ preflight_plan.cluster_name }}: would be a cluster of {{ preflight_plan.cluster_size }} after the steps above (check mode)"]
+  when: ansible_check_mode and scaling_step.action != ''
+  run_once: true

@@ -175,6 +175,23 @@ def test_a_size_has_the_unit_that_fits_it(name, result, said):
 
 
 @pytest.mark.parametrize(
+    ("name", "arguments", "result", "said"),
+    [
+        ("es_backup", {}, {"size": 700, "directory": "/b"}, "a backup would copy about 700 B to /b"),
+        ("es_backup_proof", {}, {"backup": "B"}, "backup B would be verified"),
+        ("es_scavenge", {}, {"changed": True, "before": 700, "notes": []}, "scavenge: would run on 700 B"),
+        ("es_scavenge", {"state": "stopped"}, {"changed": True, "notes": []}, "scavenge: would be stopped"),
+        ("es_scavenge", {"state": "stopped"}, {"changed": False, "notes": []}, "scavenge: none is running"),
+        ("es_data", {"days": 30}, {"removed": []}, "no logs are older than 30 days"),
+    ],
+)
+def test_a_dry_run_says_what_it_would_do(name, arguments, result, said):
+    action = object.__new__(importlib.import_module(f"{PACKAGE}.{name}").ActionModule)
+    action._task = MagicMock(args=arguments, check_mode=True)
+    assert list(action.describe(result)) == [said]
+
+
+@pytest.mark.parametrize(
     ("name", "variable"),
     [
         *((name, "eventstore_admin_password") for name in ("es_health", "es_drift", "es_scavenge", "es_collect")),

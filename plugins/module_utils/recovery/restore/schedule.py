@@ -61,6 +61,7 @@ PLAN = Phase(
         Step("warn", "Warn of subscriptions that may skip restored events", is_limited=False),
         Step("approve", "Check and show the plan"),
         Step("try_stop", "Check that the services could be stopped"),
+        Step("conclude", "Say what a dry run would do"),
     ),
 )
 EXECUTE = Phase(
