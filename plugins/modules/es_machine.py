@@ -93,10 +93,11 @@ import typing as t
 
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
+
+# All other files of the collection are imported after compile_once.
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "parts": {
@@ -118,6 +119,8 @@ def run(module: DiscreetModule, changed_by: list[str]) -> dict[str, t.Any]:
     """Inspect the machine as es_preflight does, deploy it, or bring a file that Ansible has changed to the disk."""
     steps = json.loads(module.params["steps"])
     if "sync" in steps:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+
         if os.path.exists(steps["sync"]):
             atomic.sync_file(steps["sync"])
         atomic.sync_parent(steps["sync"])
@@ -135,7 +138,7 @@ def _deploy(module: DiscreetModule, steps: dict[str, t.Any], changed_by: list[st
 
     The name of each module that has made a change is appended to ``changed_by``.
     """
-    # Imported here, because the controller imports this file for ARGUMENTS only.
+    from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import task as files
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import task as software
     from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service
@@ -183,10 +186,16 @@ def _copy_with_arguments(module: DiscreetModule, work: t.Any, arguments: dict[st
 
 
 def main() -> None:
+    compile_once()
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import (
+        DiscreetModule,
+        finish,
+        require_yaml,
+    )
+
     steps = {"type": "str", "no_log": True}
     module = DiscreetModule(argument_spec={**ARGUMENTS, "steps": steps}, supports_check_mode=True)
     require_yaml(module)
-    compile_once()
     changed_by: list[str] = []
     finish(module, lambda: run(module, changed_by), changed_by=changed_by)
 

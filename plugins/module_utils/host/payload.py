@@ -15,8 +15,9 @@ import os
 import sys
 import zipimport
 
-# Python searches for cycles after each 700 new objects. Parsing makes millions, and no cycles.
-OBJECTS_BETWEEN_SEARCHES = 100_000
+# Python searches for cycles after each 700 new objects. Parsing makes millions, and no cycles. With this many, the
+# imports of es_machine end before the first search.
+OBJECTS_BETWEEN_SEARCHES = 300_000
 
 
 class _SourceImporter(zipimport.zipimporter):

@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.action import es_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import task as files_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import module as host_module
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service_task
 from ansible_collections.eventstore.cluster.plugins.modules import es_machine as module
 
@@ -180,7 +181,7 @@ def test_the_one_process_returns_which_modules_made_a_change_before_its_error(mo
     monkeypatch.setattr(service_task, "run", MagicMock(side_effect=ServiceError("refused", codes=["held"])))
     given = MagicMock(params={"steps": json.dumps({"es_config": {}, "es_service": {}})})
     given.fail_json.side_effect = SystemExit
-    monkeypatch.setattr(module, "DiscreetModule", lambda **_spec: given)
+    monkeypatch.setattr(host_module, "DiscreetModule", lambda **_spec: given)
     monkeypatch.setattr(module, "compile_once", lambda: None)
     with pytest.raises(SystemExit):
         module.main()
