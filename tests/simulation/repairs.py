@@ -29,12 +29,15 @@ class Peers(enum.Enum):
 
 
 class _Incident:
-    """One damaged node. ``given_up``: the state whose last write the operator has agreed to lose."""
+    """One damaged node. ``given_up``: the state whose last write the operator has agreed to lose.
+
+    ``is_repeated``: the operator has agreed again after a kill, and so also to the loss of the writes since.
+    """
 
     def __init__(self, world: World, node: Node, kind: Kind, peers: Peers) -> None:
         self.world, self.node, self.kind, self.peers = world, node, kind, peers
         self.given_up: State | None = None
-        self.is_disturbed = False
+        self.is_disturbed = self.is_repeated = False
         self.old_logs = _list_old_logs(node)
         self.erased = world.cluster.ledger.current.index_records().keys() - {it.position for it in node.data.records}
 
@@ -80,12 +83,14 @@ class _RepairWatch(Watch):
         if self._incident.kind is Kind.FLIPPED_CHUNK:
             revived = self._incident.erased.intersection(record.position for record in node.data.records)
             require(not revived, f"the repair has brought back the scavenged records {sorted(revived)}")
-        cluster = self.world.cluster
-        torn = cluster.ledger.current
+        cluster, ledger, torn = self.world.cluster, self.world.cluster.ledger, self._incident.given_up
+        if not torn or torn not in (ledger.current.list_lineage() if self._incident.is_repeated else [ledger.current]):
+            return
         is_gone = all(voter.data.end <= torn.records[-1].position for voter in cluster.voters)
-        if torn is self._incident.given_up and torn.parent and is_gone and len(cluster.voters) >= cluster.quorum:
-            cluster.ledger.current = torn.parent
-            cluster.ledger.moments.pop()
+        if torn.parent and is_gone and len(cluster.voters) >= cluster.quorum:
+            ledger.current = torn.parent
+            while torn in ledger.moments[-1].state.list_lineage():
+                ledger.moments.pop()
             self.world.count("torn write discarded")
 
 
@@ -169,6 +174,7 @@ def _repair(incident: _Incident, witness: Node | None) -> bool:
         if world.cluster.leader and not world.product.is_in_operation(incident.node) and world.chance(0.4):
             world.product.verify(incident.node)
             return restores.attempt(world, is_calm=True)
+        incident.is_repeated = True
         outcome = incident.repair()
     if outcome.end is End.REFUSED:
         _judge_refusal(incident, outcome)
