@@ -90,9 +90,10 @@ class ActionModule(HostAction):
             first = state.load(name)
             if result.get("needs") and not first:  # which can also mean that the passphrase is wrong
                 result = self.run_module({**arguments, "locked": True})
+            is_missing = result.get("needs") or result.get("id", "") is None  # the latter in a dry run
+            if is_missing and not (first or arguments["forget"]):
+                self._require_first_use(wanted, arguments["cluster"])
             if result.get("needs"):
-                if not (first or arguments["forget"]):
-                    self._require_first_use(wanted, arguments["cluster"])
                 result = self.run_module({**arguments, **({"seen_by": first["host"]} if first else {"create": True})})
             if "id" in result and not first:
                 state.store(name, {"host": self.host, "id": result["id"]})

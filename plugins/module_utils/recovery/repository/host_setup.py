@@ -101,8 +101,11 @@ def remove(path: Path, *, check: bool) -> dict[str, t.Any]:
 
 
 def recall(location: str, cluster: str, path: Path) -> dict[str, t.Any]:
-    """Return the ID of the repository that this host has used at a location, which is None if there was none."""
-    stored = _load_if_usable(path)
+    """Return the ID of the repository that this host has used at a location, which is None if there was none.
+
+    Raise StorageError if its settings are corrupt.
+    """
+    stored = load(str(path)) if os.path.lexists(path) else None
     return {"changed": False, "id": stored.ids.get(cluster) if stored and stored.location == location else None}
 
 

@@ -101,7 +101,7 @@ def test_hosts_must_share_the_directory(hosts: Hosts) -> None:
     with pytest.raises(StorageError, match="es1 has a repository there, but this host has none"):
         hosts.site({"es1": "nas", "es2": "own"})
     assert not [*hosts.share.iterdir(), *(hosts.folder / "es2").iterdir()]
-    with pytest.raises(StorageError, match="es2 has no repository there, and es1 has the repository"):
+    with pytest.raises(StorageError, match=r"es1 has used the repository \w+, but this host finds none"):
         hosts.site({"es2": "own", "es1": "nas"}, check=True)
     with pytest.raises(StorageError, match=r"es1 has used the repository \w+, but this host finds none"):
         hosts.site({"es2": "own", "es1": "nas"})
@@ -145,6 +145,8 @@ def test_a_new_host_alone_begins_no_repository(hosts: Hosts, run: Result) -> Non
 def test_a_new_host_that_comes_first_does_not_replace_a_lost_repository(hosts: Hosts) -> None:
     hosts.site({"es2": "nas"})
     shutil.rmtree(hosts.share / "orders")
+    with pytest.raises(storage.LostRepository):
+        hosts.site({"es1": "nas", "es2": "nas"}, check=True)
     with pytest.raises(storage.LostRepository, match=r"es2 has used the repository \w+, but.*new_repository=orders"):
         hosts.site({"es1": "nas", "es2": "nas"})
     assert not list(hosts.share.iterdir())
@@ -165,6 +167,14 @@ def test_a_wrong_passphrase_is_not_taken_for_a_lost_repository(hosts: Hosts) -> 
     hosts.left_out = ["es1"]
     with pytest.raises(storage.WrongPassphrase, match="the passphrase is wrong"):
         site("es2", passphrase=PASSPHRASE.upper())
+
+
+def test_corrupt_settings_do_not_say_that_a_host_has_used_no_repository(hosts: Hosts) -> None:
+    hosts.site({"es2": "nas"})
+    (hosts.folder / "es2/repository.json").write_text("{")
+    with pytest.raises(StorageError, match="no usable settings"):
+        hosts.site({"es1": "own", "es2": "own"})
+    assert not list(hosts.share.iterdir())
 
 
 def test_no_repository_is_begun_while_another_host_cannot_be_asked(
