@@ -64,6 +64,8 @@ class ActionModule(Action):
         """Run the steps for the host of this task."""
         params = self.validate_argument_spec(_ARGUMENTS, **_RULES)[1]
         hosts = [str(host) for host in self.variables["ansible_play_hosts_all"]]
+        if params["step"] == _INSPECT:
+            self._require_no_earlier_failure(hosts)
         try:
             request = self._parse_request(params["request"], hosts)
         except ConfigError:
@@ -80,20 +82,29 @@ class ActionModule(Action):
         steps = RestoreSteps(self, params["host"], open_run, self.coordinate)
         return steps.inspect() if params["step"] else self._walk(steps, params["steps"])
 
+    def _require_no_earlier_failure(self, hosts: list[str]) -> None:
+        """Raise TaskFailure if Ansible has dropped a host in an earlier play. It would miss its part of the restore."""
+        if dropped := [host for host in hosts if host not in self.variables["ansible_play_batch"]]:
+            raise TaskFailure(
+                f"A restore needs all its hosts, but {', '.join(dropped)} failed earlier in this run. Nothing was "
+                "restored. Fix the error above, and run the playbook again"
+            )
+
     def _walk(self, steps: RestoreSteps, names: list[str]) -> Result:
-        """Do steps together with the other hosts. A failure keeps the warnings of the steps before it."""
+        """Do steps together with the other hosts. A failure keeps the changes and warnings of the steps before it."""
         hosts = [str(host) for host in self.variables["ansible_play_batch"]]
+        lockstep = Lockstep(notes.open_run_state(), ansible_internals.identify_task(), self.host, hosts)
         try:
-            Lockstep(notes.open_run_state(), ansible_internals.identify_task(), self.host, hosts).walk(names, steps.do)
-            result = steps.summarize(names)
+            result = steps.summarize(names) if lockstep.walk(names, steps.do) else {}
         except ModuleFailed as failed:
             result = failed.result
         except OSError as error:
             raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
         except (EventStoreError, TaskFailure) as error:
-            if not steps.warnings:
+            if not (steps.warnings or steps.changed):
                 raise
             result = _describe_failure(error)
+        result = {**result, "changed": steps.changed or bool(result.get("changed"))}
         return {**result, **({"warnings": steps.warnings} if steps.warnings else {})}
 
     def coordinate(self, run: RestoreRun, step: str) -> Result:

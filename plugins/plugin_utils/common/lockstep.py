@@ -30,15 +30,16 @@ class Lockstep:
         self._state, self._task, self._host = state, task, host
         self._others = [other for other in hosts if other != host]
 
-    def walk(self, steps: t.Sequence[str], do: t.Callable[[str], None]) -> None:
-        """Do each step. Return early if another host has failed, whose own result then ends the play."""
+    def walk(self, steps: t.Sequence[str], do: t.Callable[[str], None]) -> bool:
+        """Do each step. Return False at once if another host has failed, whose own result then ends the play."""
         with self._state.lock(self._name(self._host)):
             for ended, step in enumerate(steps):
                 self._state.store(self._name(self._host), ended)
                 if ended and not all(self._await(other, ended) for other in self._others):
-                    return
+                    return False
                 _require_playbook()
                 do(step)
+        return True
 
     def _await(self, host: str, steps: int) -> bool:
         """Wait until a host has ended so many steps; return False if it has left the task before that."""
