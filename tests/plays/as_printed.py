@@ -204,7 +204,8 @@ def follow_readme_and_undo_guide(venv: str) -> None:
     """Deploy from the installed tarball, make a mistake, and undo it in each way."""
     reader = Reader(read_readme_inventory(), venv)
     section = README.partition("## Deploy a new cluster")[2].rpartition("```")[2]
-    outputs = [reader.enter(command) for command in re.findall(r"^    (\S.*)", section, re.MULTILINE)]
+    typed = re.findall(r"^    (?!eventstore_\w+:)(\S.*)", section, re.MULTILINE)  # not the optional variables
+    outputs = [reader.enter(command) for command in typed]
     check_deployment(outputs[-1])
 
     reader.environment |= {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # as the README advises for the guides

@@ -75,6 +75,7 @@ def test_a_half_done_rolling_upgrade_is_abandoned(site: Site) -> None:
 
 
 def test_a_restore_that_has_replaced_all_data_is_abandoned(site: Site) -> None:
+    write(site)  # "latest" needs an event of a client
     site.done("playbooks/backup.yml", "--limit", "node1")
     event = write(site)
     with site.start(RESTORE, "-e", "backup_name=latest", "-e", "stop_cluster=cluster1") as killed:
