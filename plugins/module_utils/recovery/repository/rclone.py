@@ -43,6 +43,8 @@ _OPTIONS = {
     "RCLONE_LOCAL_NO_PREALLOCATE": "true",
     # Otherwise each upload asks to create the bucket, which a key that is limited to one bucket may not do.
     "RCLONE_S3_NO_CHECK_BUCKET": "true",
+    # Otherwise a kill of rclone 1.63 or later leaves NAME.ID.partial in a directory, which would never expire.
+    "RCLONE_INPLACE": "true",
     # Otherwise a third of each start goes into a table for the text interface of rclone ncdu.
     "TCELL_MINIMIZE": "1",
 }

@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     upload,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.expiry import expire
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import read_variables
 from tests.doubles import backup_repository
 from tests.doubles.database import back_up
@@ -273,6 +274,19 @@ def test_an_encrypted_file_that_a_kill_has_cut_anywhere_is_found_and_deleted(tmp
     assert (complete, sorted(each.path for each in unfinished)) == ([], sorted(paths))
     repository.rclone.delete(paths)
     assert not list(stored.parent.iterdir())
+
+
+@backup_repository.needs_rclone
+def test_a_killed_rclone_leaves_no_name_that_an_expiry_does_not_know(tmp_path):
+    def kill_once_begun():
+        if any(objects.glob("*")):
+            raise Killed
+
+    files = Rclone(dataclasses.replace(backup_repository.make_settings(tmp_path), bandwidth="1K"), "orders")
+    objects, files.keep_alive = files.locate(FIRST_OWN).parent, kill_once_begun
+    with pytest.raises(Killed):
+        files.write(FIRST_OWN, bytes(1024 * 1024))
+    assert list(objects.iterdir()) == [files.locate(FIRST_OWN)]
 
 
 def test_a_restored_branch_without_a_backup_keeps_the_backup_and_segments_that_lead_to_it():
