@@ -23,7 +23,7 @@ from scripts.test import BIN, ROLL, apart  # noqa: E402 -- needs the path
 from tests.releases import COMMITS  # noqa: E402 -- needs the path
 
 # The product, and the stand-ins that import its private modules. Tests, inventories and examples are the release's.
-CURRENT = ("galaxy.yml", "meta", "playbooks", "plugins", "roles", "site.yml", "lab", "tests/doubles")
+CURRENT = ("galaxy.yml", "meta", "playbooks", "plugins", "roles", "site.yml", "lab", "scripts", "tests/doubles")
 # These cannot share a cluster: status has a line about what a restore leaves, and the roll changes the inventory.
 SEPARATE = ("tests/plays/test_terminal.py", ROLL)
 # Deliberate changes, by release and test file: what the test says, and what is right now.
@@ -39,6 +39,19 @@ AMENDMENTS = {
             "Command('start', ('-e', 'start_empty=node3'))",
             "Command('start', ('-e', 'start_empty=node3', '-i', str(cluster.inventory)))",
         ),
+    }
+}
+_NOW_COMMON = ("endpoint", "errors", "http", "releases")
+# The private modules that the tests of a release import, and where they are now.
+MOVED = {
+    "2.4.0": {
+        "module_utils import server_traits": "module_utils.common import server_traits",
+        "module_utils.database import NOTES": "module_utils.database.data_directory import NOTES",
+        "module_utils.backup.disk": "module_utils.database.disk",
+        "module_utils.stopping": "module_utils.service.stopping",
+        "module_utils.admin": "module_utils.cluster.admin",
+        "plugin_utils.certificate_folder": "plugin_utils.config.certificate_folder",
+        **{f"module_utils.{name}": f"module_utils.common.{name}" for name in _NOW_COMMON},
     }
 }
 NO_TESTS = 5  # the exit code of pytest if -k selects none
@@ -58,6 +71,15 @@ def ignore_wording(source: str) -> str:
     return ast.unparse(IgnoreWording().visit(ast.parse(source)))
 
 
+def follow_moves(tree: Path, release: str) -> None:
+    """Let the tests of a release import the private modules from where they are now."""
+    for path in tree.glob("tests/**/*.py"):
+        source = path.read_text()
+        for old, new in MOVED.get(release, {}).items():
+            source = source.replace(f".plugins.{old}", f".plugins.{new}")
+        path.write_text(source)
+
+
 def git(*arguments: str | Path) -> None:
     subprocess.run(["git", *arguments], check=True)  # noqa: S607 -- the developer's own git
 
@@ -75,6 +97,7 @@ def main() -> int:
         for name in (".venv", ".cache"):
             (ROOT / name).mkdir(exist_ok=True)
             (tree / name).symlink_to(ROOT / name)
+        follow_moves(tree, release)
         for path in tree.glob("tests/plays/test_*.py"):
             old, new = AMENDMENTS.get(release, {}).get(path.name, ("", ""))
             path.write_text(ignore_wording(path.read_text()).replace(old, new))
