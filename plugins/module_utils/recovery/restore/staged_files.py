@@ -148,6 +148,8 @@ class Stager:
             for other in exchange.find_all(self._data_dirs):
                 if not (other.is_sealed and other.has_begun):
                     abandoned += _sum_freed(other.staging[part].glob("*"))
+                elif not other.has_arrived:  # that exchange is finished first, and keeps the files that it sets aside
+                    old_files = list(other.staging[part].glob("*"))
         known = [path for path in old_files if data_directory.is_known_file(path.name)]
         old = _sum_freed(path for path in known if str(path) not in kept_paths)
         device, free = LOCAL.measure_space(directory)

@@ -450,6 +450,18 @@ def test_the_space_of_an_abandoned_copy_counts_as_free(host: Host, monkeypatch: 
     assert costs.list_full_disks([host.run("copied", check=True, blueprint=packed)["cost"]]) == []
 
 
+def test_files_that_another_restore_is_setting_aside_make_no_room(host: Host) -> None:
+    host.give(real("26.1.0", "after"))
+    backup = host.back_up(real("26.1.0", "scavenged"))
+    host.run("copied", blueprint=host.describe(BEFORE_DELETIONS["26.1.0"])["blueprint"])
+    (found,) = exchange.find_all(move_aside.locate_data_directories(str(host.db), "index"))
+    (host.db / "chunk-000099.000000").write_bytes(os.urandom(64 * disk.MIB))
+    found.aside["db"].mkdir()
+    (host.db / "writer.chk").rename(found.aside["db"] / "writer.chk")
+    cost = host.run("copied", check=True, blueprint=host.describe(backup=backup.name)["blueprint"])["cost"]
+    assert 0 < cost["disks"][0]["old"] < 64 * disk.MIB
+
+
 def test_the_old_index_can_make_room_for_a_rebuilt_one(host: Host) -> None:
     host.give(real("26.1.0", "scavenged"))
     host.back_up(real("26.1.0", "after"))
