@@ -15,6 +15,8 @@ from tests.kills import CHANGES
 START = 1_704_110_400
 PLENTY_BYTES = 2**40
 
+_BLOCK_BYTES = 4096
+
 
 class Killed(BaseException):
     """Ends a run. Every later change of a file raises it again, so that no handler can clean up."""
@@ -112,7 +114,8 @@ def list_files(directory: str) -> dict[str, File]:
 
 
 def _measure_use(directory: str) -> int:
-    return sum(file.size for file in set(list_files(directory).values()))
+    """Count whole blocks, as a file system does."""
+    return sum(-(-file.size // _BLOCK_BYTES) * _BLOCK_BYTES for file in set(list_files(directory).values()))
 
 
 def _audit(event: str, arguments: tuple[t.Any, ...]) -> None:

@@ -100,6 +100,7 @@ class _RestoreWatch(Watch):
             self.world.count("restore forward", request.target.state not in ledger.current.list_lineage())
             ledger.current, request.has_started = request.target.state, True
             self.world.last_restore = self.world.machines.now
+            self.world.restored.add(request.target.state)
         oracle.check_database(node.db, node.data, request.target.state)
         self.world.count("index kept", bool(node.data.tables))
 
@@ -110,9 +111,8 @@ def _list_remains(request: _Request) -> t.Iterator[State]:
     is_warned = any("Warning: the log has no record between" in line for line in world.story[request.first_line :])
     if not is_warned or any(moment.state is state for moment in list_restorable(world)):
         return
-    while state in world.storage.unsaved and state.parent:
-        state = state.parent
-        yield state
+    if state in world.storage.unsaved:
+        yield from (moment.state for moment in world.cluster.ledger.moments if moment.time < request.target.time)
 
 
 def restore(world: World) -> None:
@@ -205,7 +205,8 @@ def _list_excuses(request: _Request) -> set[str]:
     if target.time:
         if world.last_scavenge > request.asked_at:  # it has replaced the files that were chosen
             excuses |= {_CORRUPT, _SCAVENGED_MEANWHILE}
-        if request.is_at_the_end:
+        # One backup cannot show what was written between a state and the restore that has gone back to it.
+        if request.is_at_the_end or ("backup_name" in target.options and target.state in world.restored):
             excuses.add(_NOT_IN_LOG)
     return excuses | list_excuses_for_time(world, target)
 

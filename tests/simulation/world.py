@@ -57,6 +57,7 @@ class World:
         self.rotten: set[int] = set()  # the inodes of the damaged files of backups
         # The reasons for which a restore may be refused.
         self.last_scavenge = self.last_restore = 0
+        self.restored: set[State] = set()  # the states to which restores have gone
         self.has_lost_logs = False
         self.has_damage = False
 
