@@ -320,7 +320,7 @@ class _Run:
             own = {"name": "db", "service": "db", "role": role, "config": node.config, "environment": {}}
             software = {"home": f"{node.home}/software", "executable": "kurrentd"}
             hosts[node.host] = {"platform": "linux", "manager": None, "software": software, "config_dir": node.home}
-            hosts[node.host] |= dict.fromkeys(("user", "group", "run_dir", "timeout"))
+            hosts[node.host] |= dict.fromkeys(("user", "group", "run_dir", "timeout", "leaving"))
             hosts[node.host]["nodes"] = [{**own, "options": {"Db": node.db}, "directories": []}]
         lost = [host for host in hosts if host not in self.nodes]
         version = self.product.cluster.nodes[0].release.version
