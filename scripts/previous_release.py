@@ -39,7 +39,9 @@ AMENDMENTS = {
             "Command('start', ('-e', 'start_empty=node3'))",
             "Command('start', ('-e', 'start_empty=node3', '-i', str(cluster.inventory)))",
         ),
-    }
+    },
+    # The collection asks ssh -G for its configuration, which is no login.
+    "2.4.0": {"test_through_ssh.py": ("for word; do", 'case " $* " in *" -G "*) exit 0 ;; esac; for word; do')},
 }
 _NOW_COMMON = ("endpoint", "errors", "http", "releases")
 # The private modules that the tests of a release import, and where they are now.
