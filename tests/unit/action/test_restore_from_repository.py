@@ -491,3 +491,25 @@ def test_the_preview_downloads_the_earlier_segments_only_if_the_last_have_no_eve
     monkeypatch.setattr(download, "download_paths", record)
     assert "event-9" in reader.describe("name", "orders")["lines"][1]
     assert len(paths) == downloaded
+
+
+@pytest.mark.parametrize("passphrase", ["", "secret"])
+@pytest.mark.parametrize(("later_bytes", "is_whole"), [(0, False), (700, True)])
+def test_the_preview_downloads_the_whole_last_chunk_only_if_its_end_has_no_event_of_a_client(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, passphrase: str, later_bytes: int, is_whole: bool
+) -> None:
+    original = Original(cluster, passphrase=passphrase)
+    original.write(1, 2)
+    original.writer.write(b"event-3")
+    original.writer.write(b"$stats", data=bytes(later_bytes))
+    reader = stored_task._open_log(original.repository, original.back_up())
+    keys, whole = list[str](), reader.files.downloader.download
+
+    def record(wanted: list[str], directory: Path) -> list[str]:
+        keys.extend(wanted)
+        return whole(wanted, directory)
+
+    monkeypatch.setattr(stored_files, "_TAIL_BYTES", 600)
+    monkeypatch.setattr(reader.files.downloader, "download", record)
+    assert "event-3" in "".join(reader.describe("name", "orders")["lines"])
+    assert ("db/chunk-000000.000000" in keys) == is_whole

@@ -83,6 +83,16 @@ class Downloader:
                     arrived.append(key)
         return arrived
 
+    def download_ends(self, key: str, target: Path, head: int, tail: int) -> None:
+        """Write only the first and the last bytes of a file, with a hole between them. They are NOT verified."""
+        file, rclone = self._manifest.backup.files[key], self.repository.rclone
+        with open(target, "wb") as stream:
+            stream.truncate(file.size)
+            for copy in self.list_copies(key)[:1]:
+                for offset, count in ((0, head), (file.used - tail, tail)):
+                    stream.seek(offset)
+                    stream.write(rclone.run("cat", f"--offset={offset}", f"--count={count}", rclone.remote(copy.path)))
+
     def is_intact(self, key: str) -> bool:
         """Read a file from the repository without storing it, and tell whether any copy of it is intact."""
         for copy in self.list_copies(key):

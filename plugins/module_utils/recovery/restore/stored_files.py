@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     CorruptionError,
     FormatError,
     ServiceError,
+    StorageError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     chunk_files,
@@ -23,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, DataDirectories
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
@@ -53,6 +55,7 @@ if t.TYPE_CHECKING:
 CORRUPT = "restore-corrupt"
 _SEGMENT_BATCH_BYTES = 64 * 1024 * 1024  # so much is on the disk twice, as segments and in their chunk
 _WORK = ".rebuild"
+_TAIL_BYTES = 4 * 1024 * 1024
 _TAIL_SEGMENTS = 32  # a quiet cluster can have a day of segments in its last chunk, each of which costs two requests
 
 
@@ -107,19 +110,35 @@ class StoredFiles:
         lost = [key for key in keys if key not in self.rebuilt and not self.downloader.is_intact(key)]
         return lost + self._rebuild(keys, scratch, gate.remove_file)
 
-    def fetch_tail(self, directory: Path) -> bool:
-        """Write only the last segments into their chunk, after a hole. This is for reading the log from its end.
+    def fetch_tail(self, directory: Path) -> Path | None:
+        """Write only the end of the last chunk, after a hole, and return its path. This is for showing the last event.
 
-        Return False if there are too few to leave any out, or if they complete the chunk, whose checksum needs all.
+        Return None if there is too little to leave any out, or if the chunk is complete, as its checksum needs all.
         """
+        if not self.log.segments:
+            return self._fetch_tail_of_backup(directory / FileKey.parse(self.last_of_backup).name)
         if len(self.log.segments) <= _TAIL_SEGMENTS:
-            return False
+            return None
         number = self.log.end // self._chunk_size
         tail = [each for each in self.log.segments[-_TAIL_SEGMENTS:] if each.start >= number * self._chunk_size]
-        if tail:
-            (directory / FileKey.parse(self.rebuilt[-1]).name).touch()
-            self._append(tail, tail[0].start, directory)
-        return bool(tail)
+        if not tail:
+            return None
+        chunk = directory / FileKey.parse(self.rebuilt[-1]).name
+        chunk.touch()
+        self._append(tail, tail[0].start, directory)
+        return chunk
+
+    def _fetch_tail_of_backup(self, chunk: Path) -> Path | None:
+        """Do ``fetch_tail`` for a log without segments."""
+        file = self.log.manifest.backup.files[self.last_of_backup]
+        if not 2 * _TAIL_BYTES < file.used < file.size:
+            return None
+        try:
+            self.downloader.download_ends(self.last_of_backup, chunk, HEADER_BYTES, _TAIL_BYTES)
+        except StorageError:  # the download of the whole chunk tells corruption from an outage
+            gate.remove_file(chunk)
+            return None
+        return chunk
 
     def _rebuild(self, keys: t.Container[str], directory: Path, deliver: t.Callable[[Path], None]) -> list[str]:
         """Build the chunks from the first wanted one on, below a directory, and pass each finished one to ``deliver``.

@@ -202,10 +202,10 @@ class _Reader:
         """Do as ``download_end``, but download only as much as it takes to find a client's last event."""
         with self.files.downloader.open_preview() as db:
             positions = self.read_checkpoints(db)
+            if (partial := self.files.fetch_tail(db)) and not self._has_client_event(db):
+                gate.remove_file(partial)
             if not self.log.segments:
                 self._download_chunks(db, 1)
-            elif self.files.fetch_tail(db) and not self._has_client_event(db):
-                gate.remove_file(db / FileKey.parse(self.files.rebuilt[-1]).name)
             if not self._has_client_event(db):
                 self._download_chunks(db, _PREVIEWED_CHUNKS)
             yield db, positions
