@@ -53,7 +53,7 @@ class Lockstep:
                     hint="Fix the error of that host above. If it has none, run the playbook again with --forks 1",
                 )
             _require_playbook()
-            time.sleep(pause_s)
+            time.sleep(pause_s)  # the workers share only files, which have to be polled
             pause_s = min(2 * pause_s, _LONGEST_PAUSE_S)
         return True
 

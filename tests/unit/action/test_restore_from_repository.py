@@ -286,6 +286,15 @@ def test_a_time_without_segments_is_cut_from_the_next_backup(cluster: Cluster, o
     assert f"It comes from backup {name} on es1" in cluster.said
 
 
+def test_a_time_that_only_a_backup_shows_as_idle_is_restored_with_a_warning(
+    cluster: Cluster, original: Original
+) -> None:
+    original.writer.time = NOON + 30 * SECOND
+    original.back_up()
+    cluster.plan(until="2026-12-18T12:00:20Z")
+    assert "and its backup at 2026-12-18T12:00:30" in "".join(cluster.said)
+
+
 def test_a_time_after_the_last_upload_of_lost_hosts_is_restored_with_a_warning(
     cluster: Cluster, original: Original
 ) -> None:

@@ -290,7 +290,8 @@ def has_other_events_before(point: Point, log: StoredLog, position: int, listed:
         return False
     histories = [each.history_began for each in log.segments if each.start < position]
     began = max([History.parse(log.manifest.backup.history).began, *histories])
-    return last.end > position or last.history_began > began
+    # A history's first segment can only complete a chunk, and then has the time of a record from before that history.
+    return last.end > position or began < last.history_began <= last.ticks
 
 
 def report_missing_point(point: Point, newest: StoredLog | None) -> Problem:

@@ -57,3 +57,23 @@ def test_a_time_after_a_promotion_is_not_taken_from_the_old_site_that_went_on_wr
     # The servers go on writing while a restore is prepared.
     (log,) = stored_logs.list_logs_through(Point(NOON + 11 * SECOND, is_time=True), [make_backup(1, 100)], listed)
     assert log.segments[-1] == old_site[1]
+
+
+def test_only_a_history_that_had_written_before_a_time_replaces_the_log() -> None:
+    own, point = make_segment(20, 100, 300), Point(NOON + 15 * SECOND, is_time=True)
+    log = stored_logs.StoredLog(make_backup(1, 100), [own])
+    written, completed = (move_to_new_history(make_segment(12, 100, 150), began, 100) for began in (10, 30))
+    assert stored_logs.has_other_events_before(point, log, 200, [written])
+    assert not stored_logs.has_other_events_before(point, log, 200, [own, completed])
+
+
+def test_a_restore_to_before_all_backups_leaves_the_earlier_segments_restorable() -> None:
+    listed = [make_segment(5, 100, 200), move_to_new_history(make_segment(40, 50, 80), 30, fork=50)]
+    (log,) = stored_logs.list_newest_logs([make_backup(1, 100)], listed)
+    assert (log.end, log.beyond_gap) == (200, listed[1])
+
+
+def test_the_backup_of_a_lagging_node_is_neither_the_latest_nor_proof_of_an_idle_database() -> None:
+    current, lagging = make_backup(1, 200), make_backup(2, 100)
+    assert stored_logs.list_newest_logs([current, lagging], [])[0].manifest is current
+    assert stored_logs.list_witnesses([current, lagging]) == [current.backup.name]

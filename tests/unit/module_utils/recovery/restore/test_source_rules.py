@@ -30,10 +30,10 @@ def offer(*, cut: int = 500, database: str = "orders", **fields: t.Any) -> Field
 
 
 def choose(point: Point, *logs: Fields, **asked: str) -> str:
-    """Return the host of the chosen log, a or b, or the code of the refusal. The order must not matter."""
+    """Return the host of the chosen log, a to c, or the code of the refusal. The order must not matter."""
     surveys: t.Any = [
         (host, {"offers": [offer(**log)], "unread": [], "ambiguous": [], "histories": [log.get("history", "original")]})
-        for host, log in zip("ab", logs)
+        for host, log in zip("abc", logs)
     ]
     try:
         (host,) = {
@@ -44,6 +44,8 @@ def choose(point: Point, *logs: Fields, **asked: str) -> str:
     return host
 
 
+RESTORED_LATER = {"history": "c@300@20261218T140000Z", "cut": 300, "position_before": 250, "time_before": NOON - 200}
+UNREADABLE = {**ENDED, "history": RESTORED, "epoch": "two", "time_before": NOON - 300, "faults": ["chunk 1 is missing"]}
 LESS_WORK = {"base_end": 400}
 CASES: dict[str, tuple[Point, list[Fields], str]] = {
     "less work": (TIME, [{}, LESS_WORK], "b"),
@@ -65,6 +67,8 @@ CASES: dict[str, tuple[Point, list[Fields], str]] = {
         [{**ENDED, "kind": "backup", "copied_at": NOON, "time_before": NOON - 200}, ENDED],
         MISSING,
     ),
+    "set aside, and idle until the time": (TIME, [{**ENDED, **ASIDE}, RESTORED_LATER], "a"),
+    "set aside, and its successor is corrupt": (TIME, [{**ENDED, **ASIDE}, RESTORED_LATER, UNREADABLE], MISSING),
     "set aside, and nothing later is known": (TIME, [{**ENDED, **ASIDE}], MISSING),
     "other history, written earlier": (TIME, [ENDED, {"history": "b@20261219T000000Z", "time_before": 5}], MISSING),
     "begins later": (TIME, [{"epoch": ""}], MISSING),
