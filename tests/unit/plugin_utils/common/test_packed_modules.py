@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A packed module is used again only if Ansible would pack the same one."""
+
+from __future__ import annotations
+
+import os
+import sys
+import tempfile
+import time
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.packed_modules import PackedModules
+
+NAME = "es_data-ZIP_DEFLATED"
+
+
+class Controller:
+    """Packs a module as Ansible does: only if the directory of the run lacks it."""
+
+    def __init__(self, root: Path) -> None:
+        self.root, self.source, self.kept = root, root / "sources/database/gate.py", root / "kept"
+        self.source.parent.mkdir(parents=True)
+        self.source.write_text("old")
+        self.packings = 0
+
+    def run(self, meanwhile: t.Callable[[], None] = lambda: None) -> str:
+        packed = Path(tempfile.mkdtemp(dir=self.root), NAME)
+        sources = [self.root / "sources", self.root / "absent"]
+        with PackedModules(packed.parent, self.kept, sources, time.time_ns()).reuse("es_data"):
+            if not packed.exists():
+                self.packings += 1
+                packed.write_text(self.source.read_text())
+                for suffix in (".lock", "-part"):
+                    Path(f"{packed}{suffix}").touch()
+            meanwhile()
+        return packed.read_text()
+
+    def upgrade(self) -> None:
+        """Replace the source, keeping its size and its modification time."""
+        began, before = time.time_ns(), self.source.stat()
+        while self.source.stat().st_ctime_ns <= began:  # the clock of files is coarse
+            self.source.write_text("new")
+            os.utime(self.source, ns=(before.st_atime_ns, before.st_mtime_ns))
+
+
+@pytest.fixture
+def controller(tmp_path: Path) -> Controller:
+    return Controller(tmp_path)
+
+
+def test_a_module_is_packed_once_for_each_version_of_its_sources(controller: Controller) -> None:
+    assert (controller.run(), controller.run(), controller.packings) == ("old", "old", 1)
+    controller.upgrade()
+    assert (controller.run(), controller.run(), controller.packings) == ("new", "new", 2)
+    assert os.listdir(controller.kept) == [NAME]
+
+
+def test_an_upgrade_during_a_run_does_not_preserve_the_old_code(controller: Controller) -> None:
+    assert (controller.run(meanwhile=controller.upgrade), controller.run()) == ("old", "new")
+
+
+@pytest.mark.parametrize("size", [0, 20, 32, 34])
+def test_a_torn_file_is_replaced(controller: Controller, size: int) -> None:
+    controller.run()
+    os.truncate(controller.kept / NAME, size)
+    assert (controller.run(), controller.run(), controller.packings) == ("old", "old", 2)
+
+
+def test_an_unwritable_installation_packs_in_each_run(controller: Controller) -> None:
+    controller.kept.touch()
+    assert (controller.run(), controller.run(), controller.packings) == ("old", "old", 2)
+
+
+def test_nothing_is_kept_if_python_keeps_nothing(controller: Controller, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sys, "dont_write_bytecode", True)
+    assert (controller.run(), controller.kept.exists()) == ("old", False)
