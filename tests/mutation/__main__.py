@@ -25,7 +25,7 @@ from tests.mutation.targets import ROOT
 CACHE = ROOT / ".cache/mutation"
 HARMLESS = Path(__file__).with_name("harmless")
 _IN_SANDBOX = "MUTATION_SANDBOX"
-_SCRATCH = "/dev/shm"  # noqa: S108  # the sandbox has its own
+_SCRATCH, _SPOOL = "/dev/shm", "/var/tmp"  # noqa: S108  # the sandbox has its own
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -45,6 +45,7 @@ def enter_sandbox() -> None:
     if not bwrap:
         sys.exit("The mutation tests need bwrap, which is not installed. On Debian: apt-get install bubblewrap")
     mounts = ["--ro-bind", "/", "/", "--dev", "/dev", "--proc", "/proc", "--bind", str(CACHE), str(CACHE)]
+    mounts += [] if ROOT.is_relative_to(_SPOOL) else ["--tmpfs", _SPOOL]
     command = [bwrap, *mounts, "--unshare-pid", "--unshare-net", "--unshare-ipc", "--die-with-parent"]
     environment = {**os.environ, _IN_SANDBOX: "1", "TMPDIR": _SCRATCH, "HOME": _SCRATCH}
     environment["HYPOTHESIS_STORAGE_DIRECTORY"] = f"{_SCRATCH}/hypothesis"
