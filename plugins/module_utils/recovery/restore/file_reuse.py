@@ -109,6 +109,8 @@ def _decide_to_keep(key: FileKey, own: Piece, wanted: Piece, database: _Database
 
     Return None to copy the file. A file is kept unread only if it is certain to have the wanted records.
     """
+    if not (own.has_md5 or own.has_ends_of(wanted)):  # an active chunk can have all the records, but has no footer
+        return None
     if key.is_log:
         is_source = own.path == wanted.path
         states_same_md5 = own.has_ends_of(wanted) and wanted.ends_with_md5

@@ -122,6 +122,20 @@ def test_only_live_chunks_are_kept_unread_and_only_unless_a_check_is_asked_for(
     assert pair.decide(cut) == "read read read copy"
 
 
+@pytest.mark.parametrize("is_set_aside", [False, True])
+def test_an_active_chunk_is_not_kept_for_a_complete_one_with_the_same_records(pair: Pair, is_set_aside: bool) -> None:
+    """A full chunk has the size of an active one. This node stopped just before the write that completed it."""
+    path = find_chunk(pair.db, 2)
+    content = path.read_bytes()
+    path.write_bytes(content[:-128] + bytes(128))
+    find_chunk(pair.db, 3).unlink()
+    for name in ("writer.chk", "chaser.chk"):
+        (pair.db / name).write_bytes(struct.pack("<q", 2 * SIZE + struct.unpack("<i", content[-127:-123])[0]))
+    if is_set_aside:
+        pair.set_aside()
+    assert pair.decide(pair.describe_backup(), verify=True) == "read read copy copy"
+
+
 def test_a_live_chunk_is_preferred_to_one_that_was_set_aside(pair: Pair) -> None:
     shutil.copytree(pair.peer.db, pair.db / ASIDE)
     assert pair.decide() == "keep keep keep copy"
