@@ -22,12 +22,76 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 )
 from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
 from tests.crash.disks import Disks, Fault
-from tests.doubles.node_files import NodeFiles, describe_error, read_content
+from tests.doubles.node_files import Content, NodeFiles, describe_error, read_content
 
 HISTORY = "log~1@20270101T000000Z"
 
 
-class Host:
+class RestoredNode:
+    """The steps and the checks of a restore that replaces the content ``old`` of a stopped node with ``new``."""
+
+    db: Path
+    index: Path
+    backups: Path
+    config: Path
+    backup_name: str
+    old: Content
+    new: Content
+
+    def mark_as_original(self) -> None:
+        history_marker.note_directory(str(self.config), str(self.db))
+        history_marker.record(str(self.config), str(self.db), history_marker.make_mark("original", "26.1.0"))
+
+    def _needs_files(self) -> bool:
+        mark = history_marker.read_mark(str(self.db))
+        return not (mark and mark.history == HISTORY) and "staged" not in self._run("checked", delta={"asks": True})
+
+    def _stage(self, packed: str, **how: object) -> dict[str, t.Any]:
+        usual = {"is_local": True, "verify": False, "only_kept": False, "discard": False, "service": ""}
+        progress: dict[str, t.Any] = self._run("copied", delta={**usual, **how, "blueprint": packed})["progress"]
+        if progress["corrupt"]:  # the playbook would look for another source
+            raise ServiceError(f"{blueprint.Blueprint.unpack(packed).pieces[progress['corrupt'][0]].path} is corrupt")
+        return progress
+
+    def _finish(self) -> None:
+        self._run("restored", delta={"is_local": True})
+        self._run("finished")
+
+    def _run(self, state: str, delta: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        params = {name: option.get("default") for name, option in ARGUMENTS.items()}
+        params |= {"data": str(self.db), "index": str(self.index), "config": str(self.config), "version": "26.1.0"}
+        params |= {"path": str(self.backups), "backup": self.backup_name, "cluster": {"name": "orders"}}
+        return node_restore.run(
+            node_restore.open_target(params | {"state": state, "history": HISTORY, "delta": delta}), check=False
+        )
+
+    def check_unmixed(self) -> None:
+        """Require old or new data wherever a node could start."""
+        if (self.db / "writer.chk").exists():
+            assert read_content(self.db, self.index) in (self.old, self.new)
+        else:
+            assert Path(f"{self.config}.restore").read_text().split()[0] == HISTORY
+
+    def check_finished(self, restored_by: str, *, needs_index: bool = True) -> None:
+        found = read_content(self.db, self.index)
+        assert found == self.new or (not needs_index and found == self.new._replace(indexed=[]))
+        assert stat.S_IMODE((self.db / "chunk-000001.000000").stat().st_mode) == 0o640
+        assert all(path.stat().st_mode & 0o040 for path in self.index.glob("*-*-*-*"))
+        record = history_marker.read(str(self.config), str(self.db))
+        assert (record.history, record.is_vouched_for) == (HISTORY, True)
+        assert not [
+            *self.db.glob(".restore-*/*"),
+            *self.index.glob(".restore-*/*"),
+            *self.config.parent.glob("*.restore"),
+        ]
+        (aside,) = self.db.glob("before-restore-*")
+        if restored_by == "restore_in_the_place_of_the_old_data":
+            assert not [*aside.glob("chunk-*"), *self.index.glob("before-restore-*/*-*-*-*")]
+        else:
+            assert read_content(aside, self.index / aside.name) == self.old
+
+
+class Host(RestoredNode):
     """A stopped node that has written more since its backup. Each ``restore_*`` is a way back to that time."""
 
     def __init__(self, disks: Disks) -> None:
@@ -43,8 +107,8 @@ class Host:
         self._filter = self.index / "stream-existence/streamExistenceFilter.chk"
         self._filter.parent.mkdir()
         self._filter.write_bytes(struct.pack("<q", files.writer.position))
-        history_marker.note_directory(str(self.config), str(self.db))
-        history_marker.record(str(self.config), str(self.db), history_marker.make_mark("original", "26.1.0"))
+        self.backup_name = self.backup.name
+        self.mark_as_original()
 
     def restore_with_the_module(self) -> None:
         self._run("restored")
@@ -87,54 +151,9 @@ class Host:
             raise ServiceError(described["errors"][0])
         return t.cast("str", described["blueprint"])
 
-    def _needs_files(self) -> bool:
-        mark = history_marker.read_mark(str(self.db))
-        return not (mark and mark.history == HISTORY) and "staged" not in self._run("checked", delta={"asks": True})
-
-    def _stage(self, packed: str, **how: bool) -> dict[str, t.Any]:
-        usual = {"is_local": True, "verify": False, "only_kept": False, "discard": False, "service": ""}
-        progress: dict[str, t.Any] = self._run("copied", delta={**usual, **how, "blueprint": packed})["progress"]
-        if progress["corrupt"]:  # the playbook would look for another source
-            raise ServiceError(f"{blueprint.Blueprint.unpack(packed).pieces[progress['corrupt'][0]].path} is corrupt")
-        return progress
-
-    def _finish(self) -> None:
-        self._run("restored", delta={"is_local": True})
-        self._run("finished")
-
-    def _run(self, state: str, delta: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
-        params = {name: option.get("default") for name, option in ARGUMENTS.items()}
-        params |= {"data": str(self.db), "index": str(self.index), "config": str(self.config), "version": "26.1.0"}
-        params |= {"path": str(self.backups), "backup": self.backup.name, "cluster": {"name": "orders"}}
-        return node_restore.run(
-            node_restore.open_target(params | {"state": state, "history": HISTORY, "delta": delta}), check=False
-        )
-
-    def check_unmixed(self) -> None:
-        """Require old or new data wherever a node could start."""
-        if (self.db / "writer.chk").exists():
-            assert read_content(self.db, self.index) in (self.old, self.new)
-        else:
-            assert Path(f"{self.config}.restore").read_text().split()[0] == HISTORY
-
     def check_finished(self, restored_by: str, *, needs_index: bool = True) -> None:
-        found = read_content(self.db, self.index)
-        assert found == self.new or (not needs_index and found == self.new._replace(indexed=[]))
+        super().check_finished(restored_by, needs_index=needs_index)
         assert not self._filter.exists() or self._filter.read_bytes() == struct.pack("<q", self._cut)
-        assert stat.S_IMODE((self.db / "chunk-000001.000000").stat().st_mode) == 0o640
-        assert all(path.stat().st_mode & 0o040 for path in self.index.glob("*-*-*-*"))
-        record = history_marker.read(str(self.config), str(self.db))
-        assert (record.history, record.is_vouched_for) == (HISTORY, True)
-        assert not [
-            *self.db.glob(".restore-*/*"),
-            *self.index.glob(".restore-*/*"),
-            *self.config.parent.glob("*.restore"),
-        ]
-        (aside,) = self.db.glob("before-restore-*")
-        if restored_by == "restore_in_the_place_of_the_old_data":
-            assert not [*aside.glob("chunk-*"), *self.index.glob("before-restore-*/*-*-*-*")]
-        else:
-            assert read_content(aside, self.index / aside.name) == self.old
 
     def list_backup_notes(self) -> list[str]:
         return [path.name for path in self.backups.glob("orders/.notes/*")]

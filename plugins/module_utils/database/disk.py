@@ -314,7 +314,7 @@ def _name_real_paths() -> t.Iterator[None]:
     try:
         yield
     except OSError as error:
-        if str(error.filename).startswith("/proc/self/fd/"):
+        if str(error.filename).startswith("/proc/"):  # with "self", or the pid for another program
             error.filename = os.path.realpath(error.filename)
         raise
 

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import functools
 import hashlib
 import os
@@ -14,9 +15,10 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError, blame_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import arrivals, layout
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.layout import Copy
@@ -77,7 +79,8 @@ class Downloader:
             digests = arriving.finish(scratch / copy.path for copy in batch.values())
             for (key, copy), digest in zip(batch.items(), digests):
                 if digest == copy.sha256:
-                    os.truncate(scratch / copy.path, self._manifest.backup.files[key].size)
+                    with blame_file(directory):
+                        os.truncate(scratch / copy.path, self._manifest.backup.files[key].size)
                     gate.move(scratch / copy.path, directory / os.path.basename(key))
                     meter.advance(copy.size)
                     arrived.append(key)
@@ -86,7 +89,7 @@ class Downloader:
     def download_ends(self, key: str, target: Path, head: int, tail: int) -> None:
         """Write only the first and the last bytes of a file, with a hole between them. They are NOT verified."""
         file, rclone = self._manifest.backup.files[key], self.repository.rclone
-        with open(target, "wb") as stream:
+        with blame_file(target), open(target, "wb") as stream:
             stream.truncate(file.size)
             for copy in self.list_copies(key)[:1]:
                 for offset, count in ((0, head), (file.used - tail, tail)):
@@ -141,7 +144,23 @@ def download_paths(
             arriving.forget()
         for path, size in sizes.items():  # one by one, which tells a damaged file from an outage
             if not (scratch / path).exists() or (scratch / path).stat().st_size != size:
+                _require_room(scratch, size)
                 repository.download_readable([path], scratch)
+
+
+def _require_room(directory: Path, size: int) -> None:
+    """Raise StorageError for a directory whose disk cannot take a file. rclone fails there as in an outage."""
+    try:
+        with tempfile.NamedTemporaryFile(dir=directory) as probe:
+            os.posix_fallocate(probe.fileno(), 0, max(1, size))
+    except OSError as error:
+        if error.errno not in (errno.EOPNOTSUPP, errno.EINVAL):  # some file systems cannot allocate in advance
+            raise StorageError(
+                f"a download cannot be written: {error.strerror}",
+                where=os.path.realpath(directory),
+                hint="Check that disk, or make room on it",
+                codes=[STORAGE],
+            ) from None
 
 
 @contextlib.contextmanager

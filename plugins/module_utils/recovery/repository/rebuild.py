@@ -9,7 +9,7 @@ import os
 import struct
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, blame_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import (
     ALIGNMENT,
@@ -49,7 +49,7 @@ def append(db: Path, position: int, segment: Path, limit: int | None = None) -> 
     path = db / names.get(header.first, chunk_files.format_name(header.first))
     records = content.records[: stop - content.start]
     offset = content.start - header.start
-    with open(os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o640), "r+b") as stream:
+    with blame_file(path), open(os.open(path, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW, 0o640), "r+b") as stream:
         stream.seek(HEADER_BYTES + offset)
         if stream.read(position - content.start) != records[: position - content.start]:
             raise _build_mismatch(segment, f"the segment differs from the log before position {position}")
@@ -76,7 +76,7 @@ def complete_chunk(path: Path, used: int) -> bytes:
     """Cut an active chunk after ``used`` bytes of records, and write and return its footer as the server would."""
     md5 = hashlib.md5(usedforsecurity=False)
     footer = _FOOTER.pack(_FLAGS, used, used, 0).ljust(FOOTER_BYTES - MD5_BYTES, b"\0")
-    with open(os.open(path, os.O_RDWR | os.O_NOFOLLOW), "r+b") as stream:
+    with blame_file(path), open(os.open(path, os.O_RDWR | os.O_NOFOLLOW), "r+b") as stream:
         stream.truncate(HEADER_BYTES + used)
         stream.seek(_align(HEADER_BYTES + used + FOOTER_BYTES) - FOOTER_BYTES)
         stream.write(footer)

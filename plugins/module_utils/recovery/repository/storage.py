@@ -106,7 +106,8 @@ class Repository:
             for path in sorted(absent):
                 if _can_decrypt(local, path):
                     problem = f"{path} is intact, but could not be written on this host"
-                    raise StorageError(problem, where=str(target), hint="Make room on that disk", codes=[STORAGE])
+                    where = os.path.realpath(target)  # a staging directory is opened through /proc
+                    raise StorageError(problem, where=where, hint="Make room on that disk", codes=[STORAGE])
         return absent
 
     def list_backups(self) -> Listing:
