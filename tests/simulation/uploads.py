@@ -164,6 +164,8 @@ def _run_round(world: World) -> None:
         storage.has_gap, storage.last_round = False, Moment(world.machines.now, cluster.ledger.current)
         _promise(world, cluster.ledger.current)
         world.count("log uploaded")
+    elif world.restored.intersection(cluster.ledger.current.list_lineage()):
+        storage.has_gap = True  # a restore has dropped all events, and no backup is asked for until a client writes
 
 
 def _list_moments_since(world: World, last: Moment | None) -> t.Sequence[Moment]:
