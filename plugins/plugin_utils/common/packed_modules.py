@@ -44,28 +44,31 @@ class PackedModules(t.NamedTuple):
     @contextlib.contextmanager
     def reuse(self, module: str) -> t.Iterator[None]:
         """Give Ansible the kept module of this Python name if it is current, or keep the one that the block packs."""
-        is_packed = True
+        is_packed, sources = True, []
         with contextlib.suppress(OSError), _WRITING:
-            is_packed = bool(_list_packed(self.of_run, module)) or self._restore(module)
+            if not _list_packed(self.of_run, module):
+                sources = self._list_sources()
+                is_packed = self._restore(module, sources)
         yield
         if not is_packed and not sys.dont_write_bytecode:
             with contextlib.suppress(OSError), _WRITING:  # as in a read-only installation
-                self._keep(module)
+                self._keep(module, sources)
 
-    def _restore(self, module: str) -> bool:
+    def _restore(self, module: str, sources: list[_Source]) -> bool:
         is_restored = False
         for path in _list_packed(self.kept, module):
             stored = path.read_bytes()
             digest, content = stored[:_DIGEST_BYTES], stored[_DIGEST_BYTES:]
-            if digest == _compute_digest(self._list_sources(), content):
+            if digest == _compute_digest(sources, content):
                 _write(self.of_run / path.name, content)
                 is_restored = True
         return is_restored
 
-    def _keep(self, module: str) -> None:
+    def _keep(self, module: str, sources: list[_Source]) -> None:
         for path in _list_packed(self.of_run, module):
-            content, sources = path.read_bytes(), self._list_sources()
-            if all(source.changed_ns < self.began_ns for source in sources):  # else it may have the earlier code
+            # After an upgrade during the run, the module may have the earlier code.
+            if sources == self._list_sources() and all(source.changed_ns < self.began_ns for source in sources):
+                content = path.read_bytes()
                 _write(self.kept / path.name, _compute_digest(sources, content) + content)
 
     def _list_sources(self) -> list[_Source]:

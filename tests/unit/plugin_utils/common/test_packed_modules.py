@@ -62,6 +62,17 @@ def test_an_upgrade_during_a_run_does_not_preserve_the_old_code(controller: Cont
     assert (controller.run(meanwhile=controller.upgrade), controller.run()) == ("old", "new")
 
 
+def test_a_tree_that_is_moved_into_place_during_a_run_does_not_get_the_old_code(controller: Controller) -> None:
+    prepared = Controller(controller.root / "prepared")
+    prepared.upgrade()
+
+    def switch() -> None:
+        controller.source.parent.rename(controller.root / "former")
+        prepared.source.parent.rename(controller.source.parent)
+
+    assert (controller.run(meanwhile=switch), controller.run()) == ("old", "new")
+
+
 @pytest.mark.parametrize("size", [0, 20, 32, 34])
 def test_a_torn_file_is_replaced(controller: Controller, size: int) -> None:
     controller.run()
