@@ -48,7 +48,7 @@ class _File:
 class Arrivals:
     """The files that arrive in a directory, for use with ``with``. Their writer may replace, but not overwrite them.
 
-    They are known by their inodes, since rclone deletes a file before it begins it again.
+    They are known by their inodes, since rclone 1.63 and later gives a file its name only at the end.
     """
 
     def __init__(self, directory: Path, *, syncs: bool) -> None:
@@ -69,7 +69,7 @@ class Arrivals:
     def follow(self) -> None:
         """Hash what has arrived since the last call."""
         for path in self._directory.glob("*"):
-            with contextlib.suppress(FileNotFoundError):  # rclone has given it up
+            with contextlib.suppress(FileNotFoundError):  # rclone has renamed it, or given it up
                 status = path.stat()
                 if status.st_size >= FOLLOWED_BYTES and status.st_ino not in self._followed:
                     descriptor = self._opened.enter_context(open_file(path))

@@ -43,8 +43,6 @@ _OPTIONS = {
     "RCLONE_LOCAL_NO_PREALLOCATE": "true",
     # Otherwise each upload asks to create the bucket, which a key that is limited to one bucket may not do.
     "RCLONE_S3_NO_CHECK_BUCKET": "true",
-    # Otherwise a kill of rclone 1.63 or later leaves NAME.ID.partial in a directory, which would never expire.
-    "RCLONE_INPLACE": "true",
     # Otherwise a third of each start goes into a table for the text interface of rclone ncdu.
     "TCELL_MINIMIZE": "1",
 }
@@ -89,6 +87,9 @@ class Rclone:
         """The environment of rclone, with its whole configuration. The caller's own RCLONE_ variables are dropped."""
         found = {name: value for name, value in os.environ.items() if not name.startswith("RCLONE_")}
         found.update(_OPTIONS)
+        # Otherwise a kill of rclone 1.63 or later leaves NAME.ID.partial, which never expires. But a remote such as SMB
+        # sets the size before it writes, and only in a directory does an upload read what a killed one has left.
+        found["RCLONE_INPLACE"] = "true" if self.settings.is_directory else "false"
         remotes = dict(self.settings.remotes)
         # With this variable, rclone 1.60 cannot reach S3 at all. Its own option trusts the same certificates.
         if any(options["type"] == "s3" for options in remotes.values()) and found.get("AWS_CA_BUNDLE"):

@@ -23,8 +23,9 @@ def _follow_small_files(monkeypatch):
     monkeypatch.setattr(arrivals, "FOLLOWED_BYTES", 1000)
 
 
-def test_a_growing_file_is_read_once_and_its_writeback_begins_before_its_end(tmp_path, monkeypatch):
-    path, read, advised, pread = tmp_path / "file", [], [], os.pread
+@pytest.mark.parametrize("first_name", ["file", "file.0a0a0a0a.partial"])
+def test_a_growing_file_is_read_once_and_its_writeback_begins_before_its_end(tmp_path, monkeypatch, first_name):
+    path, read, advised, pread = tmp_path / first_name, [], [], os.pread
     monkeypatch.setattr(os, "pread", lambda *given: read.append(pread(*given)) or read[-1])
     monkeypatch.setattr(os, "posix_fadvise", lambda _descriptor, *given: advised.append(given))
     with arrivals.Arrivals(tmp_path, syncs=True) as arriving, path.open("wb", buffering=0) as stream:
@@ -32,7 +33,8 @@ def test_a_growing_file_is_read_once_and_its_writeback_begins_before_its_end(tmp
         arriving.follow()
         assert advised == [(0, HALF, os.POSIX_FADV_DONTNEED)]
         stream.write(CONTENT[HALF + 1 :])
-        assert arriving.finish([path, tmp_path / "missing"]) == [DIGEST, ""]
+        path.rename(tmp_path / "file")
+        assert arriving.finish([tmp_path / "file", tmp_path / "missing"]) == [DIGEST, ""]
     assert b"".join(read) == CONTENT
 
 

@@ -19,7 +19,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.expiry import expire
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import read_variables
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
+    Settings,
+    read_variables,
+)
 from tests.doubles import backup_repository
 from tests.doubles.database import back_up
 from tests.doubles.memory_storage import (
@@ -287,6 +290,13 @@ def test_a_killed_rclone_leaves_no_name_that_an_expiry_does_not_know(tmp_path):
     with pytest.raises(Killed):
         files.write(FIRST_OWN, bytes(1024 * 1024))
     assert list(objects.iterdir()) == [files.locate(FIRST_OWN)]
+
+
+def test_no_remote_is_written_in_place():
+    """SMB gives a file its full size first. After a kill, later backups would take it for complete."""
+    assert (
+        Rclone(Settings("share:backups", {"share": {"type": "smb"}}), "orders").environment["RCLONE_INPLACE"] == "false"
+    )
 
 
 def test_a_restored_branch_without_a_backup_keeps_the_backup_and_segments_that_lead_to_it():
