@@ -78,6 +78,7 @@ def _delete_expired(repository: Repository, keep_days: int, outcome: Outcome) ->
         return
     listed, unfinished = segments.list_uploads(repository)
     plan = expiry_plan.plan_expiry(inventory, listed, keep_days)
+    spans_period = expiry_plan.spans_period(inventory, keep_days)
     if inventory.vanished or not _is_listed_again(repository, inventory, listed, plan):
         outcome.warnings.append("nothing has expired, because two listings differ. The next backup tries again")
         return
@@ -99,7 +100,7 @@ def _delete_expired(repository: Repository, keep_days: int, outcome: Outcome) ->
     repository.rclone.delete([*expiry_plan.list_abandoned(unfinished, listed, plan), *plan.segments])
     outcome.segments = len(plan.segments)
     if not _spare_uploads(repository, inventory):
-        outcome.copies = _delete_copies(repository, inventory)
+        outcome.copies = _delete_copies(repository, inventory, with_unnamed=spans_period)
 
 
 def _is_listed_again(
@@ -136,10 +137,10 @@ def _spare_uploads(repository: Repository, inventory: Inventory) -> bool:
     return bool(notes)
 
 
-def _delete_copies(repository: Repository, before: Inventory) -> int:
+def _delete_copies(repository: Repository, before: Inventory, *, with_unnamed: bool) -> int:
     """Delete the copies that are needless both before and after this expiry has announced it; return their number."""
     rclone = repository.rclone
-    needless = expiry_plan.list_needless_copies(before)
+    needless = expiry_plan.list_needless_copies(before, with_unnamed=with_unnamed)
     own_note = f"{layout.EXPIRIES}/{layout.make_run_id()}"
     if needless:
         rclone.write(own_note, "".join(f"{line}\n" for line in (*sorted(needless), _LAST_LINE)).encode())

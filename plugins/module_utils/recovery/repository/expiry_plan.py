@@ -169,7 +169,15 @@ def list_abandoned(unfinished: t.Iterable[Segment], segments: t.Iterable[Segment
     return [left.path for left in unfinished if is_outlived(left)]
 
 
-def list_needless_copies(inventory: Inventory) -> set[str]:
+def spans_period(inventory: Inventory, keep_days: int) -> bool:
+    """Tell whether a backup is ``keep_days`` old, which permits the deletion of copies that no manifest names.
+
+    Until then nothing can have expired, so such copies may be those of manifests that were removed by mistake.
+    """
+    return any(age >= max(keep_days, 1) * DAY for age in measure_ages(_list_without_imports(inventory.backups)))
+
+
+def list_needless_copies(inventory: Inventory, *, with_unnamed: bool = True) -> set[str]:
     """Return the stored files that no remaining backup needs; none if a manifest is unreadable, or there is none.
 
     They may be deleted only while no upload runs.
@@ -182,7 +190,7 @@ def list_needless_copies(inventory: Inventory) -> set[str]:
     lasting = inventory.find_lasting_contents()
     needless: set[str] = set()
     for sha256, copies in inventory.copies.items():
-        if sha256 not in inventory.sizes:
+        if sha256 not in inventory.sizes and with_unnamed:
             needless.update(copy.path for copy in copies)
         elif sha256 in lasting:
             intact = inventory.list_intact_copies(sha256)
@@ -197,4 +205,13 @@ def is_upload_dead(began_after: int, backups: t.Sequence[StoredBackup]) -> bool:
     return len(ages) >= BACKUPS_AFTER_DEAD_UPLOAD and max(ages) >= DAY
 
 
-__all__ = ["DAY", "Plan", "is_upload_dead", "list_abandoned", "list_needless_copies", "measure_ages", "plan_expiry"]
+__all__ = [
+    "DAY",
+    "Plan",
+    "is_upload_dead",
+    "list_abandoned",
+    "list_needless_copies",
+    "measure_ages",
+    "plan_expiry",
+    "spans_period",
+]

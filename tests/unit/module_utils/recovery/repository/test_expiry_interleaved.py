@@ -31,6 +31,8 @@ class World:
         self.published = {}
         self.turns = {host: threading.Semaphore(0) for host in ("es1", "es2")}
         self.down, self.uploading = set(), {}
+        # An upload that freezes for days just before its manifest can only withdraw that afterwards, and fail.
+        self.notes, self.too_late = {}, set()
 
     def pass_turn(self, host):
         self.turns[self.random.choice(sorted(self.turns))].release()
@@ -44,13 +46,17 @@ class World:
         if host in self.down:
             raise StorageError("outage")
         self.check()
-        if kind == "delete" and path == self.uploading.get(host):
+        if kind == "put" and path.startswith("uploads/"):
+            self.notes[host] = path
+        elif kind == "put" and path == self.uploading.get(host) and self.notes[host] not in self.files:
+            self.too_late.add(path)
+        elif kind == "delete" and path == self.uploading.get(host):
             self.published.pop(path, None)  # an upload that was taken for dead withdraws its own manifest, and fails
         elif kind == "delete":
             self.deleted.add(path.partition("/")[0])
 
     def check(self):
-        assert not list_broken_backups(self.files)
+        assert self.too_late.issuperset(list_broken_backups(self.files))
         for path, content in self.files.items():
             if path.startswith("backups/") and path not in self.published:
                 self.published[path] = json.loads(content.splitlines()[0])
@@ -80,6 +86,7 @@ class World:
             for content in contents:
                 running.add(self.directory / content.decode(), is_final=True)
             running.publish(new)
+        assert self.uploading[host] not in self.too_late
 
     def run_host(self, host):
         assert self.turns[host].acquire(timeout=60)

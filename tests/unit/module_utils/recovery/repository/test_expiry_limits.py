@@ -121,7 +121,7 @@ def test_a_manifest_that_is_missing_from_the_last_listing_keeps_all_copies() -> 
         if kind == "put":
             del files[layout.locate_manifest(names[0])]
 
-    assert expire(connect(files, hide), 5).copies == 0
+    assert expire(connect(files, hide), 1).copies == 0
 
 
 @pytest.mark.parametrize(

@@ -41,3 +41,12 @@ def test_a_clone_does_not_expire_what_the_original_has_written_since():
     original = {add_segment(files, 1000, 1100, 0.9), add_segment(files, 1100, 1200, 4)}
     expire(connect(files), 2)
     assert original <= set(files)
+
+
+def test_the_files_of_manifests_that_were_moved_away_stay_for_the_whole_period():
+    files = {locate(b"of a lost manifest"): b"of a lost manifest"}
+    for day in range(4):
+        assert locate(b"of a lost manifest") in files
+        add_backup(files, day)
+        expire(connect(files), 3)
+    assert locate(b"of a lost manifest") not in files
