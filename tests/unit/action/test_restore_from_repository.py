@@ -41,7 +41,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups, transfer
-from tests.doubles import backup_repository, logs
+from tests.doubles import backup_repository, directory_rclone, logs
 from tests.doubles.logs import NOON, SECOND
 from tests.doubles.restores import HOSTS, Cluster, Failed
 
@@ -522,3 +522,20 @@ def test_the_preview_downloads_the_whole_last_chunk_only_if_its_end_has_no_event
     monkeypatch.setattr(reader.files.downloader, "download", record)
     assert "event-3" in "".join(reader.describe("name", "orders")["lines"])
     assert ("db/chunk-000000.000000" in keys) == is_whole
+
+
+def test_corruption_that_only_the_download_finds_gets_the_same_remedy(cluster: Cluster) -> None:
+    with directory_rclone.install():
+        original = Original(cluster, passphrase="")
+        original.write(1)
+        older = original.back_up()
+        original.ship(*range(2, 11))
+        manifest = original.repository.load_manifest(original.back_up())
+        assert manifest
+        damage(next((original.root / "objects").glob(manifest.objects["db/chunk-000000.000000"].sha256 + "*")))
+        cluster.plan(backup=manifest.backup.name)
+        with pytest.raises(Failed, match=f"same events.*-after-{older}") as refusal:
+            cluster.stage()
+        assert not any(list(db.rglob("*chunk*")) for db in cluster.db.values())
+        cluster.restore(backup=str(refusal.value).split("backup_name=")[1].split("`")[0].split()[0])
+    expect(cluster, *range(1, 11))

@@ -11,8 +11,10 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
     CorruptionError,
     FormatError,
+    Remedy,
     ServiceError,
     StorageError,
 )
@@ -39,7 +41,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     Manifest,
     fingerprint,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import (
+    Segment,
+    list_segments,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import file_reuse, stored_logs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.pieces import Piece
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staged_files import Stager
@@ -71,6 +76,12 @@ def require_manifest(repository: storage.Repository, name: str) -> Manifest:
         text, remedies = f"there is no backup {name}", [stored_logs.LIST_BACKUPS]
         raise ServiceError(text, where=repository.rclone.location, codes=["backup-missing"], remedies=remedies)
     return manifest
+
+
+def suggest_same_log(repository: storage.Repository, name: str) -> Remedy | None:
+    """Return the command that gets the events of a corrupt backup from an earlier one and its segments, if any does."""
+    same = stored_logs.find_same_log(name, repository.list_backups().backups, list_segments(repository))
+    return Remedy("To get the same events from an earlier backup", Again({"backup_name": same.name})) if same else None
 
 
 class StoredFiles:
@@ -262,9 +273,15 @@ class RepositoryStager(Stager):
         title = "downloading from the repository" if staging else "verifying the files in the repository"
         with meter.step(title, sum(piece.used for piece in pieces.values()), read_only=not staging):
             if staging:
-                return files.fetch(pieces, staging)
-            with t.cast(exchange.Exchange, self._exchange).open() as scratch:
-                return files.verify(pieces, scratch[DB])
+                lost = files.fetch(pieces, staging)
+            else:
+                with t.cast(exchange.Exchange, self._exchange).open() as scratch:
+                    lost = files.verify(pieces, scratch[DB])
+        chunks = [key for key in lost if FileKey.parse(key).is_log]
+        if chunks and (remedy := suggest_same_log(repository, self._blueprint.name)):
+            problem = f"{gate.list_names(chunks)} of backup {stored['backup']} is corrupt or missing"
+            raise CorruptionError(problem, where=repository.rclone.location, codes=[CORRUPT], remedies=[remedy])
+        return lost
 
 
 def _sample_own_files(data_dirs: DataDirectories, sizes: t.Container[int]) -> dict[str, Piece]:
@@ -287,4 +304,5 @@ __all__ = [
     "find_last_chunk",
     "open_repository",
     "require_manifest",
+    "suggest_same_log",
 ]

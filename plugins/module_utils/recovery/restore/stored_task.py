@@ -11,7 +11,6 @@ import zlib
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
     CorruptionError,
     EventStoreError,
     FormatError,
@@ -370,12 +369,9 @@ def describe_stored(params: Params) -> Result:
     try:
         description = _open_log(repository, params["backup"]).describe(params["backup"], params["target"])
     except CorruptionError as error:
-        same = stored_logs.find_same_log(
-            params["backup"], repository.list_backups().backups, segments.list_segments(repository)
-        )
-        if same is None:
+        remedy = stored_files.suggest_same_log(repository, params["backup"])
+        if remedy is None:
             raise
-        remedy = Remedy("To get the same events from an earlier backup", Again({"backup_name": same.name}))
         raise CorruptionError(
             error.problem, where=error.where, hint=stored_logs.UNCHANGED, codes=error.codes, remedies=[remedy]
         ) from None
