@@ -328,9 +328,8 @@ def _list_witnesses_of_time(
         is_newest = log.record_before.time == newest.record_before.time
         is_same_history = log.history.is_known and log.is_marked_like(newest)
         # Nothing was written until the time: the log was set aside, or the database was idle until a later backup.
-        was_in_use = log.history.began <= point.value and not _has_unreadable_successor(log, logs, point)
-        is_set_aside = log.kind == ASIDE and is_past and was_in_use
-        is_idle = is_set_aside or log.copied_at >= point.value
+        is_set_aside = log.kind == ASIDE and is_past and not _has_unreadable_successor(log, logs, point)
+        is_idle = log.history.began <= point.value and (is_set_aside or log.copied_at >= point.value)
         is_final = is_idle and is_newest and not log.faults
         if (is_newest or is_same_history) and (log.reaches_point or is_final) and not _is_time_dropped(log, histories):
             witnesses.append(log)

@@ -158,14 +158,17 @@ def _find_newest_log(backups: t.Sequence[Manifest], own: t.Sequence[Segment]) ->
 
 
 def _put_lagging_last(backups: t.Sequence[Manifest]) -> list[Manifest]:
-    """Move to the end each backup that has less of an epoch than an earlier one. ``backups``: the newest first."""
-    lagging, ends = set(), dict[tuple[str, str], int]()
+    """Move to the end each backup of a known epoch that ends before an earlier one. ``backups``: the newest first."""
+    lagging, ends = set(), dict[tuple[str, str, int], int]()  # by epoch: how far it or a later one is known to go
     for manifest in reversed(backups):
-        backup, epoch = manifest.backup, (manifest.backup.history, manifest.epoch_id)
+        backup, epoch = manifest.backup, (manifest.backup.history, manifest.epoch_id, manifest.epoch_number)
         if backup.position < ends.get(epoch, 0):
             lagging.add(backup.name)
         elif manifest.epoch_id and not BackupName.parse(backup.name).is_imported:
             ends[epoch] = backup.position
+            for (history, epoch_id, number), end in ends.items():
+                if history == backup.history and number < manifest.epoch_number:
+                    ends[history, epoch_id, number] = max(end, backup.position)
     return sorted(backups, key=lambda manifest: manifest.backup.name in lagging)
 
 

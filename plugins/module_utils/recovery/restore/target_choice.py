@@ -157,7 +157,7 @@ def _warn_of_missing_events(surveys: t.Mapping[str, Survey], log: Candidate) -> 
     # A log records only its last restore. The traces of earlier ones can have expired, or been lost with the hosts.
     if log.election_after and log.history.began and not log.history.had_begun_at(log.record_before):
         yield losses.format_possible_gap(log.record_before.time, log.election_after.time)
-    has_node = any(other.kind == NODE and other.database == log.database for other in list_candidates(surveys))
+    has_node = any(other.kind == NODE and other.is_marked_like(log) for other in list_candidates(surveys))
     if log.kind == BACKUP and not (log.reaches_point or has_node):
         yield losses.format_possible_lag(log.record_before.time, log.copied_at)
 

@@ -77,3 +77,10 @@ def test_the_backup_of_a_lagging_node_is_neither_the_latest_nor_proof_of_an_idle
     current, lagging = make_backup(1, 200), make_backup(2, 100)
     assert stored_logs.list_newest_logs([current, lagging], [])[0].manifest is current
     assert stored_logs.list_witnesses([current, lagging]) == [current.backup.name]
+
+
+def test_the_backup_of_a_node_that_has_missed_an_election_is_not_the_latest() -> None:
+    earlier, current = make_backup(1, 100), Manifest(make_backup(2, 900).backup, {}, "e1", 1)
+    assert stored_logs.list_newest_logs([earlier, current, make_backup(3, 400)], [])[0].end == 900
+    restored_by_hand = make_backup(3, 400, epoch_id="f0")
+    assert stored_logs.list_newest_logs([earlier, current, restored_by_hand], [])[0].end == 400

@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, read_time
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import source_choice
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import source_choice, target_choice
 
 Fields = dict[str, t.Any]
 NOON = read_time("20261218T120000Z") or 0
@@ -60,6 +60,11 @@ CASES: dict[str, tuple[Point, list[Fields], str]] = {
     "ends with the last tick": (TIME, [{**ENDED, "time_before": NOON - 1}], "a"),
     "is torn after the last tick": (TIME, [{**ENDED, "time_before": NOON - 1, "faults": ["torn"]}], MISSING),
     "idle until a backup": (TIME, [{**ENDED, "kind": "backup", "copied_at": NOON}], "a"),
+    "backup of a later history": (
+        TIME,
+        [{**ENDED, "kind": "backup", "history": "b@500@20261218T130000Z", "copied_at": NOON + 10**11}],
+        MISSING,
+    ),
     "backup from before": (TIME, [{**ENDED, "kind": "backup", "copied_at": NOON - 1}], MISSING),
     "torn backup": (TIME, [{**ENDED, "kind": "backup", "copied_at": NOON, "faults": ["torn"]}], MISSING),
     "backup of a lagging node": (
@@ -116,3 +121,11 @@ def test_the_chosen_log_has_exactly_the_events_of_the_point(case: str) -> None:
 
 def test_a_log_that_this_restore_has_written_is_no_source() -> None:
     assert choose(POSITION, {}, {"history": RESTORED, **LESS_WORK}, unfinished=RESTORED) == "a"
+
+
+@pytest.mark.parametrize(("node", "warnings"), [(ENDED, 0), (RESTORED_LATER, 1)])
+def test_only_a_node_of_the_same_history_shows_that_a_backup_did_not_lag(node: Fields, warnings: int) -> None:
+    offers = [offer(**ENDED, kind="backup", copied_at=NOON + 5), offer(**node)]
+    surveys: t.Any = {"a": {"offers": offers, "unread": [], "ambiguous": [], "histories": []}}
+    chosen = source_choice.choose_source(surveys, TIME).offer
+    assert len(list(target_choice._warn_of_doubts(surveys, TIME, chosen))) == warnings
