@@ -33,7 +33,9 @@ def _fail_over(world: World) -> None:
     for node in cluster.voters:
         cluster.stop(node)
         node.is_lost = True
-    cluster.ledger.current = cluster.ledger.current.find_before(max(node.data.end for node in replicas))
+    before = cluster.ledger.current
+    cluster.ledger.current = before.find_before(max(node.data.end for node in replicas))
+    world.note_loss(before, cluster.ledger.current)
     world.has_lost_logs = True
     world.product.planned_voters = {node.host for node in replicas}
     world.tell("the voters are lost")

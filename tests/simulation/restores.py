@@ -74,12 +74,14 @@ class _Request:
         world, watch = self.world, _RestoreWatch(self, kill, meanwhile)
         watch.may_delete = self.full if self.discards else ()
         world.tell(f"restore {options}")
+        before = world.cluster.ledger.current
         outcome = watch.run(lambda: world.product.restore(watch, dict(options)))
         backups.note_downloads(world)
         if "discard" in watch.steps:
             has_source = "backup_name" in options or world.layout.has_repository
             require(has_source, "old data were deleted, although no backup was named to replace them")
             world.has_lost_logs = True
+            world.note_loss(before, self.target.state)
             world.count("old data discarded")
         world.count("relay", "receive" in watch.steps and outcome.end is End.DONE)
         return outcome
@@ -106,7 +108,7 @@ class _RestoreWatch(Watch):
 
 
 def _list_remains(request: _Request) -> t.Iterator[State]:
-    """Yield the earlier states that a time may give after a warning: its last writes were lost with every host."""
+    """Yield the earlier states that a time may give after a warning: its last writes were lost or discarded."""
     world, state = request.world, request.target.state
     is_warned = any("Warning: the log has no record between" in line for line in world.story[request.first_line :])
     if not is_warned or any(moment.state is state for moment in list_restorable(world)):

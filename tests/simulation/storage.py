@@ -31,7 +31,7 @@ class Storage:
 
     ``promised``: the last state that the product has called stored, and when. ``restorable``: the moments that a
     backup and segments without a gap are known to reach. ``last_round``: the last upload of the log, if that succeeded.
-    ``unsaved``: the states that the promised one did not include when every host was lost. They may be lost too.
+    ``unsaved``: the states that may have no copy after the loss of every host, a failover or restore_discard.
     ``has_gap``: the service has reported that a restore would not get its segments, and not that this is over.
     """
 

@@ -72,6 +72,10 @@ class World:
         """Tell whether a client has written, so that the state is not that of a new cluster."""
         return any(not name.startswith(b"$") for name in state.streams)
 
+    def note_loss(self, before: State, after: State) -> None:
+        """Note that a failover or restore_discard may have left no copy of the writes that it has dropped."""
+        self.storage.unsaved |= set(before.list_lineage()) - set(after.list_lineage())
+
     def tell(self, text: str) -> None:
         self.story.append(f"  {text}")
 

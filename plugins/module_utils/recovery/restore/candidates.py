@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_checks, scavenge_safety
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import ASIDE as ASIDE_PREFIX
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import PROPOSAL
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
@@ -30,11 +31,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineag
     Stamp,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import search
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
+    Point,
+    format_time,
+    read_time,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log, format_finding
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import EPOCH, Record, is_generated
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import EventFacts, describe_event
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import (
+    ASIDE,
     BACKUP,
     Source,
     share_cache,
@@ -160,6 +166,11 @@ class Candidate:
     def directory_name(self) -> str:
         """For a set-aside log, the name ``before-restore-TIME``, as restore_until takes it."""
         return os.path.basename(self.name)
+
+    @property
+    def replaced_at(self) -> int | None:
+        """When the restore began that has set this log aside, in ticks; None for other logs."""
+        return read_time(self.directory_name.removeprefix(ASIDE_PREFIX)) if self.kind == ASIDE else None
 
     def is_marked_like(self, other: Candidate) -> bool:
         """Tell whether two logs have the same database and history. Two unknown histories count as the same."""

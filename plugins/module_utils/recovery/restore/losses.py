@@ -184,6 +184,14 @@ def format_possible_lag(last_record: int, copied_at: int) -> str:
     )
 
 
+def format_possible_successor(last_record: int, point: int) -> str:
+    """Warn that a log may have been out of use at the time of a restore. Times are in ticks."""
+    return (
+        f"Warning: the log has no record between {format_time(last_record)} and {format_time(point)}, when a restore "
+        "had begun to replace it. If the restored cluster wrote events before then, they do not come back"
+    )
+
+
 def warn_of_rebuild(directory: Path) -> list[str]:
     """Warn if a node has the database of its secondary indexes and schema registry, which no restore brings back."""
     if not (directory / "kurrent.ddb").exists():
@@ -227,6 +235,7 @@ __all__ = [
     "format_loss",
     "format_possible_gap",
     "format_possible_lag",
+    "format_possible_successor",
     "format_revival",
     "measure",
     "warn_of_rebuild",

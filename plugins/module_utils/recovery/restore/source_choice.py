@@ -20,17 +20,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import ASIDE as ASIDE_PREFIX
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
     History,
     find_last_promotion,
     is_history_begun_between,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
-    Point,
-    format_time,
-    read_time,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.search import AMBIGUOUS
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import (
     Candidate,
@@ -410,11 +405,7 @@ def refuse_time_of_name(surveys: Surveys, point: Point, continuation: Offer) -> 
     longer = Candidate.parse(continuation["machine"], continuation)
     for log in list_candidates(surveys):
         name = log.directory_name
-        if (
-            log.kind == ASIDE
-            and log.is_marked_like(longer)
-            and read_time(name.removeprefix(ASIDE_PREFIX)) == point.value
-        ):
+        if log.replaced_at == point.value and log.is_marked_like(longer):
             raise ConfigError(
                 f"{point} is the time in the name {name}, but the nodes accepted writes after it, until "
                 f"{format_time(longer.last_time)}",

@@ -77,7 +77,8 @@ class StoredLog(t.NamedTuple):
         for segment in self.segments:
             if segment.epoch_position == position:
                 return segment.history_began > began
-            began = segment.history_began
+            if segment.history_began <= segment.ticks:  # else a later history has uploaded an earlier one's records
+                began = segment.history_began
         return False
 
     def cut(self, end: int) -> StoredLog:

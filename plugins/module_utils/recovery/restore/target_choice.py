@@ -147,12 +147,12 @@ def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer
     for host, fault in last_faults.items():
         yield f"Warning: corruption on {host or 'the controller'} in {fault}"
     if point.is_time:
-        yield from _warn_of_missing_events(surveys, Candidate.parse(source["machine"], source))
+        yield from _warn_of_missing_events(surveys, point, Candidate.parse(source["machine"], source))
     if source["may_revive"]:
         yield losses.format_revival(source["base"])
 
 
-def _warn_of_missing_events(surveys: t.Mapping[str, Survey], log: Candidate) -> t.Iterator[str]:
+def _warn_of_missing_events(surveys: t.Mapping[str, Survey], point: Point, log: Candidate) -> t.Iterator[str]:
     """Warn if nothing proves that the database was idle between the last record that is kept and the time."""
     # A log records only its last restore. The traces of earlier ones can have expired, or been lost with the hosts.
     if log.election_after and log.history.began and not log.history.had_begun_at(log.record_before):
@@ -160,6 +160,8 @@ def _warn_of_missing_events(surveys: t.Mapping[str, Survey], log: Candidate) -> 
     has_node = any(other.kind == NODE and other.is_marked_like(log) for other in list_candidates(surveys))
     if log.kind == BACKUP and not (log.reaches_point or has_node):
         yield losses.format_possible_lag(log.record_before.time, log.copied_at)
+    if log.replaced_at and not log.reaches_point and max(log.replaced_at, log.record_before.time + 1) < point.value:
+        yield losses.format_possible_successor(log.record_before.time, point.value)
 
 
 __all__ = ["HostLogs", "NodeLog", "TargetChoice", "add_longest_log", "choose_target"]

@@ -84,3 +84,10 @@ def test_the_backup_of_a_node_that_has_missed_an_election_is_not_the_latest() ->
     assert stored_logs.list_newest_logs([earlier, current, make_backup(3, 400)], [])[0].end == 900
     restored_by_hand = make_backup(3, 400, epoch_id="f0")
     assert stored_logs.list_newest_logs([earlier, current, restored_by_hand], [])[0].end == 400
+
+
+def test_a_promotion_is_recognized_if_the_new_site_has_uploaded_the_last_records_of_the_old_one() -> None:
+    caught_up = make_segment(5, 100, 200)._replace(history_began=NOON + 10 * SECOND)
+    promoted = move_to_new_history(make_segment(12, 200, 300), 10, fork=200)
+    log = stored_logs.StoredLog(make_backup(1, 100), [caught_up, promoted, promoted._replace(epoch_position=300)])
+    assert (log.is_restored_at(200), log.is_restored_at(300)) == (True, False)

@@ -129,3 +129,15 @@ def test_only_a_node_of_the_same_history_shows_that_a_backup_did_not_lag(node: F
     surveys: t.Any = {"a": {"offers": offers, "unread": [], "ambiguous": [], "histories": []}}
     chosen = source_choice.choose_source(surveys, TIME).offer
     assert len(list(target_choice._warn_of_doubts(surveys, TIME, chosen))) == warnings
+
+
+@pytest.mark.parametrize(
+    ("hour", "log", "warnings"),
+    [(11, ENDED, 1), (13, ENDED, 0), (11, {}, 0), (11, {**ENDED, "time_before": NOON - 1}, 0)],
+)
+def test_a_log_that_was_replaced_before_the_time_gets_a_warning(hour: int, log: Fields, warnings: int) -> None:
+    """restore_discard may have deleted the log that the cluster had then."""
+    offers = [offer(**log, kind="aside", name=f"/data/before-restore-20261218T{hour}0000Z"), offer(**RESTORED_LATER)]
+    surveys: t.Any = {"a": {"offers": offers, "unread": [], "ambiguous": [], "histories": []}}
+    chosen = source_choice.choose_source(surveys, TIME).offer
+    assert len(list(target_choice._warn_of_doubts(surveys, TIME, chosen))) == warnings
