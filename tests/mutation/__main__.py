@@ -33,6 +33,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("files", nargs="*", type=Path, help="the files to mutate; by default, those in targets.py")
     parser.add_argument("--tests", nargs="+", default=targets.TESTS, help="use only these tests")
     parser.add_argument("--match", default="", help="try only the mutants that have this text in their names")
+    parser.add_argument("--survivors", type=Path, help="try only the mutants in this saved output of an earlier run")
     parser.add_argument("--sample", type=int, help="try only this many mutants, the same ones in each run")
     parser.add_argument("--budget", type=float, default=60, help="CPU seconds for each mutant (default: 60)")
     parser.add_argument("--resume", action="store_true", help="keep earlier results; only tests were added since")
@@ -63,6 +64,9 @@ def read_harmless() -> dict[str, str]:
 
 def choose_mutants(files: list[Path], arguments: argparse.Namespace) -> list[Mutant]:
     mutants = [mutant for path in files for mutant in list_mutants(path) if arguments.match in mutant.name]
+    if arguments.survivors:
+        names = {line.partition(": ")[2] for line in arguments.survivors.read_text("utf-8").splitlines()}
+        mutants = [mutant for mutant in mutants if mutant.name in names]
     if arguments.sample is None or arguments.sample >= len(mutants):
         return mutants
     return [mutants[at] for at in sorted(random.Random(1).sample(range(len(mutants)), arguments.sample))]
