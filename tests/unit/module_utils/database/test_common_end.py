@@ -19,6 +19,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineag
     Lineage,
     Origin,
     Relation,
+    Stamp,
+    find_last_promotion,
+    is_history_begun_between,
 )
 
 A, B, C = EpochStart(0, "a", 1), EpochStart(100, "b", 2), EpochStart(150, "c", 3)
@@ -40,6 +43,7 @@ def up_to(position: int) -> CommonEnd:
         pytest.param(log(100, A), True, id="up to the next election"),
         pytest.param(log(300, A, B), True, id="the same"),
         pytest.param(log(0), True, id="empty"),
+        pytest.param(log(300), True, id="as long, without an epoch"),
         pytest.param(log(301, A, B), False, id="longer"),
         pytest.param(log(301), False, id="longer, without an epoch"),
         pytest.param(log(200, A, C), False, id="another election"),
@@ -99,6 +103,7 @@ def test_an_unknown_history_is_neither_the_same_nor_another() -> None:
     unknown, original = log(1), replace(log(1), history=ORIGINAL_HISTORY)
     assert not unknown.has_same_history(unknown)
     assert not unknown.has_other_history(original)
+    assert not original.has_other_history(unknown)
     assert original.has_same_history(original)
     assert original.has_other_history(replace(original, history=History.parse(PROMOTION)))
     assert original.has_other_history(replace(original, database="z"))
@@ -140,3 +145,70 @@ def test_the_caller_says_what_a_missing_marker_means(tmp_path: Path, meaning: Hi
 def test_the_name_of_a_backup_shows_what_has_made_it(name: str, is_cut: bool, is_derived: bool) -> None:
     parsed = BackupName.parse(name)
     assert (str(parsed), parsed.is_cut, parsed.is_derived) == (name, is_cut, is_derived)
+
+
+def test_epochs_with_other_ids_and_other_times_are_other_elections() -> None:
+    one, other = log(200, A, B), log(300, A, EpochStart(100, "x", 9))
+    assert one.common_end(other, tolerate_corrupt_ids=True) == up_to(100)
+
+
+def test_an_unreadable_epoch_is_tolerated_in_either_log() -> None:
+    one, other = log(200, A, EpochStart(100, None)), log(300, A, B)
+    assert one.common_end(other, tolerate_corrupt_ids=True) == up_to(200)
+    assert other.common_end(one, tolerate_corrupt_ids=True) == up_to(200)
+
+
+@pytest.mark.parametrize(("position", "expected"), [(50, up_to(50)), (100, up_to(100)), (150, UNKNOWN)])
+def test_an_unreadable_epoch_of_a_peer_is_not_trusted_beyond_ours(position: int, expected: CommonEnd) -> None:
+    assert log(200, B).common_end(log(300, EpochStart(position, None)), trust_other_before_its_epoch=True) == expected
+
+
+@pytest.mark.parametrize("one", [log(200, A, B), log(50, A)], ids=["before the common epoch", "after the end"])
+def test_a_gap_elsewhere_does_not_move_the_common_end(one: Lineage) -> None:
+    other = log(300, A, B._replace(gap_start=90))
+    assert one.common_end(other, has_own_records=lambda _start, _end: True) == up_to(one.end)
+
+
+def test_a_gap_counts_as_common_if_the_log_is_not_read() -> None:
+    assert log(200, A).common_end(log(300, A, B._replace(gap_start=90))) == up_to(100)
+
+
+def test_the_description_of_a_log_has_only_what_is_known() -> None:
+    facts = log(300, A, B._replace(gap_start=90), EpochStart(150, None)).facts()
+    assert (facts["epochs"], facts["gaps"]) == ({"a": 0, "b": 100}, {"b": 90})
+
+
+def test_the_order_of_the_epochs_in_a_description_does_not_matter() -> None:
+    facts = log(300).facts()
+    facts["epochs"] = {"b": 100, "a": 0}
+    described = Lineage.of_facts(facts)
+    assert described.common_end(log(200, A, B)) == up_to(200)
+    assert [described.locate_epoch(name) for name in "abc"] == [0, 100, None]
+
+
+def test_an_unknown_database_is_neither_the_same_nor_another() -> None:
+    known = replace(log(1), history=ORIGINAL_HISTORY)
+    unknown = replace(known, database="")
+    assert not unknown.has_same_history(unknown)
+    assert not unknown.has_other_history(known)
+    assert not known.has_other_history(unknown)
+
+
+def test_the_last_promotion_is_the_newest_that_the_nodes_may_have_continued() -> None:
+    first, second = History.parse(PROMOTION), History.parse("promotion-800@20261219T120000Z")
+    assert find_last_promotion([UNKNOWN_HISTORY], [first, second]) == second
+    assert find_last_promotion([UNKNOWN_HISTORY, first], [second]) == first
+
+
+def test_a_restore_has_no_position_of_a_promotion() -> None:
+    assert [History.parse(name).promoted_at for name in (PROMOTION, "log~700@700@20261218T120000Z")] == [900, None]
+
+
+@pytest.mark.parametrize("fork", [None, 50], ids=["by time", "by position"])
+@pytest.mark.parametrize(("record", "epoch", "is_between"), [(40, 49, False), (49, 50, True), (50, 60, False)])
+def test_a_restore_leaves_a_hole_only_where_it_began_and_not_in_the_replaced_log(
+    fork: int | None, record: int, epoch: int, is_between: bool
+) -> None:
+    restore, stamps = History(Origin.RESTORE, "night", 50, fork), (Stamp(record, record), Stamp(epoch, epoch))
+    assert is_history_begun_between(restore, [ORIGINAL_HISTORY, restore], *stamps) is is_between
+    assert not is_history_begun_between(ORIGINAL_HISTORY, [restore], *stamps)

@@ -8,13 +8,17 @@ import json
 import os
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import exchange, gate, move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from tests.unit.module_utils.database.test_gate_refusals import CHUNK, create, list_files
+from tests.doubles.database import Database
+from tests.unit.module_utils.database.test_gate_refusals import CHUNK, create, list_files, opened_by_another_process
+from tests.unit.module_utils.database.test_unreadable_data import spoil
 
 TAG = "20261218T120000Z"
 NEW, OLD, WRITER = f".restore-{TAG}", f"before-restore-{TAG}", "writer.chk"
@@ -66,7 +70,10 @@ def test_an_exchange_is_finished_once_it_has_begun_and_dropped_before(tmp_path: 
     assert contents >= {name for name in files if not name.startswith(NEW)}
 
 
-@pytest.mark.parametrize("journal", [[], {**JOURNAL, "format": 2}, {**JOURNAL, "coming": []}])
+@pytest.mark.parametrize(
+    "journal",
+    [[], None, {"purpose": "b", "coming": JOURNAL["coming"]}, {**JOURNAL, "format": 2}, {**JOURNAL, "coming": []}],
+)
 def test_files_without_a_usable_list_are_neither_complete_nor_in_place(tmp_path: Path, journal: object) -> None:
     found = leave(tmp_path, [WRITER, f"{OLD}/{WRITER}", *STAGED], journal)
     assert (found.is_sealed, found.has_arrived) == (False, False)
@@ -165,3 +172,93 @@ def test_no_old_file_passes_for_a_staged_one_that_is_gone(tmp_path: Path) -> Non
 def test_a_staged_file_that_the_journal_does_not_name_stays_out(tmp_path: Path) -> None:
     leave(tmp_path, [WRITER, *STAGED, f"{NEW}/chunk-000000.000001"]).finish()
     assert list_files(tmp_path) == {WRITER, CHUNK, f"{OLD}/{WRITER}"}
+
+
+def test_a_dropped_exchange_leaves_no_empty_directory_that_passes_for_old_data(tmp_path: Path) -> None:
+    found = leave(tmp_path, [WRITER, *STAGED])
+    (tmp_path / OLD).mkdir()
+    exchange.settle(found.data_dirs)
+    assert not (tmp_path / OLD).exists()
+
+
+def test_staged_links_can_be_dropped_while_the_node_has_the_files_open(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    found = leave(tmp_path, [WRITER, CHUNK, f"{NEW}/incoming/part"])
+    os.link(tmp_path / CHUNK, tmp_path / NEW / CHUNK)
+    with opened_by_another_process(tmp_path / CHUNK, "ab") as pid:
+        monkeypatch.setattr(procfs, "all_pids", lambda: [pid])
+        found.drop()
+    assert list_files(tmp_path) == {WRITER, CHUNK}
+
+
+@pytest.mark.parametrize("has_arrived", [False, True])
+def test_the_staged_verification_is_kept_and_names_the_new_checkpoint(tmp_path: Path, has_arrived: bool) -> None:
+    journal = {**JOURNAL, "coming": ["db/last-verification", f"db/{WRITER}"]}
+    found = leave(tmp_path, [f"{OLD}/{WRITER}", f"{NEW}/{WRITER}"], journal)
+    expected = last_verification.Record(5, {}, writer_inode=(tmp_path / NEW / WRITER).stat().st_ino)
+    folder, stored = (tmp_path, expected) if has_arrived else (tmp_path / NEW, expected._replace(writer_inode=0))
+    last_verification.write_note(folder, "last-verification", stored._asdict())
+    found.finish()
+    assert last_verification.read(tmp_path) == expected
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away")
+def test_the_node_owns_its_new_files_and_its_new_index_directory(tmp_path: Path) -> None:
+    db = tmp_path / "db"
+    found = leave(db, [f"{NEW}/{CHUNK}"])
+    os.chown(db, 1234, 5678)
+    exchange.hand_over(db / NEW / CHUNK, db)
+    found.seal(found.journal, 7)
+    found.finish()
+    statuses = [(db / name).stat() for name in (CHUNK, WRITER, "index")]
+    assert {(status.st_uid, status.st_gid) for status in statuses} == {(1234, 5678)}
+
+
+@pytest.mark.parametrize(("active_bytes", "size"), [(0, 7), (8192, 8192)])
+@pytest.mark.parametrize("code", [errno.EOPNOTSUPP, errno.EINVAL])
+def test_a_file_is_synced_at_its_full_size_even_if_space_cannot_be_reserved(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, code: int, active_bytes: int, size: int
+) -> None:
+    path, synced = tmp_path / CHUNK, []
+    path.write_bytes(b"records")
+    monkeypatch.setattr(os, "posix_fallocate", mock.Mock(side_effect=OSError(code, os.strerror(code))))
+    monkeypatch.setattr(os, "fsync", lambda descriptor: synced.append(os.pread(descriptor, size + 1, 0)))
+    exchange.hand_over(path, tmp_path, active_bytes)
+    assert synced[-1] == b"records".ljust(size, b"\0")
+
+
+def test_a_disk_without_room_for_the_active_chunk_is_an_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(os, "posix_fallocate", mock.Mock(side_effect=OSError(errno.ENOSPC, "No space left")))
+    with pytest.raises(OSError, match="No space left"):
+        exchange.hand_over(create(tmp_path, CHUNK) / CHUNK, tmp_path, 8192)
+
+
+@pytest.mark.parametrize(
+    ("old", "stay"), [("same", True), ("other", False), ("unreadable", False), ("half moved", True)]
+)
+def test_the_notes_about_backups_stay_only_with_their_database(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, old: str, stay: bool
+) -> None:
+    database = Database(tmp_path)
+    database.write(900)
+    database.begin_epoch("theirs" if old == "other" else "ours")
+    if old == "unreadable":
+        spoil(monkeypatch, CHUNK)
+    if old == "half moved":  # those of another database would have left before writer.chk
+        (tmp_path / WRITER).unlink()
+    assert ("db/last-backup" in exchange.list_staying_notes(tmp_path, "ours")) is stay
+
+
+def test_no_chunk_moves_before_the_move_of_the_checkpoint_is_synced(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    synced = []
+    monkeypatch.setattr(os, "fsync", lambda descriptor: synced.append(set(os.listdir(descriptor))))
+    move_aside.put_aside(str(create(tmp_path, WRITER, CHUNK, "last-backup")), "index", name=OLD)
+    assert synced[-4:] == [{WRITER, "last-backup"}, {OLD, CHUNK}, {WRITER, "last-backup", CHUNK}, {OLD}]
+
+
+def test_old_data_sort_after_earlier_ones_that_are_only_a_link(tmp_path: Path) -> None:
+    (tmp_path / "before-restore-29990101T000000Z").symlink_to(tmp_path)
+    assert move_aside.make_tag(tmp_path) == "29990101T000001Z"

@@ -14,6 +14,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 
 CHUNK = "chunk-000000.000000"
@@ -31,10 +32,10 @@ def list_files(directory: Path) -> set[str]:
 
 
 @contextlib.contextmanager
-def opened_by_another_process(path: Path, mode: str) -> t.Iterator[None]:
+def opened_by_another_process(path: Path, mode: str) -> t.Iterator[int]:
     with path.open(mode) as stream, subprocess.Popen(["/bin/sleep", "60"], stdin=stream) as process:
         try:
-            yield
+            yield process.pid
         finally:
             process.kill()
 
@@ -183,3 +184,26 @@ def test_each_removal_is_synced_and_that_of_the_checkpoint_first(tmp_path: Path,
     (data / "index/mine").unlink()
     gate.remove_database(data)
     assert synced[-1] == (str(tmp_path), [])
+
+
+def test_a_removal_leaves_no_directory_open(tmp_path: Path) -> None:
+    gate.remove_database(create(tmp_path / "data", CHUNK, "index/indexmap"))
+    gate.remove_logs(create(tmp_path / "day", "a-node.log"))
+    assert not [path for _number, path in procfs.list_descriptors(os.getpid()) if path.startswith(f"{tmp_path}/")]
+
+
+def test_a_controller_without_proc_can_remove_its_copy(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, mounts: set[str]
+) -> None:
+    copy = create(tmp_path / "copy", f"db/{CHUNK}")
+    mounts.clear()
+    with monkeypatch.context() as macos:
+        macos.setattr(procfs, "PROC", tmp_path / "proc")
+        macos.setattr(os, "readlink", lambda path: pytest.fail(f"there is no {path}"))
+        gate.remove_scratch(copy)
+    assert not copy.exists()
+
+
+@pytest.mark.parametrize(("names", "text"), [("edcba", "a, b, c, d, e"), ("fedcba", "a, b, c, d, e and 1 more")])
+def test_the_names_that_a_message_leaves_out_are_counted(names: str, text: str) -> None:
+    assert gate.list_names(list(names)) == text

@@ -1,0 +1,46 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A log counts as empty only if all of it was read, and no client has written to it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness
+from tests.doubles import logs
+
+
+def write_log(db: Path, stream: bytes) -> int:
+    """Write three chunks, with an event of this stream in the second one. Return the end of the log."""
+    writer = logs.Writer(db, chunk_size=1000)
+    writer.elect()
+    for name in (b"$users", stream, b"$stats"):
+        writer.write(name, data=bytes(600))
+    writer.close()
+    return writer.position
+
+
+@pytest.mark.parametrize("prefix", [b"", b"$$"], ids=["event", "metadata"])
+@pytest.mark.parametrize(
+    ("stream", "is_empty"),
+    [(b"$settings", True), (emptiness.CANARY, True), (b"orders", False), (emptiness.CANARY + b"-2", False)],
+)
+def test_only_the_streams_of_clients_count(tmp_path: Path, prefix: bytes, stream: bytes, is_empty: bool) -> None:
+    write_log(tmp_path, prefix + stream)
+    assert emptiness.is_empty(tmp_path) is is_empty
+
+
+@pytest.mark.parametrize("missing", ["chunk-000000.000000", "chunk-000001.000000", "writer.chk"])
+def test_an_archived_or_unreadable_part_may_have_events(tmp_path: Path, missing: str) -> None:
+    write_log(tmp_path, b"$settings")
+    (tmp_path / missing).unlink()
+    assert not emptiness.is_empty(tmp_path)
+
+
+@pytest.mark.parametrize(("excess", "is_empty"), [(0, True), (1, False)])
+def test_a_long_log_is_not_searched(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, excess: int, is_empty: bool
+) -> None:
+    monkeypatch.setattr(emptiness, "LONGEST_BYTES", write_log(tmp_path, b"$settings") - excess)
+    assert emptiness.is_empty(tmp_path) is is_empty
