@@ -263,17 +263,21 @@ def _stage_cut(found: Survey, plan: Plan, staging: DataDirectories, end: int) ->
     kept = max((file.last for file in files if 0 < file.end <= end), default=-1)
     for file in files:
         if file.start < end < file.end:
-            _stage_last_chunk(found.db, file, staging[DB] / file.name, end)
+            is_replaced = file.first in list_chunk_numbers(plan.replaced)
+            _stage_last_chunk(found.db, file, staging[DB] / file.name, end, has_replacement=is_replaced)
     leaving = _list_chunk_keys(found.db, lambda number: number > kept)
     if plan.safety == Safety.CONFIRMED:  # other events will get these positions
         leaving |= {SCAVENGE_STATE, *(FileKey(DB, path.name) for path in found.db.glob("kurrent.ddb*"))}
     return leaving
 
 
-def _stage_last_chunk(db: Path, file: Chunk, target: Path, end: int) -> None:
+def _stage_last_chunk(db: Path, file: Chunk, target: Path, end: int, *, has_replacement: bool) -> None:
     """Stage a chunk with zeros from position ``end`` on, as a restore does. The node's own file is not changed."""
-    has_replacement = target.exists()  # which has just come from a peer
-    if file.is_scavenged or (not has_replacement and scanner.verify_chunk(db, file).fault):
+    if has_replacement:  # the peer may have scavenged its copy, or merged it into a file of another name
+        can_be_cut = target.exists() and not chunk_files.describe(target).is_scavenged
+    else:
+        can_be_cut = not scanner.verify_chunk(db, file).fault
+    if file.is_scavenged or not can_be_cut:
         raise _report_outdated_plan(f"the log cannot be cut inside {file.name}")
     source = target if has_replacement else db / file.name
     try:

@@ -14,10 +14,10 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, disk, exchange
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import scanner
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import scanner, structure
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import examination, planner, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Plan, Safety, Transfer
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from tests.doubles import logs
@@ -83,6 +83,7 @@ def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
     for name in ("fsync", "fdatasync"):
         monkeypatch.setattr(os, name, lambda _descriptor: None)
     monkeypatch.setattr(procfs, "all_pids", list)
+    monkeypatch.setattr(structure, "_PAUSE_S", 0)
     return Node(tmp_path)
 
 
@@ -297,3 +298,47 @@ def test_the_index_goes_only_if_it_may_have_wrong_or_lost_events(node: Node, cha
     node.run("apply", node.stage(plan))
     assert (node.db / "index/indexmap").exists() == (change not in ("stream", "cut at it"))
     assert [path.exists() for path in others] == [change != "stream", True]
+
+
+def join_batch(node: Node, events: range, *, is_complete: bool = True) -> None:
+    """Make one batch of these events, on the node and on its peer. Up to 23.6, a batch can span chunks."""
+    for db in (node.db, node.peer):
+        for number in events:
+            flags = 0x125 if is_complete and number == events[-1] else 0x121
+            with (db / (FIRST, SECOND, ACTIVE)[number // 3]).open("r+b") as chunk:
+                chunk.seek(128 + node.at[number] % 4096 + 14)
+                chunk.write(struct.pack("<Hq", flags, node.at[events[0]]))
+        for name in (FIRST, SECOND):
+            renew_checksum(db / name)
+
+
+def merge_chunks(db: Path) -> None:
+    """Merge the first two chunks, as a scavenge does."""
+    files = [chunk_files.describe(path) for path in sorted(db.glob("chunk-*"))[:2]]
+    records = b"".join(file.path.read_bytes()[128 : 128 + file.used] for file in files)
+    for file in files:
+        file.path.unlink()
+    header = struct.pack("<BBiiii110x", 2, 3, 4096, 0, 1, 1)
+    footer = struct.pack("<Biqi95x", 3, len(records), 8192, 0)
+    (db / "chunk-000000.000001").write_bytes(sign((header + records).ljust(8192 - 128, b"\0") + footer))
+
+
+def plan_from_peer(node: Node) -> Plan:
+    """Let the planner decide, with the peer as the leader."""
+    own, peer = (examination.describe(db.name, "db", {"db": db, "index": db / "index"}) for db in (node.db, node.peer))
+    examination.examine(own)
+    offer = examination.offer_node(peer, own, compares=False)
+    return planner.plan_repair(own, [offer], planner.Request("orders", leaders=[peer.label]))
+
+
+@pytest.mark.parametrize("is_merged", [False, True])
+def test_the_log_is_not_cut_inside_a_scavenged_replacement(node: Node, is_merged: bool) -> None:
+    join_batch(node, range(5, 9))
+    tear(node.db)
+    flip(node.db / (FIRST if is_merged else SECOND), 500)
+    erase_event(node.peer, SECOND, 0)  # before 24.6, a replicated chunk has this name even if it is scavenged
+    if is_merged:
+        merge_chunks(node.peer)
+    plan = plan_from_peer(node)
+    assert plan.cut == node.at[5]
+    node.refuse(node.stage(plan), "cannot be cut inside")
