@@ -7,17 +7,37 @@ import os
 import shutil
 import struct
 import typing as t
+import uuid
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, disk, exchange
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    chunk_files,
+    data_directory,
+    disk,
+    exchange,
+    index_rewind,
+    scavenge_note,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import scanner, structure
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import (
+    last_verification,
+    scanner,
+    structure,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import examination, planner, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import (
+    examination,
+    executor,
+    planner,
+    task,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Plan, Safety, Transfer
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from tests.doubles import logs
@@ -342,3 +362,169 @@ def test_the_log_is_not_cut_inside_a_scavenged_replacement(node: Node, is_merged
     plan = plan_from_peer(node)
     assert plan.cut == node.at[5]
     node.refuse(node.stage(plan), "cannot be cut inside")
+
+
+@pytest.mark.parametrize(("batch", "left"), [(range(5, 8), 5), (range(4, 6), 6)])
+def test_dropping_the_active_chunk_leaves_no_part_of_a_batch(node: Node, batch: range, left: int) -> None:
+    join_batch(node, batch)
+    node.run("apply", node.stage(node.plan_cut(node.at[6])))
+    assert node.count_events() == left
+
+
+def test_a_torn_log_loses_no_more_than_the_plan_has_said(node: Node) -> None:
+    join_batch(node, range(4, 6), is_complete=False)
+    join_batch(node, range(6, 9))
+    tear(node.db)
+    plan = plan_from_peer(node)
+    node.run("apply", node.stage(plan))
+    assert read_position(node.db / "writer.chk") == plan.cut == node.at[6]
+
+
+def test_a_log_without_a_readable_header_is_set_aside_completely(node: Node) -> None:
+    for name in (SECOND, ACTIVE):
+        (node.db / name).unlink()
+    (node.db / FIRST).write_bytes(b"")
+    node.run("apply", node.stage(node.plan_cut(0)))
+    assert not list(node.db.glob("chunk-*"))
+
+
+def test_a_cut_chunk_has_the_size_that_the_header_of_its_replacement_states(node: Node) -> None:
+    flip(node.db / SECOND, 0)
+    node.run("apply", node.stage(node.plan_replacement(SECOND, cut=node.at[5], safety=Safety.QUORUM)))
+    assert node.count_events() == 5
+    assert (node.db / SECOND).stat().st_size == (node.peer / ACTIVE).stat().st_size
+
+
+def test_a_replacement_leaves_the_other_chunks_and_the_checkpoints_as_they_are(node: Node) -> None:
+    point(node.db / "writer.chk", node.at[8])  # the last event is written, but not yet flushed
+    point(node.db / "chaser.chk", node.at[7])
+    before = node.read()
+    flip(node.db / SECOND, 500)
+    node.run("apply", node.stage(node.plan_replacement(SECOND)))
+    assert node.read() == before
+
+
+@pytest.mark.parametrize("corrupt", [FIRST, SECOND])
+@pytest.mark.parametrize("erased", [0, 1])
+def test_each_part_of_a_merged_replacement_is_compared_with_its_own_chunk(
+    node: Node, corrupt: str, erased: int
+) -> None:
+    erase_event(node.db, SECOND, 0)
+    erase_event(node.peer, SECOND, erased)
+    merge_chunks(node.peer)
+    flip(node.db / corrupt, 500)
+    (node.db / FIRST).rename(node.db / "chunk-000000.000001")  # as after a redaction
+    plan = plan_from_peer(node)
+    if erased:
+        with pytest.raises(ServiceError, match=f"{SECOND} has events that were erased"):
+            node.stage(plan)
+    else:
+        node.run("apply", node.stage(plan))
+        assert sorted(path.name for path in node.db.glob("chunk-*")) == ["chunk-000000.000001", ACTIVE]
+
+
+def test_a_corrupt_flag_in_a_chunk_that_was_never_rewritten_is_no_redaction(node: Node) -> None:
+    flip(node.db / SECOND, 128 + 15, 1)
+    node.run("apply", node.stage(node.plan_replacement(SECOND, unproven=[SECOND])))
+    assert (node.db / SECOND).read_bytes() == (node.peer / SECOND).read_bytes()
+
+
+def test_a_chunk_that_lacks_a_record_without_a_scavenge_is_replaced(node: Node) -> None:
+    erase_event(node.db, SECOND, 2)
+    flip(node.db / SECOND, 14)  # the flag of a scavenged chunk
+    renew_checksum(node.db / SECOND)
+    node.run("apply", node.stage(node.plan_replacement(SECOND, unproven=[SECOND])))
+    assert node.count_events() == 9
+
+
+@pytest.mark.parametrize("is_proven", [False, True])
+def test_the_position_of_the_last_scavenge_holds_only_for_the_same_records(node: Node, is_proven: bool) -> None:
+    """A peer may have scavenged later. A restore to an earlier point would then lack events if it kept that chunk."""
+    for db in (node.db, node.peer):
+        erase_event(db, SECOND, 0)
+    flip(node.peer / SECOND, 20)  # each node gives its file another GUID
+    renew_checksum(node.peer / SECOND)
+    scavenge_note.note_position(Log(node.db), lambda: node.end)
+    flip(node.db / SECOND, 500)
+    node.run("apply", node.stage(node.plan_replacement(SECOND, unproven=[] if is_proven else [SECOND])))
+    assert scavenge_note.read_position(Log(node.db)) == (node.end if is_proven else None)
+
+
+def test_a_repair_clears_only_its_own_findings_and_remembers_earlier_repairs(node: Node) -> None:
+    findings = [Finding(name, Kind.DIFFERENT) for name in (FIRST, SECOND)]
+    faults = {it.file: last_verification.tie_to_file(node.db, node.db / "index", it) for it in findings}
+    last_verification.write(node.db, last_verification.Record(1, faults, [(0, 7)]))
+    node.run("apply", node.stage(node.plan_replacement(SECOND, repaired=[(1, 8)])))
+    stored = last_verification.read(node.db)
+    assert (stored.time, list(stored.faults), list(stored.repaired)) == (1, [FIRST], [(0, 7), (1, 8)])
+
+
+def test_a_transferred_file_and_its_name_are_on_disk_before_the_exchange_is_sealed(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    synced: set[int] = set()
+    monkeypatch.setattr(exchange.Exchange, "seal", mock.Mock(side_effect=KeyboardInterrupt))
+    monkeypatch.setattr(os, "fsync", lambda descriptor: synced.add(os.fstat(descriptor).st_ino))
+    plan = node.stage(node.plan_replacement(SECOND))
+    (staged,) = node.db.glob(f".restore-*/{SECOND}")
+    assert staged.stat().st_ino in synced
+    assert staged.stat().st_mode & 0o777 == disk.NODE_MODE
+    synced.clear()
+    with pytest.raises(KeyboardInterrupt):
+        node.run("apply", plan)
+    assert {path.stat().st_ino for path in node.db.rglob(".restore-*")} <= synced
+
+
+@pytest.mark.parametrize("purpose", ["repair", "a backup"])
+@pytest.mark.parametrize("has_journal", [False, True])
+def test_what_a_finished_exchange_has_left_hinders_no_repair(node: Node, purpose: str, has_journal: bool) -> None:
+    found = exchange.begin({"db": node.db, "index": node.db / "index"}, purpose)
+    found.seal(exchange.Journal(purpose, leaving=[]), node.end)
+    found.swap()
+    if not has_journal:
+        (found.staging["db"] / data_directory.JOURNAL).unlink()
+    assert not executor.resume(found.data_dirs)
+    assert not found.staging["db"].exists()
+
+
+def test_the_files_of_an_interrupted_exchange_without_a_journal_are_kept(node: Node) -> None:
+    found = exchange.begin({"db": node.db, "index": node.db / "index"}, "a backup")
+    found.aside["db"].mkdir()
+    (node.db / "writer.chk").rename(found.aside["db"] / "writer.chk")
+    (found.staging["db"] / data_directory.JOURNAL).unlink()
+    only_copy = (node.db / FIRST).rename(found.staging["db"] / FIRST)
+    with pytest.raises(ServiceError, match="a restore of this node was interrupted"):
+        executor.resume(found.data_dirs)
+    assert only_copy.exists()
+
+
+def write_tables(node: Node, reach: int) -> list[Path]:
+    """Index the events of each chunk in a table of its own."""
+    tables = [index_rewind.Table(0, number, str(uuid.UUID(int=number))) for number in range(3)]
+    for table in tables:
+        entries = b"".join(struct.pack("<8xq", at) for at in node.at[3 * table.number :][:3])
+        (node.db / "index" / table.name).write_bytes(sign(b"\1\1".ljust(128, b"\0") + entries))
+    (node.db / "index/indexmap").write_bytes(index_rewind.IndexMap("1", reach, reach, [], tables).encode())
+    return [node.db / "index" / table.name for table in tables]
+
+
+def test_a_rewound_index_has_exactly_the_events_before_the_cut(node: Node) -> None:
+    write_tables(node, node.at[8])
+    node.run("apply", node.stage(node.plan_cut(node.at[5])))
+    tables = [node.db / "index" / table.name for table in index_rewind.read_map(node.db / "index").tables]
+    assert set(node.db.glob("index/*-*-*-*-*")) == set(tables)
+    entries = b"".join(path.read_bytes()[128:-16] for path in tables)
+    assert [at for (at,) in struct.iter_unpack("<8xq", entries)] == node.at[:5]
+    assert tables[-1].stat().st_mode & 0o777 == disk.NODE_MODE
+
+
+@pytest.mark.parametrize("fault", ["corrupt table", "corrupt log", "index beyond the log"])
+def test_an_index_that_cannot_be_rewound_is_left_to_be_rebuilt(node: Node, fault: str) -> None:
+    tables = write_tables(node, node.end if fault == "index beyond the log" else node.at[8])
+    if fault == "corrupt table":
+        flip(tables[0], 128)
+    if fault == "corrupt log":
+        flip(node.db / SECOND, 128 + 2)
+    node.run("apply", node.stage(node.plan_cut(node.at[1])))
+    assert node.count_events() == 1
+    assert not any(path.is_file() for path in (node.db / "index").iterdir())

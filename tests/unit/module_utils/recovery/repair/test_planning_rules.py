@@ -274,6 +274,17 @@ DONORS: dict[str, tuple[Copy, list[Copy], str]] = {
         [node("b", scavenged(1, 81, last=2), was_scavenged=True)],
         NO_COPY,
     ),
+    "gone, merged by the peer and as far": (
+        node("a", chunk(0, bad=MISSING), scavenged(1, 40), scavenged(2, 40), was_scavenged=True),
+        [node("b", scavenged(1, 80, last=2), was_scavenged=True)],
+        "b",
+    ),
+    "gone, merged by the peer with the next": (
+        ERASED_AND_GONE,
+        [node("b", scavenged(0, 40), scavenged(1, 80, last=2), was_scavenged=True)],
+        "b",
+    ),
+    "epoch of the peer is unreadable": (CORRUPT, [node("b", epoch=-1, epoch_id="")], "b"),
     "original merged with the next": (CORRUPT, [node("b", chunk(1, 2), history=RESTORED, **PROVEN)], NO_COPY),
     "original of one part": (node("a", chunk(1, 2, bad=BAD)), [node("b", history=RESTORED, **PROVEN)], NO_COPY),
     "disagree on one part": (node("a", chunk(1, 2, bad=BAD)), [node("b"), node("c", chunk(2, digest=THIRD))], NO_COPY),
@@ -331,6 +342,7 @@ BAD_TABLE, ODD_FILTER = index_file(bad=True), index_file(FILTER, digest=WRONG)
 REBUILD = "rebuild"
 INDEXES: dict[str, tuple[IndexFile, list[Copy], str]] = {
     "same table": (BAD_TABLE, [node("b", index_file("f" * 36))], "b"),
+    "only its checksum differs": (index_file(bad=True, digest=RIGHT), [node("b", index_file())], "b"),
     "other table": (BAD_TABLE, [node("b", index_file(md5="b" * 9 + "a" * 23))], REBUILD),
     "checksum is corrupt": (BAD_TABLE, [node("b", index_file(md5="b" * 8 + "a" * 24))], "b"),
     "its filter": (BAD_TABLE, [node("b", index_file(FILTER))], REBUILD),
@@ -388,3 +400,41 @@ def test_an_index_that_is_rebuilt_gets_no_table_but_the_log_gets_its_chunk() -> 
     found = plan(own, [node("b", index_file())])
     assert found.rebuilds_index
     assert [transfer.key.name for transfer in found.transfers] == [MIDDLE]
+
+
+def test_the_operator_is_told_which_other_nodes_have_the_corrupt_records() -> None:
+    others = [node("b", **PROVEN), node("c", DIFFERS), node("d", chunk(2, digest=WRONG))]
+    (note,) = plan(CORRUPT, others).notes
+    assert note.startswith("c/db has the same corrupt records")
+
+
+@pytest.mark.parametrize("is_proven", [False, True])
+def test_a_new_scavenge_is_advised_unless_the_replacement_is_the_original(is_proven: bool) -> None:
+    own = node("a", scavenged(1, UNKNOWN, bad=BAD), was_scavenged=True)
+    found = plan(own, scavenging_peer(40, 40, 40, proven=["chunk-000001.000001"] if is_proven else []))
+    assert any("stay erased" in note for note in found.notes) == bool(found.leaving) == (not is_proven)
+
+
+def test_the_plan_names_the_intact_chunks_that_a_merged_one_replaces_too() -> None:
+    assert "replace chunks 0 to 2 from b/db" in plan(CORRUPT, [node("b", chunk(0, 2))]).lines[0]
+
+
+def test_a_cut_repairs_the_torn_chunk_that_verify_data_has_reported() -> None:
+    torn = report(ACTIVE, Kind.TORN)
+    found = plan(node("a", end=320, faults=torn, reported=torn), [node("b")])
+    assert (found.fixed, found.left) == ([ACTIVE], "")
+
+
+@pytest.mark.parametrize(("digest", "loss"), [(RIGHT, "2 events"), (WRONG, "the log from position 300")])
+def test_the_operator_is_asked_to_accept_all_that_a_cut_discards(digest: int, loss: str) -> None:
+    own = node("a", end=320, loss="2 events", active_digest=digest)
+    with pytest.raises(ServiceError, match=f"would discard {loss}"):
+        plan(own, two(active_digest=RIGHT, runs=False), is_named=True)
+
+
+@pytest.mark.parametrize("runs", [False, True])
+@pytest.mark.parametrize("needs_outage", [False, True])
+def test_the_command_that_accepts_a_loss_accepts_no_needless_outage(runs: bool, needs_outage: bool) -> None:
+    with pytest.raises(ServiceError) as refusal:
+        plan(node("a", end=320, runs=runs), [], needs_outage=needs_outage)
+    assert ("stop_cluster" in str(refusal.value)) == (runs and needs_outage)
