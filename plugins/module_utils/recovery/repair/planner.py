@@ -92,6 +92,7 @@ def plan_repair(own: Copy, others: t.Sequence[Copy], request: Request) -> Plan:
     if request.is_named:
         _plan_differing_chunks(plan, own, peers, donors.list_distrusted([own, *others]))
     _plan_end_of_log(plan, own, peers, request)
+    _require_unscavenged_cut(plan, own, others)
     for table in own.files.index_files:
         _plan_index_file(plan, own, table, others, is_named=request.is_named)
     if plan.rebuilds_index:
@@ -253,6 +254,18 @@ def _plan_end_of_log(plan: Plan, own: Copy, peers: t.Sequence[Copy], request: Re
     action = Action.DISCARD if plan.safety == Safety.CONFIRMED else Action.CUT
     explain(f"the log may be cut at position {plan.cut}: {_WHY_SAFE[plan.safety]}")
     plan.steps.append(Step(finding, action, position=plan.cut, loss=loss))
+
+
+def _require_unscavenged_cut(plan: Plan, own: Copy, others: t.Iterable[Copy]) -> None:
+    """Refuse a cut inside a replacement that is scavenged, to which the node could not append."""
+    if plan.cut is None:
+        return
+    sources = {(transfer.host, transfer.path) for transfer in plan.transfers}
+    for other in others:
+        for file in other.files.chunks:
+            is_replacement = (other.host, str(other.files.db / file.name)) in sources
+            if is_replacement and file.is_scavenged and file.start < plan.cut < file.end:
+                raise refuse(own.host, f"the log has to be cut inside {file.name} of {other.label}, which is scavenged")
 
 
 def _require_intact_leader(peers: t.Iterable[Copy], request: Request, cut: int) -> None:

@@ -352,13 +352,18 @@ def plan_from_peer(node: Node) -> Plan:
 
 
 @pytest.mark.parametrize("is_merged", [False, True])
-def test_the_log_is_not_cut_inside_a_scavenged_replacement(node: Node, is_merged: bool) -> None:
+def test_the_log_is_not_cut_inside_a_scavenged_replacement(
+    node: Node, is_merged: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
     join_batch(node, range(5, 9))
     tear(node.db)
     flip(node.db / (FIRST if is_merged else SECOND), 500)
     erase_event(node.peer, SECOND, 0)  # before 24.6, a replicated chunk has this name even if it is scavenged
     if is_merged:
         merge_chunks(node.peer)
+    with pytest.raises(ServiceError, match=r"which is scavenged.*cannot-repair"):
+        plan_from_peer(node)
+    monkeypatch.setattr(planner, "_require_unscavenged_cut", lambda *_any: None)  # the host checks for itself
     plan = plan_from_peer(node)
     assert plan.cut == node.at[5]
     node.refuse(node.stage(plan), "cannot be cut inside")
