@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import functools
 import os
+import time
 import typing as t
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -21,18 +22,20 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.re
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import (
     DB,
     INDEX,
+    format_time,
     locate_data_directories,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 
 BACKUP, NODE, ASIDE = "backup", "node", "aside"
+_CLOCK_SKEW_S = 300
 
 
 @dataclass(frozen=True)
 class Source:
     """A log in ``directory``. ``name``: of the backup, or that directory.
 
-    ``copied_at``: when a backup was begun, in ticks; else 0.
+    ``copied_at``: when a backup was begun, in ticks; 0 for other logs, and if that date cannot be right.
     """
 
     kind: str
@@ -59,10 +62,11 @@ def list_sources(backups: store.Store, data: t.Iterable[str], named: str = "") -
 
     A backup that has failed a check, or is itself a cut, counts only if it is ``named``.
     """
-    sources = []
+    sources, latest_date = [], format_time(time.time() + _CLOCK_SKEW_S)
     for backup in backups.all():
         if backup.name == named or not (backup.cut_of or backups.noted(backup.name, store.FAILED)):
-            copied_at = read_time(backup.time) or 0
+            # A date in the future would claim that nothing has been written since the backup.
+            copied_at = (read_time(backup.time) or 0) if backup.time <= latest_date else 0
             sources.append(Source(BACKUP, backup.name, backup.path / DB, History.parse(backup.history), copied_at))
     for db in map(Path, data):
         with_log = [aside for aside in list_asides(db) if (aside / data_directory.WRITER).exists()]

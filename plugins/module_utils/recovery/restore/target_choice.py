@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     Candidate,
     list_candidates,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import ASIDE, BACKUP, NODE
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import ASIDE, NODE
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Offer, Survey
@@ -157,8 +157,8 @@ def _warn_of_missing_events(surveys: t.Mapping[str, Survey], point: Point, log: 
     # A log records only its last restore. The traces of earlier ones can have expired, or been lost with the hosts.
     if log.election_after and log.history.began and not log.history.had_begun_at(log.record_before):
         yield losses.format_possible_gap(log.record_before.time, log.election_after.time)
-    has_node = any(other.kind == NODE and other.is_marked_like(log) for other in list_candidates(surveys))
-    if log.kind == BACKUP and not (log.reaches_point or has_node):
+    same_history = (other for other in list_candidates(surveys) if other.is_marked_like(log))
+    if log.copied_at and not any(other.kind == NODE or other.reaches_point for other in same_history):
         yield losses.format_possible_lag(log.record_before.time, log.copied_at)
     if log.replaced_at and not log.reaches_point and max(log.replaced_at, log.record_before.time + 1) < point.value:
         yield losses.format_possible_successor(log.record_before.time, point.value)
