@@ -292,9 +292,10 @@ def has_other_events_before(point: Point, log: StoredLog, position: int, listed:
     last = max(earlier, key=lambda each: each.ticks, default=None)
     if not point.is_time or last is None:
         return False
-    histories = [each.history_began for each in log.segments if each.start < position]
-    began = max([History.parse(log.manifest.backup.history).began, *histories])
     # A history's first segment can only complete a chunk, and then has the time of a record from before that history.
+    written = [each for each in log.segments if each.history_began <= each.ticks or each.epoch_id == last.epoch_id]
+    histories = [each.history_began for each in written if each.start < position]
+    began = max([History.parse(log.manifest.backup.history).began, *histories])
     return last.end > position or began < last.history_began <= last.ticks
 
 

@@ -91,3 +91,10 @@ def test_a_promotion_is_recognized_if_the_new_site_has_uploaded_the_last_records
     promoted = move_to_new_history(make_segment(12, 200, 300), 10, fork=200)
     log = stored_logs.StoredLog(make_backup(1, 100), [caught_up, promoted, promoted._replace(epoch_position=300)])
     assert (log.is_restored_at(200), log.is_restored_at(300)) == (True, False)
+
+
+def test_a_later_history_that_only_completes_a_chunk_does_not_hide_the_history_of_a_time() -> None:
+    completing = move_to_new_history(make_segment(5, 100, 200), 30, fork=200)._replace(epoch_id="e2")
+    log = stored_logs.StoredLog(make_backup(1, 100), [completing])
+    then = move_to_new_history(make_segment(12, 50, 80), 10, fork=50)
+    assert stored_logs.has_other_events_before(Point(NOON + 15 * SECOND, is_time=True), log, 200, [completing, then])
