@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import file_reuse
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.blueprint import Blueprint
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.pieces import sample
 from tests.doubles import logs
 from tests.doubles.corruption import flip, renew_checksum, tear
 from tests.doubles.database import TABLE, sign
@@ -322,3 +323,80 @@ def test_an_index_that_lacks_one_of_its_tables_is_not_kept(pair: Pair) -> None:
     tables = [Table(0, 0, TABLE), Table(0, 1, TABLE.replace("e", "f"))]
     (pair.db / "index/indexmap").write_bytes(IndexMap("1", pair.at[2], pair.at[2], [], tables).encode())
     assert not pair.compare().rewind
+
+
+def test_the_source_of_the_restore_is_not_copied_onto_itself(pair: Pair) -> None:
+    pair.db = pair.peer.db
+    first = find_chunk(pair.db, 0)
+    first.write_bytes(first.read_bytes()[:-16] + bytes(16))
+    pair.set_aside()
+    wanted = pair.describe_cut()
+    assert pair.decide(wanted) == "keep keep keep copy"
+    assert pair.decide(wanted, verify=True) == "read read read copy"
+
+
+def test_a_chunk_without_records_does_not_show_that_two_logs_are_equal_up_to_it(pair: Pair) -> None:
+    wanted = pair.describe_cut()
+    assert wanted.kept
+    wanted.kept["epochs"] = {"another": 0}
+    for db in (pair.db, pair.peer.db):
+        path = find_chunk(db, 2)
+        path.write_bytes(sign(path.read_bytes()[:128].ljust(4096 - 128, b"\0") + b"\3".ljust(112, b"\0")))
+    wanted.pieces["db/chunk-000002.000000"] = sample(find_chunk(pair.peer.db, 2))._replace(is_final=True)
+    pair.give_own_headers()
+    find_chunk(pair.db, 0).unlink()
+    assert pair.decide(wanted) == "copy copy copy copy"
+
+
+def test_only_files_of_a_wanted_size_with_content_between_their_ends_are_compared(tmp_path: Path) -> None:
+    for number, size in enumerate((256, 257, 258)):
+        (tmp_path / f"chunk-{number:06}.000000").write_bytes(bytes(size))
+    found = file_reuse.sample_files({"db": tmp_path, "index": tmp_path / "index"}, {256, 257}, ())
+    assert [piece.size for piece in found] == [257]
+
+
+@pytest.mark.parametrize(
+    ("corrupt", "expected"), [(0, "copy keep copy"), (1, "copy keep copy"), (2, "keep keep copy copy")]
+)
+def test_own_chunks_stand_in_for_a_merged_one_only_if_all_are_intact(pair: Pair, corrupt: int, expected: str) -> None:
+    wanted = pair.describe_cut()
+    del wanted.pieces["db/chunk-000001.000000"]
+    wanted.pieces["db/chunk-000000.000001"] = wanted.pieces.pop("db/chunk-000000.000000")._replace(size=2 * SIZE)
+    report(pair.db, find_chunk(pair.db, corrupt).name)
+    assert pair.decide(wanted) == expected
+
+
+def test_a_corrupt_chunk_is_replaced_alone_if_the_peer_has_scavenged_it_alike(pair: Pair) -> None:
+    rewrite(pair.db, 0, erases=True)
+    for db in (pair.db, pair.peer.db):
+        rewrite(db, 1)
+    report(pair.db, "chunk-000001.000001")
+    assert pair.decide() == "keep copy keep copy"
+
+
+def test_a_corrupt_node_keeps_its_redacted_chunk_that_ends_exactly_at_the_point(pair: Pair) -> None:
+    wanted = pair.describe_cut(pair.at[7])
+    del wanted.pieces["db/chunk-000002.000000"]
+    wanted.checkpoints["writer.chk"] = 2 * SIZE
+    for number in (1, 2):
+        rewrite(pair.db, number, is_scavenged=False)
+    report(pair.db, "chunk-000000.000000")
+    assert sorted(pair.compare(wanted).pieces) == ["db/chunk-000000.000000", "db/chunk-000001.000001"]
+
+
+def test_the_index_is_kept_despite_a_later_corrupt_chunk_if_the_source_has_none(pair: Pair) -> None:
+    write_index(pair.db / "index", pair.at[2])
+    flip(find_chunk(pair.db, 2), 0)
+    report(pair.db, "chunk-000002.000000")
+    assert pair.compare(verify=True).indexed == pair.at[2]
+
+
+@pytest.mark.parametrize(("by_peer", "is_kept"), [((), False), ((1,), False), ((0, 1), True)])
+def test_a_scavenged_index_is_kept_only_if_the_new_chunks_show_that_scavenge(
+    pair: Pair, by_peer: tuple[int, ...], is_kept: bool
+) -> None:
+    write_index(pair.db / "index", pair.at[2])
+    rewrite(pair.db, 0)
+    for number in by_peer:
+        rewrite(pair.peer.db, number)
+    assert bool(pair.compare().rewind) == is_kept

@@ -129,3 +129,68 @@ def test_only_the_old_index_is_discarded_if_only_its_rebuild_does_not_fit() -> N
 def test_only_a_new_restore_gets_its_position() -> None:
     new, begun = (planner.begin_or_resume(CONFIRMED, "b", {"1": node}, {}, NOW) for node in (OLD, HALF))
     assert [planner.add_fork_to_name(plan, work(2)).history for plan in (new, begun)] == [f"b@900@{NOW}", BEGUN]
+
+
+def test_a_restore_of_some_hosts_begins_no_history_and_needs_no_confirmation() -> None:
+    plan = RestorePlan("")
+    assert planner.add_fork_to_name(plan, work(2)).history == ""
+    planner.require_confirmation(RestoreRequest("orders", ["es1"], ["es2", "es3"]), plan)
+
+
+@pytest.mark.parametrize(("purpose", "is_used"), [("b", False), (f"{NOW}-cut-900-0123abcd-for-orders", True)])
+def test_a_whole_backup_that_an_old_release_has_staged_is_not_taken_for_its_cut(purpose: str, is_used: bool) -> None:
+    assert planner.is_staged_for({"purpose": purpose, "history": "", "shared": 0}, f"b~900@{NOW}") == is_used
+
+
+@pytest.mark.parametrize(("needs", "lost"), [(work(1, 1), "old data for good"), (work(2, 2, rebuild=2), "that index")])
+def test_the_offer_to_make_room_says_what_it_deletes(needs: costs.Work, lost: str) -> None:
+    with pytest.raises(Refusal) as raised:
+        planner.choose_data_to_delete(CONFIRMED, OF_BACKUP, needs)
+    assert lost in str(raised.value.remedies[0])
+
+
+@pytest.mark.parametrize(("old", "is_suggested"), [(1, True), (0, False)])
+def test_a_backup_is_suggested_only_if_deleting_the_data_would_make_room(old: int, is_suggested: bool) -> None:
+    with pytest.raises(Refusal) as raised:
+        planner.choose_data_to_delete(CONFIRMED, OF_LOGS, work(1, old))
+    assert ("backup_name" in raised.value.heading) == is_suggested
+
+
+@pytest.mark.parametrize(
+    ("asked", "source", "lost"),
+    [
+        ({}, "a backup", "all events written after"),
+        ({"until": "5"}, "an earlier point", "all events written after"),
+        ({"clone_of": "shop"}, "shop", "all events of orders"),
+    ],
+)
+def test_the_request_for_confirmation_says_what_is_lost(asked: t.Any, source: str, lost: str) -> None:
+    with pytest.raises(Refusal, match=f"with those of {source}") as raised:
+        planner.require_confirmation(RestoreRequest("orders", **asked), OF_LOGS)
+    (remedy,) = raised.value.remedies
+    assert lost in str(remedy)
+
+
+ADVICE = {
+    "clients": "Reset each client",
+    "passwords": "Passwords and ACLs",
+    "verify": "were not read",
+    "tidy": "Delete before-restore",
+    "revival": "come back",
+}
+
+
+@pytest.mark.parametrize(
+    ("asked", "planned", "source", "expected"),
+    [
+        ({}, {}, {"base": "b", "may_revive": False}, "clients passwords verify tidy"),
+        ({}, {}, {"base": "b", "may_revive": True}, "clients passwords verify tidy revival"),
+        ({}, {"stored_log": "b"}, None, "clients passwords tidy revival"),
+        ({}, {"backup": "b", "delete_data_on": ["es1"]}, None, "clients passwords"),
+        ({"clone_of": "shop"}, {}, None, "clients tidy"),
+        ({"other_hosts": ["es2"]}, {"backup": "b"}, None, "tidy"),
+    ],
+)
+def test_the_operator_is_told_what_is_left_to_do(asked: t.Any, planned: t.Any, source: t.Any, expected: str) -> None:
+    text = " ".join(planner.list_to_do(replace(CONFIRMED, **asked), replace(OF_LOGS, **planned), work(2), source, 900))
+    assert [topic for topic, words in ADVICE.items() if words in text] == expected.split()

@@ -3,10 +3,12 @@
 
 from __future__ import annotations
 
+import typing as t
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import resumption
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import resumption, stale_restores
 
 
 @pytest.mark.parametrize(("until", "is_refused"), [("100", True), ("1000", False), ("10", False), ("", False)])
@@ -61,3 +63,31 @@ def test_a_restore_is_continued_and_repeated_only_by_another_word() -> None:
     assert decide(put, done, again=True) == {"history": "b@1", "is_put": True}
     assert isinstance(decide(done, done), Problem)
     assert decide(done, done, again=True) == {"history": "b@2", "is_put": False}
+
+
+def test_the_undoing_of_one_restore_is_not_taken_for_that_of_another() -> None:
+    first, second = (resumption.name_point("", f"before-restore-2026121{day}T120000Z") for day in (7, 8))
+    assert (first, second) == ("log~before-restore-20261217T120000Z", "log~before-restore-20261218T120000Z")
+
+
+DOUBTFUL = {"restore": "1-n@3", "restore_may_have_ended": True}
+
+
+@pytest.mark.parametrize(
+    ("other", "is_refused"), [({}, True), (DOUBTFUL, True), ({"hold": "restore"}, False), ({"restore": "1-n@3"}, False)]
+)
+def test_a_restore_may_have_ended_unless_one_node_shows_that_it_has_not(other: t.Any, is_refused: bool) -> None:
+    nodes: t.Any = {"a": DOUBTFUL, "b": other}
+    assert bool(stale_restores.check_repetition(nodes, "1-n")) == is_refused
+    assert not stale_restores.check_repetition(nodes, "2-n")
+
+
+@pytest.mark.parametrize(
+    ("resumed", "latest", "is_refused"),
+    [("1-n", "4-n", True), ("1-n", "3-n", True), ("1-n", "2-n", False), ("0-n", "4-n", False)],
+)
+def test_latest_is_ambiguous_if_a_backup_was_made_since_a_restore_that_may_have_ended(
+    resumed: str, latest: str, is_refused: bool
+) -> None:
+    nodes: t.Any = {"a": DOUBTFUL}
+    assert bool(stale_restores.check_latest(nodes, resumed, latest)) == is_refused
