@@ -95,7 +95,12 @@ def _link_or_copy(key: FileKey, piece: Piece, directory: Path) -> disk.File:
         os.link(source, target)
     except OSError:  # the file system has no links, or no more of them
         node_copy.require_space(directory, piece.used)
-        if disk.copy_file(source, target, piece.used) != file:
+        try:
+            copied = disk.copy_file(source, target, piece.used)
+        except disk.Corrupt:
+            node_copy.note_failure(source.parents[1], [str(key)])
+            raise
+        if copied != file:
             raise node_copy.report_damage(str(key), source.parents[1]) from None
     return file
 
