@@ -57,6 +57,7 @@ jobs:
           persist-credentials: false
           fetch-depth: 0
       - run: sudo tests/doubles/hosts/install
+      - run: sudo apt-get install -qq -y rclone # else the tests of the backup repository are skipped
       - run: sudo env LAB_HOSTS_REQUIRED=1 SHARD=${{ matrix.shard }}/12 make test-slow
   recovery:
     if: github.event_name == 'schedule'
