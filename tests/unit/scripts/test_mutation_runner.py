@@ -24,11 +24,20 @@ class Guard:
         return copies > 1
 
 
+def take(copies):
+    if copies.pop():
+        raise ValueError
+
+
 def never_called():
     print("removed", flush=True)
 """
 TESTS = """
-from toy.guard import Guard
+from toy.guard import Guard, take
+
+def test_one_is_taken():
+    take(copies := [0])
+    assert not copies
 
 def test_what_is_used_stays():
     assert not Guard().may_remove(True, 3)
@@ -68,6 +77,8 @@ def test_a_mutant_is_killed_only_by_a_test_that_passes_without_it(tmp_path: Path
     assert (tmp_path / "killed").read_text().splitlines() == [
         "toy/guard.Guard.may_remove: never `is_used`",
         "toy/guard.Guard.may_remove: always `is_used`",
+        "toy/guard.take: never `copies.pop()`",
+        "toy/guard.take: always `copies.pop()`",
     ]
     assert (tmp_path / "survived").read_text().splitlines() == [
         "toy/guard.Guard.may_remove: becomes `copies >= 1`",
