@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
@@ -213,6 +214,7 @@ def test_data_that_a_restore_has_set_aside_are_neither_moved_nor_removed(old: Da
 @pytest.mark.parametrize("without_files", ["before", "afterwards", "no data"])
 def test_a_node_without_files_moves_nothing(tmp_path: Path, old: Database, new: Path, without_files: str) -> None:
     (tmp_path / "empty").mkdir()
+    last_verification.write(old.path, last_verification.Record(1, {}))
     was = locate(tmp_path / "empty" if without_files == "no data" else old.path, in_memory=without_files == "before")
     move_data.Mover(was, locate(new, in_memory=without_files == "afterwards")).copy()
     assert not new.exists()
@@ -232,3 +234,98 @@ def test_a_move_of_the_index_alone_leaves_the_checkpoint_of_the_log(tmp_path: Pa
     move(old, old.path, tmp_path / "fast")
     assert (old.path / "writer.chk").exists()
     assert not (tmp_path / "fast/writer.chk").exists()
+
+
+def test_an_index_that_a_process_uses_is_refused(
+    tmp_path: Path, old: Database, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    index = tmp_path / "fast"
+    move(old, old.path, index)
+    with (
+        (index / "indexmap").open("r+b") as used,
+        subprocess.Popen(["/bin/cat"], stdin=subprocess.PIPE, stdout=used) as node,
+    ):
+        monkeypatch.setattr(procfs, "all_pids", lambda: [node.pid])
+        require_refusal(old, old.path, "is used by process", index)
+
+
+def test_notes_without_data_do_not_stop_the_move(old: Database, new: Path) -> None:
+    new.mkdir()
+    mark(new, "b")
+    for name in ("last-backup", ".moved-from.1.new"):
+        (new / name).touch()
+    move(old, new)
+    assert read_files(new) == read_files(old.path)
+
+
+def test_a_copy_with_the_right_ends_and_another_size_is_replaced(tmp_path: Path, new: Path) -> None:
+    large = Database(tmp_path / "large", 2**17)
+    large.write(2**17 + 10)
+    move(large, new)
+    content = (new / CHUNK).read_bytes()
+    (new / CHUNK).unlink()
+    (new / CHUNK).write_bytes(content[: 2**16] + content[2**16 + 1 :])
+    move(large, new)
+    assert (new / CHUNK).stat().st_size == len(content)
+
+
+def test_only_the_files_that_are_still_to_be_copied_need_space(old: Database, new: Path) -> None:
+    (old.path / "kurrent.ddb").touch()
+    at_first = move_data.Mover(locate(old.path), locate(new)).check_and_measure()
+    move(old, new)
+    assert 1000 < move_data.Mover(locate(old.path), locate(new)).check_and_measure() < at_first
+
+
+def test_a_corrupt_index_map_stops_the_move(old: Database, new: Path) -> None:
+    overwrite(old.path / "index/indexmap", 0)
+    with pytest.raises(EventStoreError, match="indexmap"):
+        move(old, new)
+    assert not (new / "writer.chk").exists()
+
+
+@pytest.mark.parametrize("directory", ["new", "new/index"])
+def test_the_half_copied_file_of_a_killed_move_is_deleted(
+    tmp_path: Path, old: Database, new: Path, directory: str
+) -> None:
+    rename = Path.rename
+
+    def die(source: Path, target: Path) -> Path:
+        if target.parent == tmp_path / directory:
+            raise SystemExit
+        return rename(source, target)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Path, "rename", die)
+        with pytest.raises(SystemExit):
+            move(old, new)
+    move(old, new)
+    assert read_files(new) == read_files(old.path)
+
+
+def test_a_copy_has_its_checkpoint_on_the_disk_only_while_it_is_whole(
+    old: Database, new: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (old.path / "kurrent.ddb").write_text("secondary indexes")
+    move(old, new)
+    synced: list[tuple[Path, bool]] = []
+
+    def note(descriptor: int) -> None:
+        synced.append((Path(f"/proc/self/fd/{descriptor}").resolve(), (new / "writer.chk").exists()))
+
+    monkeypatch.setattr(os, "fsync", note)
+    move(old, new)
+    meanwhile = [path for path, can_start in synced if not can_start]
+    assert meanwhile[0] == new
+    assert {new, new / "index", new / "kurrent.ddb"} <= set(meanwhile[1:])
+    assert synced[-1] == (new, True)
+
+
+def test_a_move_is_planned_for_a_running_node_and_not_for_an_undeployed_one(
+    tmp_path: Path, old: Database, new: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    config = tmp_path / "database.yaml"
+    node: t.Any = {"name": "database", "config": str(config), "options": {"Db": str(new)}, "environment": {}}
+    assert move_data.plan_move(node, [node]) is None
+    config.write_text(f"Db: {old.path}\n")
+    monkeypatch.setattr(data, "find_open_databases", lambda *_asked: [str(old.path)])
+    assert move_data.plan_move(node, [node])

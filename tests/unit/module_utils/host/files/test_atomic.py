@@ -3,12 +3,16 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import signal
 import stat
+from pathlib import Path
+from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 
 
@@ -102,3 +106,45 @@ def test_a_staged_file_is_private_and_goes_if_it_is_not_used(path):
         assert stat.S_IMODE(os.stat(temporary).st_mode) == 0o600
         assert os.path.dirname(temporary) == str(path.parent)
     assert names(path) == ["file"]
+
+
+def test_only_a_regular_file_is_read(tmp_path: Path) -> None:
+    with pytest.raises(ConfigError, match="found a directory"):
+        atomic.read_text(str(tmp_path))
+    os.mkfifo(tmp_path / "pipe")
+    with pytest.raises(ConfigError, match="other than a regular file"):
+        atomic.read_text(str(tmp_path / "pipe"))
+
+
+def test_a_tree_is_synced_from_its_leaves_without_links_and_pipes(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    tree, synced = path.with_name("tree"), []
+    (tree / "wants").mkdir(parents=True)
+    (tree / "wants/unit").touch()
+    (tree / "link").symlink_to(path)
+    os.mkfifo(tree / "pipe")
+    monkeypatch.setattr(os, "fsync", lambda descriptor: synced.append(os.fstat(descriptor).st_ino))
+    atomic.sync_tree(tree)
+    assert synced == [(tree / name).stat().st_ino for name in ("wants/unit", "wants", ".")]
+
+
+def test_a_tree_may_be_missing_but_not_unreadable(path: Path) -> None:
+    atomic.sync_tree(path.with_name("missing"))
+    with pytest.raises(NotADirectoryError):
+        atomic.sync_tree(path)
+
+
+def test_a_file_system_may_refuse_to_sync_directories_but_not_files(path: Path) -> None:
+    with mock.patch("os.fsync", side_effect=OSError(errno.EINVAL, "Invalid argument")):
+        atomic.sync_parent(path)
+        with pytest.raises(OSError, match="Invalid argument"):
+            atomic.sync_file(path)
+
+
+def test_a_failed_sync_names_the_directory_and_leaves_nothing_open(tmp_path: Path) -> None:
+    descriptor = os.open(tmp_path, os.O_PATH)
+    failing = mock.patch("os.fsync", side_effect=OSError(errno.EIO, "Input/output error"))
+    with failing as fsync, pytest.raises(OSError, match=tmp_path.name):
+        atomic.sync_descriptor(descriptor)
+    os.close(descriptor)
+    with pytest.raises(OSError, match="Bad file descriptor"):
+        os.fstat(*fsync.call_args.args)

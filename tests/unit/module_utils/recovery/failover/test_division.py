@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import Node
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import divide
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import divide, list_returned
 from tests.unit.module_utils.recovery.failover.test_promotion_steps import (
     CORRUPT,
     PROMOTED,
@@ -47,6 +47,18 @@ CASES: dict[str, tuple[Node, Node, str]] = {
     "unmarked, with another new epoch": (LEADER, unmarked({"other": 500}), "es1"),
     "unmarked and unreadable": (LEADER, unmarked(None), "es1"),
     "unmarked, and nothing was promoted": (make("es2"), unmarked({"other": 0}), ""),
+    "from before a restore": (make("es2", log={"history": "night@20261201T000000Z"}), marked("original"), "es1"),
+    "only marked in the same second": (
+        promoted("es4", state="Unknown"),
+        marked(PROMOTED.replace("-500", "-600")),
+        "es1",
+    ),
+    "only marked, and the leader is unmarked": (make("es2", log={"history": "unknown"}), marked(LATER), ""),
+    "unmarked, and the leader is unreadable": (
+        promoted("es4", log={"history": PROMOTED, "kept": None}),
+        unmarked({"new": 500}),
+        "es1",
+    ),
     "half set aside": (LEADER, orphan("es1", end=0, log={"is_half_aside": True}), "es1"),
     "held and set aside": (LEADER, orphan("es1", end=0, is_held=True, log={"aside": "old"}), "es1"),
     "set aside long ago": (LEADER, orphan("es1", end=0, log={"aside": "old"}), ""),
@@ -69,6 +81,7 @@ def test_only_data_from_before_the_newest_written_history_are_set_aside(case: st
         ({"end": 501, "log": CORRUPT, "is_to_vote": False}, {"end": 500}),
         ({"is_to_vote": False}, {"log": CORRUPT}),
         ({}, {"is_to_vote": False}),
+        ({"epoch": 2, "log": {"epoch_number": None}}, {"epoch": 1, "end": 900}),
         ({"log": {"epoch_number": 5}}, {"epoch": 2, "end": 900}),
     ],
 )
@@ -97,3 +110,16 @@ def test_a_returning_node_keeps_a_part_of_its_log_only_if_both_logs_can_be_trust
     sites = divide([promoted("es4", log={"history": PROMOTED, **leader}), make("es1", log=old)], given_up)
     assert len(sites.returning) == 1
     assert bool(steps.list_rewound(sites, ask(given_up=given_up))) == is_rewound
+
+
+def test_a_leader_of_the_old_site_does_not_cost_a_marked_node_its_data() -> None:
+    old = make("es2")
+    assert divide([old, promoted("es4", state="Unknown"), marked(LATER)], ()).returning == [old]
+
+
+@pytest.mark.parametrize(
+    ("history", "end", "has_returned"), [(PROMOTED, 900, True), ("original", 900, False), ("", 0, False)]
+)
+def test_set_aside_data_show_a_return_only_from_a_promotion_on(history: str, end: int, has_returned: bool) -> None:
+    log = {"history": history, "aside": "before-restore-20261218T140500Z", "aside_history": EARLIER}
+    assert bool(list_returned(divide([promoted("es4", end=end, log=log)], ()))) == has_returned

@@ -104,3 +104,14 @@ def test_the_files_of_a_rewind_are_deleted_only_if_the_old_log_has_all_their_eve
     failback.undo(sites.data_dirs)
     assert (sites.db / "chunk-000000.000000").exists() != is_deleted
     assert (found.aside["db"] / "chunk-000000.000000").exists()
+
+
+def test_a_log_whose_common_part_is_only_in_the_archive_is_not_given_back(sites: Sites) -> None:
+    fork = sites.new.elect()
+    write_events(sites.old, 3)
+    sites.old.close()
+    for number in range(fork // SIZE + 1):
+        (sites.db / f"chunk-{number:06}.000000").unlink()
+    with pytest.raises(ServiceError, match="no part of its log"):
+        sites.rewind(sites.put_aside())
+    assert not list(sites.db.glob("chunk-*"))
