@@ -9,6 +9,7 @@ import shutil
 import types
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -17,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result, RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import examination, run
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import (
     Copy,
@@ -24,6 +26,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair
     Safety,
     Transfer,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.pieces import END_BYTES
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
 from tests.doubles import corruption
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
 from tests.unit.module_utils.recovery.repair.test_repair import Cluster, no_waits  # noqa: F401  # a fixture
@@ -194,3 +198,31 @@ def test_an_unreachable_host_is_passed_over_and_a_changed_source_is_refused(file
     with pytest.raises(ServiceError, match="has changed or become unreadable"):
         repair.steps.stage()
     assert "stage" not in repair.changes
+
+
+def test_backups_are_looked_for_in_the_directory_of_each_linux_host() -> None:
+    action: t.Any = es_repair.ActionModule.__new__(es_repair.ActionModule)
+    platforms = {"es1": "linux", "es2": "linux", "es3": "windows"}
+    action.plan = {"hosts": {host: {"platform": platform} for host, platform in platforms.items()}}
+    hostvars = {"es1": {}, "es2": {"eventstore_backup_dir": "/own"}, "es3": {}}
+    action.variables = {"hostvars": hostvars, "ansible_play_hosts_all": ["es1"]}
+    assert action._collect_backup_directories() == {"es1": store.DIRECTORY, "es2": "/own"}
+    assert action._collect_looks() == {"es1": {}}
+
+
+@pytest.mark.parametrize(("size", "corrupt"), [(8, []), (256, []), (256, ["/staged"])])
+def test_a_copy_is_compared_with_the_end_of_its_source(
+    monkeypatch: pytest.MonkeyPatch, size: int, corrupt: list[str]
+) -> None:
+    def read(parts: list[transfer.Part]) -> list[bytes]:
+        ((_path, start, length, *_more),) = parts
+        assert 0 <= start <= size - length
+        return [content[start : start + length]]
+
+    content, action = bytes(range(size)), es_repair.ActionModule.__new__(es_repair.ActionModule)
+    receiver = mock.Mock(put=mock.Mock(return_value=corrupt))
+    monkeypatch.setattr(es_repair, "visit_host", mock.MagicMock())
+    monkeypatch.setattr(transfer, "Machine", lambda host: receiver if host is action else mock.Mock(read=read))
+    assert action.copy_file(mock.Mock(path="/source", size=size), "/staged", "") == (not corrupt)
+    piece = receiver.put.call_args.args[1]["/staged"]
+    assert (piece.path, piece.used, piece.tail, piece.has_md5) == ("/source", size, content[-END_BYTES:].hex(), False)

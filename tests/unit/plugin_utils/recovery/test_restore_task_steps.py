@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordinati
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.plan import RestorePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.request import RestoreRequest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.run import RestoreRun
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_steps import RestoreSteps
 
 HOSTS = ("es1", "es2")
@@ -28,17 +29,22 @@ class Cluster:
     def __init__(self, folder: Path, plan: RestorePlan, answers: t.Mapping[str, Result], **request: t.Any) -> None:
         self.done: list[str] = []
         self.services: list[Result] = []
+        self.shown: list[str] = []
+        self.arguments: dict[str, Result] = {}  # the latest of each action
         self._answers, state = {"decide": {"named": "B"}, **answers}, RunState(str(folder))
         state.store("restore plan", vars(plan))
         node = {"service": "db", "config": "db.yaml", "environment": {}, "directories": []}
-        machine = {"nodes": [node], "manager": None, "software": {"home": "/opt", "executable": "db"}, "timeout": 1}
-        machine |= dict.fromkeys(("user", "group", "run_dir"))
+        node |= {"name": "db", "role": "voting"}
+        machine: Result = {"nodes": [node], "manager": None, "software": {"home": "/opt", "executable": "db"}}
+        machine |= {"timeout": 1, "leaving": False, **dict.fromkeys(("user", "group", "run_dir"))}
         cluster: t.Any = {"hosts": dict.fromkeys(HOSTS, machine), "cluster": {}, "provider": "systemd", "version": "1"}
+        cluster |= {"cluster_name": "orders", "dns": None, "quorum_size": 1}
         options = {"cluster": {"hold_arguments": {}, "override": "typed"}, "start_empty": False, "checks": {}}
-        variables = {"ansible_facts": {}, "hostvars": {host: {} for host in HOSTS}}
+        variables: Result = {"ansible_facts": {}, "hostvars": {host: {} for host in HOSTS}}
         action: t.Any = types.SimpleNamespace(variables=variables, run_step=self._run_step, resolve=lambda it: it)
+        self.machine, self.variables = machine, variables
         asked = RestoreRequest("orders", hosts=HOSTS, **request)
-        shown: t.Any = types.SimpleNamespace(show=lambda _line: None)
+        shown: t.Any = types.SimpleNamespace(show=self.shown.append)
 
         def prepare(host: str) -> RestoreSteps:
             return RestoreSteps(
@@ -48,6 +54,7 @@ class Cluster:
         self.hosts = [prepare(host) for host in HOSTS]
 
     def _run_step(self, name: str, arguments: Result, *, check: bool = False) -> Result:
+        self.arguments[name] = arguments
         if name == "es_service":
             self.services.append(arguments["cluster"])
             name = f"try:{arguments['cluster']['override']}" if check else arguments["state"]
@@ -114,3 +121,100 @@ def test_with_fewer_forks_than_hosts_each_step_has_its_own_task(others: list[str
         (task["file"], step) for task in enough for step in task["steps"]
     ]
     assert len(enough) < len(few)
+
+
+@pytest.mark.parametrize("asked", [{"repository": "/repository"}, {"list_command": "list"}])
+def test_off_site_storage_is_searched_once_before_the_source_is_chosen(tmp_path: Path, asked: Result) -> None:
+    assert "survey download describe" in Cluster(tmp_path, RestorePlan("H"), {}, **asked).run(only_plans=True)
+
+
+@pytest.mark.parametrize(
+    ("asked", "override"), [({"other_hosts": ["es3"]}, ""), ({"clone_of": "live", "clone_copy": "C"}, "orders")]
+)
+def test_only_the_trial_for_the_whole_cluster_assumes_consent(tmp_path: Path, asked: Result, override: str) -> None:
+    cluster = Cluster(tmp_path, RestorePlan("H"), {f"try:{override}": {"changed": True}}, **asked)
+    assert cluster.run(only_plans=True).endswith(f"approve try:{override} try:{override}")
+    assert not any(host.changed for host in cluster.hosts)
+
+
+@pytest.mark.parametrize("failure", ["failed", "unreachable"])
+@pytest.mark.parametrize("step", ["es_preflight", "approve", "stage", "stopped", "replace", "started"])
+def test_nothing_follows_a_step_that_has_failed_or_lost_its_host(tmp_path: Path, step: str, failure: str) -> None:
+    cluster = Cluster(tmp_path, RestorePlan("H", is_approved=True), {step: {failure: True, "msg": "no"}})
+    with pytest.raises(ModuleFailed):
+        cluster.run()
+    assert cluster.done.index(step) == len(cluster.done) - 1
+
+
+def test_a_host_that_has_left_no_note_does_not_count_as_staged(tmp_path: Path) -> None:
+    first = Cluster(tmp_path, RestorePlan("H", is_approved=True), {}).hosts[0]
+    first.do("stage")
+    with pytest.raises(ServiceError, match="state of this run"):
+        first.do("abandon")
+
+
+@pytest.mark.parametrize("diff", [{"after": "new"}, [{"after": "new"}]])
+def test_the_play_learns_what_the_steps_have_done(tmp_path: Path, diff: object) -> None:
+    answers: dict[str, Result] = {
+        "es_preflight": {"ansible_facts": {"es_gossip": "old"}, "invocation": "secret"},
+        "stage es2": {"waits": True},
+        "started": {"changed": True, "diff": diff, "watched": 5},
+    }
+    cluster = Cluster(tmp_path, RestorePlan("H", is_approved=True), answers)
+    assert cluster.hosts[0].summarize([]) == {"changed": False, "results": []}
+    cluster.run()
+    usual = {"named": "B", "changed": True, "diff": [{"after": "new"}], "results": [{"item": "db", "watched": 5}]}
+    assert cluster.hosts[0].summarize(["relay"]) == {**usual, "relays": True}
+    assert cluster.hosts[0].summarize(["try_stop"]) == {**usual, "ansible_facts": {"es_gossip": "old"}}
+    assert cluster.variables["ansible_facts"] == {"es_gossip": "old"}
+    cluster.hosts[0].do("require_hosts")  # the second half of a clone
+    assert "named" not in cluster.hosts[0].summarize([])
+
+
+@pytest.mark.parametrize("value", ["", "given"])
+def test_the_services_keep_the_account_and_version_of_their_host(tmp_path: Path, value: str) -> None:
+    cluster, names = Cluster(tmp_path, RestorePlan("H", is_approved=True), {}), ("user", "group", "run_dir")
+    cluster.machine.update(dict.fromkeys(names, value), version="2")
+    cluster.run()
+    given = cluster.arguments["es_service"]
+    assert [given[name] for name in names if name in given] == ([value] * 3 if value else [])
+    assert (given["version"], given["start_empty"], "files" in given) == ("2", False, False)
+    assert cluster.arguments["es_backlogs"]["restore"]
+
+
+@pytest.mark.parametrize("must_replace", [False, True])
+def test_the_outage_is_announced_once(tmp_path: Path, must_replace: bool) -> None:
+    cluster = Cluster(tmp_path, RestorePlan("H", must_replace=must_replace, is_approved=True), {})
+    cluster.run()
+    assert [line.split()[1] for line in cluster.shown] == (["stopping", "starting"] if must_replace else [])
+
+
+@pytest.mark.parametrize("clone_of", ["", "live"])
+def test_a_dry_run_does_not_claim_to_have_restored_anything(tmp_path: Path, clone_of: str) -> None:
+    cluster = Cluster(tmp_path, RestorePlan("H"), {}, is_dry_run=True, clone_of=clone_of)
+    cluster.run(only_plans=True)
+    assert ["would" in line for line in cluster.shown[:1]] == ([] if clone_of else [True])
+
+
+@pytest.mark.parametrize(
+    ("machine", "clone_of", "probed"),
+    [({}, "", "db.yaml"), ({"nodes": []}, "", "/etc"), ({"platform": "windows"}, "", None), ({}, "live", None)],
+)
+@pytest.mark.parametrize("silent", ["", "timed out"])
+def test_a_host_is_inspected_unless_it_is_silent(
+    tmp_path: Path, machine: Result, clone_of: str, probed: str | None, silent: str
+) -> None:
+    answers: dict[str, Result] = {"es_probe": {"silent": silent}, "es_preflight": {"nodes": []}}
+    cluster = Cluster(tmp_path, RestorePlan("H"), answers, clone_of=clone_of)
+    cluster.machine.update({"platform": "linux", "config_dir": "/etc", **machine})
+    expected = {"changed": False, "silent": silent} if probed and silent else {"nodes": []}
+    assert cluster.hosts[0].inspect() == expected
+    assert cluster.arguments.get("es_probe", {}).get("config") == probed
+
+
+def test_a_silent_host_that_could_return_with_its_old_data_ends_the_restore(tmp_path: Path) -> None:
+    cluster = Cluster(tmp_path, RestorePlan("H"), {})
+    cluster.variables["hostvars"]["es2"] = {"preflight_look": {"silent": "timed out"}}
+    with pytest.raises(TaskFailure, match="es2"):
+        cluster.run()
+    assert not cluster.done

@@ -65,6 +65,7 @@ class Restore:
     def step(self, name: str, host: str = "es1") -> Result:
         self.calls.clear()
         run = self.open(host)
+        self.warnings = run.warnings
         return coordinator.RestoreCoordinator(run, RestoreTransfers(run, mock.Mock()), self).run_step(name)
 
     def report(self, host: str, **facts: object) -> None:
@@ -291,3 +292,14 @@ def test_old_data_that_cannot_be_reviewed_are_not_tidied(tmp_path: Path) -> None
     restore.answers["es_cut"] = ModuleFailed({"msg": "unreadable"})
     restore.step("review")
     assert restore.list_orders("tidy") == []
+
+
+@pytest.mark.parametrize(("name", "removals"), [(BACKUP, []), ("20261218T000000Z-cut-900-e-for-orders", ["orders"])])
+def test_a_restore_to_a_point_removes_only_derived_backups_of_its_own_cluster(
+    tmp_path: Path, name: str, removals: list[str]
+) -> None:
+    restore = Restore(tmp_path, until="5")
+    restore.approve()
+    restore.report("es1", backups=[{"name": name}])
+    restore.step("finish")
+    assert [call["cluster"] for call in restore.calls if call.get("step") == "remove"] == removals

@@ -13,11 +13,26 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import disk, exchange, history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    CorruptionError,
+    EventStoreError,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    data_directory,
+    disk,
+    exchange,
+    history_marker,
+    identity,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import keys
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import blueprint, node_restore
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import keys, mounts
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
+    blueprint,
+    node_restore,
+    open_files,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
 from tests.doubles.corruption import flip, point, read_position
@@ -45,6 +60,7 @@ class Node:
         self.running: list[int] = []
         self.writers: list[int] = []
         self.old = self.read()
+        self.disk = disk.LOCAL
 
     def read(self, directory: Path | None = None) -> dict[str, bytes]:
         paths = (directory or self.db).iterdir()
@@ -57,12 +73,14 @@ class Node:
         return [answers.node(number, alone if number in self.running else answers.REFUSED) for number in (1, 2, 3)]
 
     def run(self, state: str, *, check: bool = False, **given: t.Any) -> Result:
-        endpoints = [{"address": "127.0.0.1:9", "name": "n1", "host": "host1"}]
+        endpoints = [{"address": "localhost:9", "name": "n1", "host": "host1"}]
         params = {name: option.get("default") for name, option in ARGUMENTS.items()}
         params |= {"name": "n1", "state": state, "data": str(self.db), "config": self.config, "history": HISTORY}
         params |= {"backup": self.backup.name, "path": str(self.backup.path.parents[1]), "version": "26.1.0"}
         params["cluster"] = {"name": "orders", "endpoints": endpoints, "tls": None, "cluster_size": 3}
-        return node_restore.run(node_restore.open_target(params | given), check=check)
+        target = node_restore.open_target(params | given)
+        target.backups.disk = self.disk
+        return node_restore.run(target, check=check)
 
     def stage(self, *, check: bool = False, given: Result | None = None, **how: object) -> Result:
         delta = {"blueprint": self.packed, "is_local": True, "verify": True, "only_kept": False, "discard": False}
@@ -529,10 +547,11 @@ def test_a_corrupt_chunk_of_a_log_marks_no_backup_as_failed(node: Node) -> None:
 
 def test_a_link_in_place_of_old_data_is_not_tidied_through(node: Node, tmp_path: Path) -> None:
     (tmp_path / "other/scavenging").mkdir(parents=True)
+    (tmp_path / "other/proposal.chk").touch()
     (node.db / NEWEST).mkdir()
     (node.db / "index" / NEWEST).symlink_to(tmp_path / "other")
     node.run("finished", delta={"room_for": 0})
-    assert (tmp_path / "other/scavenging").exists()
+    assert sorted(os.listdir(tmp_path / "other")) == ["proposal.chk", "scavenging"]
 
 
 def test_a_dry_run_after_a_killed_cleanup_deletes_nothing(node: Node) -> None:
@@ -541,3 +560,201 @@ def test_a_dry_run_after_a_killed_cleanup_deletes_nothing(node: Node) -> None:
     for check in (True, False):
         node.run("restored", check=check)
         assert left.exists() == check
+
+
+def test_the_first_look_reports_the_clock_and_the_files_of_an_interrupted_run(node: Node) -> None:
+    assert node.run("checked") == {"changed": False}
+    node.run("copied")
+    os.unlink(node.config)  # a new host gets its configuration later
+    found = node.run("checked", delta={"is_staged": True})
+    assert (found["staged"]["history"], "clock" in found) == (HISTORY, True)
+
+
+def test_the_measurement_names_what_the_operator_has_to_know(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    wanted = blueprint.Blueprint.unpack(node.packed)
+    wanted.suspects = [f"index/{TABLE}"]
+    assert "warnings" not in node.stage(check=True, blueprint=wanted.pack())
+    shutil.rmtree(node.db / "index")
+    assert node.stage(check=True, blueprint=wanted.without_index().pack())["cost"]["unindexed"] >= BACKED_UP
+    monkeypatch.setattr(open_files, "USUAL_LIMIT", 1)
+    monkeypatch.setattr(open_files, "read_limit", lambda _service: 1)
+    with pytest.raises(ServiceError, match="restore-open-files"):
+        node.stage(check=True)
+
+
+@pytest.mark.parametrize("missing", ["db", "db/writer.chk"])
+def test_a_dry_run_refuses_an_incomplete_backup(node: Node, tmp_path: Path, missing: str) -> None:
+    (node.backup.path / missing).rename(tmp_path / "gone")
+    with pytest.raises(CorruptionError):
+        node.run("restored", check=True)
+
+
+def test_master_keys_are_looked_for_where_the_node_would_find_them(node: Node, tmp_path: Path) -> None:
+    (tmp_path / "keys").mkdir()
+    (tmp_path / "keys/1.esdb.master.key").touch()
+    wanted = blueprint.Blueprint.unpack(node.packed)
+    wanted.keys = {"1": ""}
+    assert node.stage(check=True, blueprint=wanted.pack(), given={"config": None})["changed"]
+    for home, path in ((str(tmp_path), "keys"), (None, tmp_path / "keys")):
+        encryption = f"EncryptionAtRest:\n  Enabled: true\n  MasterKey:\n    File:\n      KeyPath: {path}\n"
+        Path(node.config).write_text(f"Db: {node.db}\n{encryption}")
+        assert "is encrypted" in node.stage(check=True, blueprint=wanted.pack(), given={"home": home})["warnings"][0]
+
+
+@pytest.mark.parametrize(("marked", "history"), [(OTHER, HISTORY), ("", None)])
+def test_a_leftover_journal_does_not_make_corrupt_data_pass_for_restored_ones(
+    node: Node, marked: str, history: str | None
+) -> None:
+    node.run("copied", history=marked)
+    node.find_exchange().swap()
+    if marked:
+        history_marker.record(node.config, str(node.db), history_marker.make_mark(marked, "26.1.0"))
+    flip(node.db / FIRST, 700)
+    node.run("restored", history=history)
+    assert node.read() == node.read(node.backup.path / "db")
+
+
+@pytest.mark.parametrize(
+    ("staged_for", "history", "marked"),
+    [(None, HISTORY, ""), (HISTORY, HISTORY, ""), (OTHER, None, ""), (OTHER, HISTORY, "later")],
+)
+def test_staging_marks_only_the_unmarked_data_of_another_restore_of_the_cluster(
+    node: Node, staged_for: str | None, history: str | None, marked: str
+) -> None:
+    node.stage(given={"history": staged_for})
+    node.find_exchange().swap()
+    if marked:
+        history_marker.record(node.config, str(node.db), history_marker.make_mark(marked, "26.1.0"))
+    node.stage(only_kept=True, given={"history": history})
+    assert node.history == marked
+
+
+def test_restored_data_are_never_marked_as_the_original_ones(node: Node) -> None:
+    node.stage()
+    found = node.find_exchange()
+    found.swap()
+    with mock.patch.object(history_marker, "record", wraps=history_marker.record) as record:
+        assert node.replace()["position"] == BACKED_UP
+    assert [call.args[2].history for call in record.call_args_list] == [HISTORY]
+    assert not found.staging["db"].exists()
+
+
+def test_the_journal_of_a_node_that_had_no_data_is_not_abandoned_after_the_exchange(node: Node) -> None:
+    shutil.rmtree(node.db)
+    node.db.mkdir()
+    node.stage()
+    with mock.patch.object(exchange.Exchange, "swap", side_effect=InterruptedError), pytest.raises(InterruptedError):
+        node.replace()
+    assert not node.history  # it has no original data
+    node.find_exchange().swap()
+    assert not node.stage(abandon=True)["changed"]
+
+
+def test_old_data_that_fit_any_history_no_longer_do_so_after_a_restore(node: Node) -> None:
+    history_marker.record("", str(node.db), history_marker.make_mark(identity.ANY_HISTORY, "26.1.0"))
+    mark = history_marker.read_mark(node.run("restored")["previous"])
+    assert mark
+    assert mark.history == identity.ORIGINAL
+
+
+def test_a_single_node_keeps_its_marker_and_the_note_of_an_unfinished_restore(node: Node) -> None:
+    history_marker.record("", str(node.db), history_marker.make_mark(OTHER, "26.1.0"))
+    holds.note_restore(node.config, OTHER)
+    node.run("copied", history=None)
+    assert node.run("checked")["staged"]["history"] == ""
+    node.run("restored", history=None)
+    assert (node.history, holds.read_restore(node.config)) == (OTHER, OTHER)
+
+
+def test_a_node_without_a_configuration_is_restored_once(node: Node) -> None:
+    given = {"config": None, "history": None, "hold_owner": "me"}
+    assert node.read(Path(node.run("restored", **given)["previous"])) == node.old
+    again = [node.run("restored", **given), node.run("restored", check=True, **given), node.run("copied", **given)]
+    assert [result.get("previous") for result in again] == ["", None, None]
+
+
+def test_old_data_that_the_disk_cannot_read_are_replaced_and_kept(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    def find(directory: str, *, salvage: bool = False, real: t.Any = data_directory.find) -> object:
+        if not salvage:
+            raise CorruptionError("cannot be read")
+        return real(directory, salvage=True)
+
+    node.stage()
+    for module in (data, data_directory):
+        monkeypatch.setattr(module, "find", find)
+    assert node.read(Path(node.replace()["previous"])) == node.old
+
+
+def test_no_backup_is_kept_below_a_mount_point_without_its_disk(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(mounts, "find_missing", lambda *_paths: ["/backups"])
+    obstacles = [node.run("finished", delta={"room_for": size})["obstacle"] for size in (0, 1)]
+    assert obstacles == ["", "no disk is mounted at /backups"]
+
+
+class RemoteDisk(disk.LocalDisk):
+    """Has the limits of a Windows host: some files are ``unseen`` until a look, and only a flush sends the notes.
+
+    ``sent``: the unfinished restore and the history, as the host knows them. ``sent_at_move``: the same when the first
+    file moved. ``is_stale``: the data may have changed since the last look.
+    """
+
+    is_local = False
+
+    def __init__(self, node: Node, *unseen: Path) -> None:
+        self.node, self.sent, self.is_stale = node, ("", ""), True
+        self.sent_at_move: tuple[str, str] | None = None
+        self.unseen = {path.stat().st_ino: path.read_bytes() for path in unseen}
+        for path in unseen:
+            path.write_bytes(b"")
+
+    def look_at_file(self, path: Path) -> None:
+        if path.exists() and path.stat().st_ino in self.unseen:
+            path.write_bytes(self.unseen.pop(path.stat().st_ino))
+
+    def look_at_log(self, db: Path) -> None:
+        self.look_at_file(db / "writer.chk")
+        self.is_stale &= db != self.node.db
+
+    def lock(self, directory: Path, refused: str) -> t.ContextManager[None]:
+        self.is_stale = True
+        return super().lock(directory, refused)
+
+    def name_writers(self, db: Path) -> str:
+        assert not self.is_stale
+        return super().name_writers(db)
+
+    def move_all(self, source: Path, target: Path, names: t.Sequence[str]) -> None:
+        self.sent_at_move, self.is_stale = self.sent_at_move or self.sent, True
+        super().move_all(source, target, names)
+
+    def flush(self) -> None:
+        assert not self.is_stale
+        self.sent = (holds.read_restore(self.node.config), self.node.history)
+
+
+@pytest.mark.parametrize("marked", ["", OTHER])
+def test_a_windows_host_gets_each_note_before_the_step_that_depends_on_it(node: Node, marked: str) -> None:
+    if marked:
+        history_marker.record(node.config, str(node.db), history_marker.make_mark(marked, "26.1.0"))
+    holds.acquire(node.config, "stop", "me")
+    node.disk = remote = RemoteDisk(node, holds.locate_hold(node.config), node.backup.path / "db/writer.chk")
+    assert node.run("restored", check=True)["changed"]
+    aside = Path(node.run("restored", hold_owner="me")["previous"])
+    assert (remote.sent_at_move, remote.sent) == ((HISTORY, marked or "original"), (HISTORY, HISTORY))
+    node.run("finished")
+    assert remote.sent == ("", HISTORY)
+    # The files of the node cannot be verified there, so none is kept or taken for restored.
+    assert not (node.db / FIRST).samefile(aside / FIRST)
+    assert node.run("restored", history=None, check=True)["changed"]
+
+
+def test_a_windows_host_outvotes_a_lost_node(node: Node) -> None:
+    wanted = blueprint.Blueprint.unpack(node.packed)
+    wanted.checkpoints["proposal.chk"] = 5
+    node.stage(blueprint=wanted.pack(), discard_index=True)
+    point(node.db / "proposal.chk", 7)
+    node.disk = RemoteDisk(node, node.db / "proposal.chk")
+    assert "staged" not in node.run("checked")
+    aside = Path(node.run("restored", outvote=True)["previous"])
+    assert read_position(node.db / "proposal.chk") == 1007
+    assert (node.db / "index" / aside.name / TABLE).exists()

@@ -1,0 +1,30 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+The only caller has checked that there is a point:
+  - "restore/coordinator.RestoreCoordinator._find_point_in_repository: without `request.point`"
+It changes only the explanations that -v prints:
+  - "restore/coordinator.RestoreCoordinator.describe: never `run.is_first_host` (2)"
+  - "restore/coordinator.RestoreCoordinator.describe: always `run.is_first_host` (2)"
+  - "restore/coordinator.RestoreCoordinator._describe_source: never `host == CONTROLLER` (2)"
+  - "restore/coordinator.RestoreCoordinator._describe_source: always `host == CONTROLLER` (2)"
+  - "restore/coordinator.RestoreCoordinator._describe_source: never `found['blueprint']`"
+  - "restore/coordinator.RestoreCoordinator._describe_source: always `found['blueprint']`"
+  - "restore/coordinator.RestoreCoordinator.measure: never `sources and run.nodes`"
+  - "restore/coordinator.RestoreCoordinator.measure: always `sources and run.nodes`"
+  - "restore/coordinator.RestoreCoordinator.measure: without `sources`"
+  - "restore/coordinator.RestoreCoordinator.measure: without `run.nodes`"
+  - "restore/coordinator.RestoreCoordinator.measure: without `host`"
+  - "restore/coordinator.RestoreCoordinator.measure: without `'the controller'`"
+With a point, a source is chosen exactly if this host and the controller have surveyed their logs:
+  - "restore/coordinator.RestoreCoordinator._describe_source: without `source`"
+  - "restore/coordinator.RestoreCoordinator._describe_source: without `logs`"
+A host without costs has no full disk, so this only adds the advice to delete before-restore-TIME:
+  - "restore/coordinator.RestoreCoordinator.approve: always `report.costs`"
+It changes only whether a refusal suggests the playbook repair:
+  - "restore/coordinator.RestoreCoordinator._require_usable_source: never `not self._run.plan.backup`"
+  - "restore/coordinator.RestoreCoordinator._require_usable_source: always `not self._run.plan.backup`"
+  - "restore/coordinator.RestoreCoordinator._require_usable_source: skips `remedies.append(Remedy('To repair the nodes first', Playbook('repai...`"
+It only fetches a backup to the controller before the step abandon fails the run anyway:
+  - "restore/coordinator.RestoreCoordinator.relay: without `not self._find_refusal()`"
+The step look has listed the backups of every host that finishes:
+  - "restore/coordinator.RestoreCoordinator.finish: without `()`"
