@@ -9,11 +9,20 @@ import typing as t
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import expiry_plan, layout
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    expiry_plan,
+    layout,
+    segments,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.expiry import expire
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.inventory import read_inventory
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
 from tests.doubles.memory_storage import add_backup, add_segment, connect, count_ticks, format_day, locate, name_epoch
 from tests.unit.module_utils.recovery.repository.test_expiry import FIRST_OWN, OTHER_DATABASE, UPLOAD_NOTE, fill
+
+if t.TYPE_CHECKING:
+    from pathlib import Path
 
 EXPIRY_NOTE = "expiries/0123456789abcdef"
 
@@ -141,3 +150,99 @@ def test_a_condemned_copy_goes_once_another_one_lasts() -> None:
     files |= {EXPIRY_NOTE: f"{FIRST_OWN}\nend\n".encode(), other: b"only in backup 1"}
     expire(connect(files), 1)
     assert {FIRST_OWN, EXPIRY_NOTE, other} & set(files) == {other}
+
+
+@pytest.mark.parametrize(("days", "age"), [([0, 3], 1), ([0, 30], 0), ([0, 31, 62], 62), ([0, 32, 64], 0)])
+def test_a_schedule_takes_two_intervals_of_at_most_a_month(days: list[int], age: int) -> None:
+    assert expiry_plan.measure_ages(read_inventory(connect(fill(days)[0])).backups)[0] == age * expiry_plan.DAY
+
+
+def test_a_backup_without_a_valid_time_replaces_none() -> None:
+    files, _names = fill(range(4))
+    add_segment(files, 0, 10, 0, epoch_id=name_epoch(9))
+    inventory = read_inventory(connect(files))
+    inventory.backups[:] = [each._replace(epoch_number=1) for each in inventory.backups]
+    inventory.backups[1].backup.time = "unknown"
+    inventory.backups[2].backup.corrupt = ["db/chunk-000001.000000"]
+    assert expiry_plan.plan_expiry(inventory, segments.list_segments(connect(files)), 1)[:2] == ([], [])
+
+
+def test_each_database_is_judged_by_its_own_segments() -> None:
+    files, names = fill([0, 1])
+    add_segment(files, 1500, 1600, 9, epoch_id=name_epoch(9))  # a branch that needs the first backup
+    for day, position in ((2, 900), (3, 800), (4, 800)):
+        add_backup(files, day, database=OTHER_DATABASE, position=position)
+    add_segment(files, 0, 10, 0, database=OTHER_DATABASE)
+    outcome = expire(connect(files), 1)
+    assert (names[0] in outcome.backups, outcome.segments) == (False, 1)
+
+
+def test_an_epoch_that_follows_itself_does_not_hang_the_expiry() -> None:
+    files, names = fill(range(3))
+    add_segment(files, 0, 10, 0, previous_id=name_epoch(0))
+    assert expire(connect(files), 1).backups == names[:1]
+
+
+def test_an_unfinished_segment_stays_as_long_as_the_later_ones() -> None:
+    files, _names = fill(range(5))
+    old, recent = add_segment(files, 0, 10, 0, size=2), add_segment(files, 5000, 5100, 4, size=2)
+    add_segment(files, 0, 20, 0)
+    add_segment(files, 5000, 5200, 4)
+    expire(connect(files), 2)
+    assert (old in files, recent in files) == (False, True)
+
+
+def test_a_manifest_that_vanishes_while_it_is_read_gives_a_warning() -> None:
+    files, names = fill(range(5))
+
+    def hide(kind: str, _path: str) -> None:
+        if kind == "get":
+            files.pop(layout.locate_manifest(names[0]), None)
+
+    assert "two listings differ" in expire(connect(files, hide), 1).warnings[0]
+
+
+@pytest.mark.parametrize("partial_listing", [0, 1])
+def test_a_copy_that_one_listing_leaves_out_is_still_known_to_be_damaged(partial_listing: int) -> None:
+    files, _names = fill([0])
+    note, spent = layout.locate_damage_note(FIRST_OWN), layout.locate_damage_note(locate(b"gone"))
+    files[note] = files[spent] = b"damaged\n"
+    content, listings = files[FIRST_OWN], itertools.count()
+
+    def hide_once(kind: str, directory: str) -> None:
+        assert kind != "put"  # there is nothing to announce
+        files[FIRST_OWN] = content
+        if (kind, directory) == ("list", layout.OBJECTS) and next(listings) == partial_listing:
+            del files[FIRST_OWN]
+
+    expire(connect(files, hide_once), 1)
+    assert (note in files, spent in files) == (True, False)
+
+
+def test_an_expiry_that_gives_way_to_an_upload_leaves_no_copy_condemned() -> None:
+    files, _names = fill(range(3))
+
+    def begin_upload(kind: str, _path: str) -> None:
+        if kind == "put":
+            files[UPLOAD_NOTE] = b""
+
+    assert expire(connect(files, begin_upload), 1).copies == 0
+    assert not connect(files).read_condemned()
+
+
+@pytest.mark.parametrize(("backups", "expected"), [(0, []), (3, ["backups", "sync backups", "segments", "objects"])])
+def test_a_deleted_manifest_is_off_the_disk_before_its_files_go(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, backups: int, expected: list[str]
+) -> None:
+    files, steps = fill(range(backups))[0], list[str]()
+    add_segment(files, 0, 10, 0)
+
+    def record(kind: str, path: str) -> None:
+        if kind == "delete" and not layout.is_note(path):
+            steps.append(path.partition("/")[0])
+
+    repository = connect(files, record)
+    repository.rclone.settings = Settings(str(tmp_path))
+    monkeypatch.setattr(atomic, "sync", lambda path: steps.append(f"sync {path.name}"))
+    expire(repository, 1)
+    assert steps == expected
