@@ -534,7 +534,7 @@ def test_corruption_that_only_the_download_finds_gets_the_same_remedy(cluster: C
         assert manifest
         damage(next((original.root / "objects").glob(manifest.objects["db/chunk-000000.000000"].sha256 + "*")))
         cluster.plan(backup=manifest.backup.name)
-        with pytest.raises(Failed, match=f"same events.*-after-{older}") as refusal:
+        with pytest.raises(Failed, match=f"same events.*without restore_until.*-after-{older}") as refusal:
             cluster.stage()
         assert not any(list(db.rglob("*chunk*")) for db in cluster.db.values())
         cluster.restore(backup=str(refusal.value).split("backup_name=")[1].split("`")[0].split()[0])

@@ -81,7 +81,8 @@ def require_manifest(repository: storage.Repository, name: str) -> Manifest:
 def suggest_same_log(repository: storage.Repository, name: str) -> Remedy | None:
     """Return the command that gets the events of a corrupt backup from an earlier one and its segments, if any does."""
     same = stored_logs.find_same_log(name, repository.list_backups().backups, list_segments(repository))
-    return Remedy("To get the same events from an earlier backup", Again({"backup_name": same.name})) if same else None
+    purpose = "To get the same events from an earlier backup, without restore_until"  # the name has the end
+    return Remedy(purpose, Again({"backup_name": same.name})) if same else None
 
 
 class StoredFiles:
