@@ -128,9 +128,8 @@ def _is_inside_record(db: Path, files: t.Sequence[Chunk], position: int) -> bool
 def _read_active_chunk(db: Path, files: t.Sequence[Chunk], active: Chunk, wanted: set[int]) -> _ReadableRecords:
     """Read the active chunk as far as it has records, and note at which of the ``wanted`` positions one ends."""
     if active.is_complete and (active.is_scavenged or min(wanted) >= active.end):  # its checksum covers it
-        return _ReadableRecords(
-            active.end, active.end, {position for position in wanted if active.start <= position <= active.end}
-        )
+        inside = {position for position in wanted if active.start <= position <= active.end}
+        return _ReadableRecords(active.end, _find_cut_at_end(db, active), inside)
     last, passed = None, {active.start}
     for last in read_records(db, active):
         if last.end in wanted:
@@ -146,12 +145,19 @@ def _read_active_chunk(db: Path, files: t.Sequence[Chunk], active: Chunk, wanted
 def find_cut_before(db: Path, files: t.Sequence[Chunk], active: Chunk) -> int:
     """Return where the last complete batch before a chunk ends. Up to 23.6, a batch can span chunks."""
     for file in files:
-        if file.end == active.start and not file.fault and not file.is_scavenged:
-            with suppress_faults(), open_chunk(read_chunk(db / file.name), file.end) as reader:
-                last = next(reader.walk_back(reader.used), None)
-                if last and _find_end_of_complete_batches(last) < last.end:
-                    return _find_end_of_complete_batches(last)
+        if file.end == active.start:
+            return _find_cut_at_end(db, file)
     return active.start
+
+
+def _find_cut_at_end(db: Path, file: Chunk) -> int:
+    """Return the end of a complete chunk, or the start of a batch that is known to go on in the next chunk."""
+    if not file.fault and not file.is_scavenged:
+        with suppress_faults(), open_chunk(read_chunk(db / file.name), file.end) as reader:
+            last = next(reader.walk_back(reader.used), None)
+            if last and _find_end_of_complete_batches(last) < last.end:
+                return _find_end_of_complete_batches(last)
+    return file.end
 
 
 def _find_end_of_complete_batches(last: records.Record) -> int:

@@ -376,6 +376,16 @@ def test_dropping_the_active_chunk_leaves_no_part_of_a_batch(node: Node, batch: 
     assert node.count_events() == left
 
 
+@pytest.mark.parametrize("is_emptied", [False, True])
+def test_a_lost_active_chunk_leaves_no_part_of_a_batch(node: Node, is_emptied: bool) -> None:
+    join_batch(node, range(5, 8))
+    (node.db / ACTIVE).unlink()
+    if is_emptied:
+        (node.db / ACTIVE).touch()
+    node.run("apply", node.stage(plan_from_peer(node)))
+    assert node.count_events() == 5
+
+
 def test_a_torn_log_loses_no_more_than_the_plan_has_said(node: Node) -> None:
     join_batch(node, range(4, 6), is_complete=False)
     join_batch(node, range(6, 9))
