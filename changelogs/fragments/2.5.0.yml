@@ -4,6 +4,7 @@ breaking_changes:
   - Some runs that would lose events or fill a disk are now refused, and ``site`` removes the timers of schedules that
     the inventory no longer sets. The porting guide lists these changes.
 bugfixes:
+  - repair - up to 23.6, the first part of a batch was kept if its rest was in a missing active chunk.
   - es_backup - an old backup that another program reads, such as rsync, now stays until a later run. Before, it lost
     its name, and this and all further backups failed while the program had a file of it open.
   - backup, move_data - a chunk file with the header of an earlier chunk no longer makes the run read the same chunks
