@@ -438,3 +438,11 @@ def test_the_command_that_accepts_a_loss_accepts_no_needless_outage(runs: bool, 
     with pytest.raises(ServiceError) as refusal:
         plan(node("a", end=320, runs=runs), [], needs_outage=needs_outage)
     assert ("stop_cluster" in str(refusal.value)) == (runs and needs_outage)
+
+
+@pytest.mark.parametrize(("cut", "expected"), [(100, "quorum 100"), (150, NO_COPY), (200, "quorum 200")])
+def test_no_cut_lies_inside_a_scavenged_replacement(cut: int, expected: str) -> None:
+    own, scavenged_peer = node("a", chunk(1, bad=BAD), end=cut), node("b", scavenged(1, 50))
+    assert summarize(own, [scavenged_peer], **B_LEADS) == expected
+    assert summarize(own, [node("b")], **B_LEADS) == f"quorum {cut}"
+    assert summarize(node("a", end=cut), [scavenged_peer], **B_LEADS) == f"quorum {cut}"
