@@ -184,14 +184,15 @@ def list_needless_copies(inventory: Inventory, *, with_unnamed: bool = True) -> 
 
     These are the copies that no backup needs, and the damaged, incomplete or condemned ones of a content that has an
     intact copy besides. A second intact copy stays, because the first may have damage that nobody has found yet.
+    Without ``with_unnamed``, a copy that no backup needs goes only if an interrupted expiry has condemned it.
     """
     if inventory.unreadable or inventory.vanished or not inventory.backups:
         return set()
     lasting = inventory.find_lasting_contents()
     needless: set[str] = set()
     for sha256, copies in inventory.copies.items():
-        if sha256 not in inventory.sizes and with_unnamed:
-            needless.update(copy.path for copy in copies)
+        if sha256 not in inventory.sizes:
+            needless.update(copy.path for copy in copies if with_unnamed or copy.path in inventory.condemned)
         elif sha256 in lasting:
             intact = inventory.list_intact_copies(sha256)
             needless.update(copy.path for copy in copies if copy not in intact or copy.path in inventory.condemned)
