@@ -16,7 +16,7 @@ ROOT = Path(__file__).parents[3]
 KINDS = ("modules", "filter", "lookup", "inventory")
 PLUGINS = sorted(path for kind in KINDS for path in ROOT.glob(f"plugins/{kind}/*.py"))
 # The releases that tests/unit/promises describes, the oldest first, and the version of all that they do not have.
-RELEASES, NEXT_RELEASE = ("1.0.0", "2.0.0", "2.1.0", "2.2.0", "2.3.0", "2.4.0"), "2.5.0"
+RELEASES, NEXT_RELEASE = ("1.0.0", "2.0.0", "2.1.0", "2.2.0", "2.3.0", "2.4.0", "2.5.0"), "2.6.0"
 FOR_USERS = {
     "es_backup",
     "es_canary",
