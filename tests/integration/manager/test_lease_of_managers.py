@@ -9,6 +9,7 @@ import subprocess
 import threading
 import time
 import types
+from concurrent.futures import wait
 
 import pytest
 
@@ -81,8 +82,9 @@ def owner_at(ip: str) -> str:
 def test_only_one_of_two_has_it_and_the_other_is_told_who(managers):
     managers.run(*IPS)
     alice, bob = (LeaseClient(ALL, name, cluster="c1") for name in ("alice@a:1:node1", "bob@b:2:node2"))
-    assert alice.take(60)
-    assert alice.take(90)
+    for seconds in (60, 90):
+        assert alice.take(seconds)
+        wait(alice._asked)  # take returns as soon as a majority has answered
     with pytest.raises(
         LeaseHeld, match=r"alice@a:1:node1 has held it for 0 s; it expires in 90 s.*break_lease: 'alice@a"
     ):
