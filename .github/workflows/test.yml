@@ -58,7 +58,7 @@ jobs:
           fetch-depth: 0
       - run: sudo tests/doubles/hosts/install
       - run: sudo apt-get install -qq -y rclone # else the tests of the backup repository are skipped
-      - run: sudo env LAB_HOSTS_REQUIRED=1 SHARD=${{ matrix.shard }}/12 make test-slow
+      - run: sudo env LAB_HOSTS_REQUIRED=1 SOAK_TESTS=full SHARD=${{ matrix.shard }}/12 make test-slow
   recovery:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04

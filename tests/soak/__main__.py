@@ -24,6 +24,7 @@ BOX = ROOT / "tests/doubles/hosts/box"
 SWITCHES = {
     "keep-going": "go on after a finding if possible, and do not shrink",
     "each-task": "repeat each step for each of its tasks that changes something, and let that task fail",
+    "one-machine": "with --each-task, let each task fail on one machine, not on the leader, the first and the last",
     "no-site-check": "save the time of site --check after each step",
 }
 
@@ -106,7 +107,7 @@ def main() -> int:
         print("" if result.undecided else f"All invariants held in {len(result.steps)} steps.")
         return 2 if result.undecided else 0
     shortest, rule = result.steps, result.findings[0].rule
-    switches = [switch for switch in options.switches if switch != "each-task"]
+    switches = [switch for switch in options.switches if switch not in ("each-task", "one-machine")]
 
     def breaks_rule(fewer: list[steps.Step]) -> bool:
         return rule in [finding.rule for finding in run(options, fewer, switches).findings]

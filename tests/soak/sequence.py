@@ -15,6 +15,7 @@ from tests.doubles.hosts.machines import LabError
 from tests.soak import checks, corrupting, directories, faults, losses, nights, restores, services, sites
 from tests.soak.cluster import Cluster
 from tests.soak.invariants import Broken, Undecided
+from tests.soak.runs import Task
 from tests.soak.steps import MACHINES, Step, parse
 
 PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
@@ -60,16 +61,19 @@ def perform(cluster: Cluster, steps: list[Step], done: list[Step], switches: t.C
         cluster.disturbed = None
         PERFORMERS[step.name](cluster, step)
         if "each-task" in switches and not step.troubles and cluster.disturbed:
-            changing = [task.name for task in cluster.disturbed.list_tasks() if task.changed]
-            steps[:0] = list_failures(step, changing)
+            steps[:0] = list_failures(step, cluster.disturbed.list_tasks(), one_machine="one-machine" in switches)
         checks.check_all(cluster, site_check="no-site-check" not in switches)
 
 
-def list_failures(step: Step, tasks: t.Iterable[str]) -> list[Step]:
+def list_failures(step: Step, tasks: t.Sequence[Task], *, one_machine: bool) -> list[Step]:
+    """Return the steps in which a task that has changed something fails."""
     failures = []
-    for task in dict.fromkeys(tasks):
-        for machine in ("leader", MACHINES[0], MACHINES[-1]):
-            failures.append(step._replace(on=machine, at=task, troubles=("fail",)))  # noqa: PERF401
+    for number, name in enumerate(dict.fromkeys(task.name for task in tasks if task.changed)):
+        machines = ["leader", MACHINES[0], MACHINES[-1]]
+        if one_machine:
+            runs_everywhere = {task.machine for task in tasks if task.name == name}.issuperset(MACHINES)
+            machines = [machines[number % len(machines)] if runs_everywhere else ""]  # the first that runs the task
+        failures += [step._replace(on=machine, at=name, troubles=("fail",)) for machine in machines]
     return failures
 
 

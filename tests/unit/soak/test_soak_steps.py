@@ -6,6 +6,7 @@ from __future__ import annotations
 import pytest
 
 from tests.soak import losses, nights, sequence, steps
+from tests.soak.runs import Task
 from tests.soak.shrinking import shrink
 from tests.soak.steps import Step
 
@@ -76,3 +77,17 @@ def test_shrinking_drops_troubles_that_are_not_needed() -> None:
     sequence = steps.parse("move_data at=4 troubles=kill; patch at=9 troubles=kill,site")
     shortest = shrink(sequence, lambda candidate: len(candidate) == 2 and "site" in candidate[-1].troubles)
     assert steps.show(shortest) == "move_data; patch at=9 troubles=site"
+
+
+@pytest.mark.parametrize(
+    ("one_machine", "expected"),
+    [
+        (True, [("Stop", "leader"), ("Start", "node1"), ("Copy", "")]),
+        (False, [(name, machine) for name in ("Stop", "Start", "Copy") for machine in ("leader", "node1", "node3")]),
+    ],
+)
+def test_each_task_that_changes_something_is_made_to_fail(one_machine: bool, expected: list[tuple[str, str]]) -> None:
+    tasks = [Task(name, host, False, name != "Read") for name in ("Read", "Stop", "Start") for host in steps.MACHINES]
+    tasks.append(Task("Copy", "node2", False, True))
+    failures = sequence.list_failures(Step("restore"), tasks, one_machine=one_machine)
+    assert [(step.at, step.on) for step in failures] == expected
