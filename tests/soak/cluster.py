@@ -75,7 +75,7 @@ class Cluster:
         self.numbers = itertools.count(1)
         self.findings: list[Finding] = []
         self.runs: list[Run] = []  # since the last check
-        self.disturbed: Run | None = None  # the run that the troubles of the last step were meant for
+        self.disturbed: list[Run] = []  # the runs that the troubles of the last step were meant for
         self.former_directories: list[str] = []
         self.bystanders: dict[str, bytes] = {}  # by machine:path
         self.backups: list[Backup] = []  # at the last check

@@ -74,7 +74,7 @@ def find_error(run: Run) -> str:
 def _disturb(cluster: Cluster, work: Work, step: Step) -> int:
     machine = cluster.find_host(step.on).name if step.on and step.at and not step.at.isdigit() else ""
     run = cluster.begin(work.playbook, *work.arguments, gate=Gate(step.at, machine, "fail" in step.troubles))
-    cluster.disturbed = run
+    cluster.disturbed.append(run)
     task = run.await_gate()
     if task is None:
         return cluster.finish(run)

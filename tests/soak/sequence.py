@@ -58,10 +58,11 @@ def perform(cluster: Cluster, steps: list[Step], done: list[Step], switches: t.C
         step = steps.pop(0)
         done.append(step)
         cluster.say(f"step {len(done)}: {step}")
-        cluster.disturbed = None
+        cluster.disturbed.clear()
         PERFORMERS[step.name](cluster, step)
-        if "each-task" in switches and not step.troubles and cluster.disturbed:
-            steps[:0] = list_failures(step, cluster.disturbed.list_tasks(), one_machine="one-machine" in switches)
+        if "each-task" in switches and not step.troubles:
+            tasks = [task for run in cluster.disturbed for task in run.list_tasks()]
+            steps[:0] = list_failures(step, tasks, one_machine="one-machine" in switches)
         checks.check_all(cluster, site_check="no-site-check" not in switches)
 
 

@@ -64,7 +64,7 @@ def stop_and_start(cluster: Cluster, step: Step) -> None:
 
 def follow_up(cluster: Cluster, step: Step) -> Step | None:
     """Return the step for its next playbook, unless its troubles have happened."""
-    return None if cluster.disturbed and cluster.disturbed.await_gate() else step
+    return None if any(run.await_gate() for run in cluster.disturbed) else step
 
 
 def patch(cluster: Cluster, step: Step) -> None:
@@ -88,10 +88,10 @@ def _runs_version(cluster: Cluster, version: str) -> t.Callable[[str], bool]:
     return lambda machine: f"/{version}/" in cluster.hosts[machine].find_node()
 
 
-def move_leader(cluster: Cluster, _step: Step) -> None:
+def move_leader(cluster: Cluster, step: Step) -> None:
     former = cluster.find_host("leader").name
     work = Work("move_leader", (), lambda machine: cluster.find_host("leader").name != machine, (former,))
-    carry_out(cluster, work)
+    carry_out(cluster, work, step)
 
 
 def scavenge(cluster: Cluster, step: Step) -> None:

@@ -53,7 +53,7 @@ KINDS = {
     "upgrade": Kind(2, 13, ("", "full-stop")),
     "abandon": Kind(1, 0, ("", "stopped")),
     "scavenge": Kind(1, 12),
-    "move_leader": Kind(1),
+    "move_leader": Kind(1, 3),
     "credentials": Kind(1, 6),
     "look": Kind(1),
     "night": Kind(7, 0, ("", "clock", "cut", "store-down", "unmounted", "one-timer", "damage", "scavenge")),

@@ -21,7 +21,7 @@ import pytest
 ROOT = Path(__file__).resolve().parents[3]
 STEPS = (
     "site; rolling_restart; stop; stop how=all; stop how=recover; patch; move_data; backup; restore; restore how=one; "
-    "clone; remove; replace; scale; upgrade; scavenge; move_leader; credentials"
+    "clone; remove; replace; scale; upgrade; scavenge; move_leader"
 )
 SETUPS = ("tls", "managers")
 IS_FULL = os.environ.get("SOAK_TESTS") == "full"
@@ -30,7 +30,7 @@ CASES = itertools.product(STEPS.split("; "), SETUPS) if IS_FULL else zip(STEPS.s
 pytestmark = pytest.mark.slow
 
 
-@pytest.mark.parametrize(("step", "setup"), list(CASES))
+@pytest.mark.parametrize(("step", "setup"), [*CASES, ("credentials", "tls")])  # managers have no certificates
 def test_a_failed_task_is_reported_and_the_next_run_finishes(step: str, setup: str) -> None:
     command = [sys.executable, "-m", "tests.soak", "--each-task", "--keep-going", "--setup", setup, "--steps", step]
     command += [] if IS_FULL else ["--one-machine"]
