@@ -3,10 +3,15 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import Unknown, build_settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import source_node, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.source_node import (
     choose,
     require_restorable,
@@ -66,3 +71,37 @@ def test_a_cluster_is_restored_only_where_none_of_its_servers_runs() -> None:
         require_restorable(cluster(node(1, alone), *silent[1:]), "host3", 1000)
     with pytest.raises(ServiceError, match="m2 on host2"):
         require_restorable(cluster(*silent, manager(2, {"10.0.0.2/manager": "Manager"})), "host3", 1000)
+
+
+def test_a_corrupt_node_is_copied_only_after_all_others_have_failed() -> None:
+    healthy = judge(*(node(number, HEALTHY) for number in (1, 2, 3)))
+    assert source_node.choose_next(healthy, HOSTS, {"n2": False, "n3": False}) == ("n1", True)
+    assert source_node.choose_next(healthy, HOSTS, {"n2": False, "n3": True}) == ("n1", False)
+    assert source_node.choose_next(healthy, HOSTS, {"n2": False, "n3": True, "n1": True}) == ("n3", True)
+
+
+def test_a_host_without_a_node_in_sync_is_no_lost_quorum() -> None:
+    with pytest.raises(GossipError) as refusal:
+        choose(judge(*(node(number, HEALTHY) for number in (1, 2, 3))), ["host4"])
+    assert not refusal.value.codes
+
+
+def test_only_the_named_backup_is_restored(tmp_path: Path) -> None:
+    backups, made = store.Store(str(tmp_path), "orders"), Backup("orders", "es1", "26.1.0", "1")
+    with pytest.raises(ServiceError, match="This host has: none"):
+        source_node.require_backup(backups, "1-es1")
+    for name, text in (("1-es1", made.to_text()), ("2-es1", "damaged")):
+        (backups.path / name).mkdir(parents=True)
+        (backups.path / name / "backup.json").write_text(text)
+    assert source_node.require_backup(backups, "1-es1").name == "1-es1"
+    for name, text in (("", "no backup was named"), ("2-es1", "is not listed"), ("3-es1", "This host has: 1-es1")):
+        with pytest.raises(ServiceError, match=text):
+            source_node.require_backup(backups, name)
+
+
+def test_a_cluster_is_restored_only_if_it_is_known_to_have_no_archive() -> None:
+    source_node.require_no_archive(build_settings("26.1.0", {}, {}), "es1")
+    with pytest.raises(ServiceError, match="has an archive"):
+        source_node.require_no_archive(build_settings("26.1.0", {"Archive": {"Enabled": True}}, {}), "es1")
+    with pytest.raises(ServiceError, match="may have an archive"):
+        source_node.require_no_archive(build_settings("26.1.0", Unknown("its file"), {}), "es1")

@@ -1,0 +1,183 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A trial start cannot harm the backup or the live data, and marks a backup as failed only for its own faults."""
+
+from __future__ import annotations
+
+import io
+import itertools
+import os
+import signal
+import ssl
+import typing as t
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+import yaml
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import wait
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Result
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store, trial_start
+from tests.doubles.database import TABLE, Database, back_up
+
+COMPLETE = "db/chunk-000000.000000"
+
+
+class Trial:
+    """A backup, and the imitated process of a node. ``exits``: the exit codes of its first starts."""
+
+    pid = 2**30  # more than Linux gives to any process
+
+    def __init__(self, path: Path) -> None:
+        database = Database(path / "db")
+        database.write(1500)
+        database.add_table()
+        self.backup = back_up(database.path, path / "backups", "1")
+        self.backups, self.scratch = store.Store.around(self.backup.path), self.backup.path.parent / trial_start.SCRATCH
+        self.exits: list[int] = []
+        self.signals: list[int] = []
+        self.output, self.ends_with, self.child_ends_with = b"", signal.SIGTERM, signal.SIGTERM
+        self.answers = {"/info": Result(b'{"state": "leader"}')}
+        self.work: t.Callable[[], object] = int
+
+    def start(self, arguments: list[str], **how: t.Any) -> Trial:
+        self.how, self.config, self.stdin = how, Path(arguments[-1]), io.BytesIO()
+        self.returncode = self.exits.pop(0) if self.exits else None
+        self.signals.clear()
+        how["stdout"].write(self.output)
+        self.work()
+        return self
+
+    def poll(self) -> int | None:
+        return 0 if self.ends_with in self.signals else self.returncode
+
+    def verify(self) -> str:
+        return trial_start.verify_backup(self.backup, trial_start.Software("bin/node", "26.1.0"), 1)
+
+    def refuse(self, text: str) -> bool:
+        """Expect an error, and tell whether the backup was marked as failed."""
+        with pytest.raises(ServiceError, match=text):
+            self.verify()
+        status = self.backups.read_status(self.backup.name)
+        assert (status.verified, self.scratch.exists()) == (None, False)
+        self.backups.forget(self.backup.name)
+        return bool(status.failed)
+
+
+@pytest.fixture
+def trial(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Trial:
+    monkeypatch.setattr(os, "fsync", int)
+    monkeypatch.setattr(procfs, "all_pids", list)
+    made = Trial(tmp_path)
+    clock = SimpleNamespace(monotonic=itertools.count(0, 100).__next__, process_time=float, sleep=float)
+    monkeypatch.setattr(wait, "time", clock)
+    monkeypatch.setattr(trial_start.programs, "Program", made.start)
+    monkeypatch.setattr(trial_start.resource, "setrlimit", lambda *_given: None)
+    monkeypatch.setattr(trial_start, "_send_request", lambda request, *_tls: made.answers[request.path])
+    monkeypatch.setattr(os, "killpg", lambda _group, number: made.signals.append(number))
+    monkeypatch.setattr(procfs, "list_process_group", lambda pid: [] if made.child_ends_with in made.signals else [pid])
+    return made
+
+
+def test_a_second_start_can_verify_a_backup_and_clears_its_failure(trial: Trial) -> None:
+    trial.backups.note_failure(trial.backup.name)
+    trial.exits = [1]
+    assert trial.verify() == ""
+    status = trial.backups.read_status(trial.backup.name)
+    assert (bool(status.verified), status.failed, trial.scratch.exists()) == (True, None, False)
+    assert (trial.signals, trial.stdin.closed, trial.how["start_new_session"]) == ([signal.SIGTERM], True, True)
+
+
+def test_retention_cannot_delete_a_backup_during_its_trial(trial: Trial) -> None:
+    trial.work = lambda: trial.backups.remove(trial.backup)
+    assert trial.verify() == ""
+
+
+@pytest.mark.parametrize("who", ["ends_with", "child_ends_with"])
+def test_a_process_that_does_not_stop_is_killed(trial: Trial, who: str) -> None:
+    setattr(trial, who, signal.SIGKILL)
+    trial.verify()
+    assert trial.signals == [signal.SIGTERM, signal.SIGKILL]
+
+
+def test_only_a_node_that_rejects_the_data_fails_the_backup(trial: Trial) -> None:
+    trial.answers["/info"] = Result(b'{"state": "unknown"}')
+    assert not trial.refuse("has not become leader")
+    trial.exits = [127, -9, 1, 1, 1]
+    assert not trial.refuse("cannot be run")
+    assert not trial.refuse("it was killed")
+    assert trial.refuse("exited with code 1")
+    trial.output = b"No space left on device" + bytes(2000)
+    assert not trial.refuse("lacks the resources")
+
+
+def test_a_node_that_drops_a_part_of_the_log_or_changes_the_backup_fails_it(trial: Trial) -> None:
+    trial.work = lambda: (trial.scratch / "db/writer.chk").write_bytes((1499).to_bytes(8, "little"))
+    assert trial.refuse("goes up to 1499")
+    trial.work = lambda: os.utime(trial.scratch / COMPLETE, (0, 0))
+    assert trial.refuse("has changed files")
+
+
+def test_no_node_is_started_with_damaged_files(trial: Trial) -> None:
+    (trial.backup.path / "db/chunk-000009.000000").touch()
+    assert trial.refuse("would stop the start")
+    (trial.backup.path / "db/truncate.chk").write_bytes(bytes(8))
+    assert trial.refuse("is corrupt")
+
+
+def test_the_last_acknowledged_event_must_be_there_if_the_node_tells(trial: Trial) -> None:
+    trial.backup.event = "/streams/s/0 its-id"
+    trial.answers["/streams/s/0"] = Result(b"another", status=200)
+    assert trial.refuse("does not have the event")
+    trial.answers["/streams/s/0"] = Result(status=401)
+    assert "could not be read" in trial.verify()
+    trial.answers["/streams/s/0"] = Result(b"its-id", status=200)
+    assert trial.verify() == ""
+
+
+@pytest.mark.parametrize("is_owner", [True, False])
+def test_only_files_that_the_node_can_read_and_never_writes_are_linked(
+    trial: Trial, monkeypatch: pytest.MonkeyPatch, is_owner: bool
+) -> None:
+    owner, given = (os.geteuid() + (not is_owner), 7), {}
+    monkeypatch.setattr(os, "geteuid", lambda: 0)
+    monkeypatch.setattr(os, "chown", lambda path, *ids: given.update({path: ids}))
+    trial_start.fill(trial.scratch, trial.backup, owner)
+    linked = {trial.scratch / name for name in trial.backup.files if (trial.scratch / name).stat().st_nlink > 1}
+    assert linked == ({trial.scratch / COMPLETE, trial.scratch / "index" / TABLE} if is_owner else set())
+    assert given == dict.fromkeys({trial.scratch, *trial.scratch.rglob("*")} - linked, owner)
+
+
+@pytest.mark.parametrize(("has_tls", "user"), [(False, 0), (True, 1234)])
+def test_the_node_gets_neither_the_live_data_nor_its_peers_nor_root(
+    trial: Trial, monkeypatch: pytest.MonkeyPatch, has_tls: bool, user: int
+) -> None:
+    trial_start.fill(trial.scratch, trial.backup, (os.geteuid(), os.getegid()))
+    (trial.scratch / "node.yaml").touch(0o600)
+    limits, owner = [], trial.scratch.stat()
+    monkeypatch.setattr(os, "geteuid", lambda: user)
+    monkeypatch.setattr(trial_start.resource, "getrlimit", lambda _kind: (1024, 2**21 if user else 4096))
+    monkeypatch.setattr(trial_start.resource, "setrlimit", lambda _kind, limit: limits.append(limit))
+    live = {"Db": "/live", "Index": "/live", "GossipSeed": "peer", "CertificateFile": "crt", "Transform": "aes"}
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT) if has_tls else None
+    with trial_start.run_as_leader(trial.scratch, trial.backup, trial_start.Software("node", "26.1.0", live), 1, tls):
+        options = yaml.safe_load(trial.config.read_text())
+    assert (options["Db"], options["Index"]) == (f"{trial.scratch}/db", f"{trial.scratch}/index")
+    assert (options["Transform"], options["ChunkSize"], "GossipSeed" in options) == ("aes", 1000, False)
+    assert ("CertificateFile" in options, "Insecure" in options) == (has_tls, not has_tls)
+    account = [trial.how[name] for name in ("user", "group", "extra_groups")]
+    assert account == ([None] * 3 if user else [owner.st_uid, owner.st_gid, []])
+    assert (trial.config.stat().st_mode & 0o777, limits[0][0]) == (0o644, 2**20)
+
+
+def test_an_old_node_gets_only_its_own_variables_and_lets_the_event_be_read() -> None:
+    software = trial_start.Software("node", "5.0.11", environment={"OTHER_TRANSFORM": "x", "EVENTSTORE_DB": "/live"})
+    assert trial_start._build_environment(software) == {"EVENTSTORE_DISABLE_FIRST_LEVEL_HTTP_AUTHORIZATION": "true"}
+
+
+def test_an_old_node_gets_no_option_that_it_would_refuse(trial: Trial) -> None:
+    trial_start.fill(trial.scratch, trial.backup, (os.geteuid(), os.getegid()))
+    with trial_start.run_as_leader(trial.scratch, trial.backup, trial_start.Software("node", "5.0.11"), 1):
+        assert "ChunkSize" not in trial.config.read_text()
