@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import os
 import random
@@ -10,14 +11,16 @@ import shutil
 import typing as t
 import uuid
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.importing import foreign_copy, imported_backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import blueprint
+from tests.doubles import database, logs
 from tests.doubles.imports import import_copy, read_tree, unpack
 from tests.doubles.live_copies import LiveNode
 from tests.simulation import reader
@@ -298,3 +301,97 @@ def test_the_files_get_the_owner_of_the_node(live: LiveNode, tmp_path: Path, bac
     made = Path(import_copy(live.db, backups, data=str(tmp_path / "data"))["directory"])
     found = {(status.st_uid, status.st_gid, status.st_mode & 0o7777) for status in map(os.stat, made.glob("db/*"))}
     assert found == {(1234, 1235, 0o640)}
+
+
+@pytest.fixture
+def small(tmp_path: Path) -> logs.Writer:
+    """A copy with one event, and without proposal.chk."""
+    writer = logs.Writer(tmp_path / "small", chunk_size=4096)
+    writer.elect()
+    writer.write(b"orders")
+    writer.close()
+    return writer
+
+
+def test_a_later_copy_is_imported_beside_the_earlier_one(small: logs.Writer, backups: Path) -> None:
+    first = import_copy(small.directory, backups)
+    assert (first["size"], bool(first["last_event"])) == (128 + small.position, True)
+    small.write(b"orders", 1)
+    set_checkpoint(small.close(), "proposal", 7)
+    second = import_copy(small.directory, backups)
+    assert sorted(os.listdir(backups / "orders")) == [first["backup"], second["backup"]]
+    assert reader.read_checkpoint(f"{second['directory']}/db", "proposal") == 7
+
+
+def test_the_size_of_an_import_counts_a_complete_last_chunk_whole(live: LiveNode, backups: Path) -> None:
+    (live.db / live.node.data.chunks[-1].name).unlink()
+    size = sum(path.stat().st_size for path in live.db.glob("chunk-*"))
+    assert import_copy(live.db, backups, check=True)["size"] == size
+
+
+def test_a_finished_import_needs_no_space_in_a_dry_run(
+    small: logs.Writer, backups: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    import_copy(small.directory, backups)
+    monkeypatch.setattr(node_copy, "RESERVE_BYTES", 2**70)
+    assert not import_copy(small.directory, backups, check=True)["changed"]
+
+
+def test_nothing_is_imported_below_a_missing_disk(
+    small: logs.Writer, backups: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(mounts, "FSTAB", backups.with_name("fstab"))
+    mounts.FSTAB.write_text(f"disk {backups} ext4\n")
+    assert "none is mounted" in refuse(small.directory, backups)
+
+
+def test_an_error_is_blamed_on_its_cause(small: logs.Writer, backups: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def change_and_fail(db: Path) -> None:
+        (db / "chaser.chk").unlink()
+        raise foreign_copy.report_corruption(db)
+
+    for text, fault in {
+        "cannot be read: denied": OSError(errno.EACCES, "denied", str(small.directory)),
+        "Check the disk of eventstore_backup_dir": OSError(errno.EACCES, "denied", str(backups)),
+        "has changed during the import": change_and_fail,
+    }.items():
+        monkeypatch.setattr(foreign_copy, "find_intact_log", Mock(side_effect=fault))
+        with pytest.raises(EventStoreError, match=text):
+            import_copy(small.directory, backups)
+
+
+def test_an_import_that_loses_a_file_is_not_published(
+    small: logs.Writer, backups: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(imported_backup.atomic, "sync_file", lambda path: path.name == "epoch.chk" and path.unlink())
+    with pytest.raises(EventStoreError, match="incomplete"):
+        import_copy(small.directory, backups)
+    assert not os.listdir(backups / "orders")
+
+
+def test_the_chunk_with_the_cut_is_writable_when_it_is_resized_and_then_synced(
+    small: logs.Writer, backups: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (small.directory / "chunk-000000.000000").chmod(0o444)
+    truncate, steps = os.truncate, list[object]()
+    monkeypatch.setattr(
+        os, "truncate", lambda path, size: (steps.append(path.stat().st_mode & 0o777), truncate(path, size))
+    )
+    monkeypatch.setattr(imported_backup.atomic, "sync_file", lambda path: steps.append(path.name))
+    import_copy(small.directory, backups)
+    assert steps[:2] == [0o640, "chunk-000000.000000"]
+
+
+def test_a_last_event_that_looks_like_a_footer_is_no_corruption(small: logs.Writer, backups: Path) -> None:
+    small.write(b"orders", 1, database.complete(bytes(200))[-128:-8])
+    os.truncate(small.close() / "chunk-000000.000000", 128 + small.position)
+    assert import_copy(small.directory, backups)["position"] == small.position
+
+
+@pytest.mark.parametrize("user", [0, 1234])
+def test_only_root_gives_the_files_away(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, user: int) -> None:
+    (tmp_path / "writer.chk").touch()
+    monkeypatch.setattr(os, "geteuid", lambda: user)
+    monkeypatch.setattr(os, "chown", chown := Mock())
+    imported_backup._give_to_node(tmp_path / "writer.chk", "")
+    assert chown.called == (user == 0)

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import typing as t
+from types import SimpleNamespace
 
 import pytest
 
@@ -42,7 +43,7 @@ def test_an_import_is_uploaded_once_and_is_kept_if_that_fails(tmp_path: Path, mo
     unpack(COPY, tmp_path / "snapshot")
     backups, stored = Store(str(tmp_path / "backups"), "orders"), tmp_path / "repository.json"
     request = imported_backup.Request(tmp_path / "snapshot", backups, "orders", "26.1.0", repository=str(stored))
-    with pytest.raises(ServiceError, match="no usable settings"):
+    with pytest.raises(ServiceError, match=r"^(?!.*not uploaded).*no usable settings"):
         imported_backup.run(request, check=True)
     with pytest.raises(ServiceError, match=r"the backup is in .*-import-.*, but was not uploaded"):
         imported_backup.run(request, check=False)
@@ -91,3 +92,12 @@ def test_expiry_neither_deletes_nor_counts_imports() -> None:
         publish(files, day, 9000 + day)
     assert expiry.expire(connect(files), 1) == expiry.Outcome(names[:1], copies=1)
     assert list_broken_backups(files) == []
+
+
+def test_an_import_that_only_the_repository_has_is_a_change(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    unpack(COPY, tmp_path / "snapshot")
+    name = import_copy(tmp_path / "snapshot", tmp_path, check=True)["backup"]
+    monkeypatch.setattr(node_upload, "open_stored", lambda *_given: SimpleNamespace(list_names=lambda: [name]))
+    request = imported_backup.Request(tmp_path / "snapshot", Store(str(tmp_path), "orders"), "orders", "26.1.0")
+    result = imported_backup.run(request._replace(repository="settings"), check=True)
+    assert (result["changed"], result["uploaded"]) == (True, False)
