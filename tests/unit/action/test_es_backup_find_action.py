@@ -5,12 +5,13 @@ from __future__ import annotations
 
 import typing as t
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import MagicMock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_backup_find
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 OLD, NEW = "20260101T000000Z-es1-database", "20260103T000000Z-es1-database"
@@ -68,3 +69,105 @@ def test_a_restore_that_is_certainly_unfinished_is_resumed(find: Find, note: str
 @pytest.mark.parametrize("latest", [OLD, "20260101T120000Z-es1-database", ""])
 def test_latest_resumes_the_restore_if_no_backup_was_made_since(find: Find, latest: str) -> None:
     assert find(OF_2_4, "latest", latest=latest) == OLD
+
+
+LOG = f"20260104T000000Z-log-200-0123abcd-after-{NEW}"
+STORED = {"backups": [{"name": OLD}, {"name": NEW}], "latest": LOG, "error": None, "doubt": None}
+Ask = t.Callable[..., dict[str, t.Any]]
+
+
+@pytest.fixture
+def shown(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    lines: list[str] = []
+    monkeypatch.setattr(es_backup_find, "show", lines.append)
+    return lines
+
+
+@pytest.fixture
+def ask(tmp_path: Path) -> Ask:
+    """Run the action for a cluster whose host has the backup OLD. ``node``: what es_preflight has seen."""
+
+    def run(backup: str, *, node: t.Any = (), check: bool = False, variables: t.Any = (), **given: object) -> t.Any:
+        task, templar = SimpleNamespace(check_mode=check), SimpleNamespace(template=lambda value: value)
+        action = es_backup_find.ActionModule(task, None, None, None, templar)
+        look = {"nodes": [{"name": "database", "database": "", **dict(node)}]}
+        plan = {"hosts": {"es1": {}}, "cluster_name": "orders"}
+        action.variables = {"preflight_plan": plan, "hostvars": {"es1": {"preflight_look": look}}, **dict(variables)}
+        params = {name: option.get("default") for name, option in action.spec.items()}
+        params["machines"] = {"es1": {"backups": [{"name": OLD, "history": "original"}]}}
+        return action.work({**params, "source": "orders", "backup": backup, "fetch": str(tmp_path), **given})
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("backup", "given", "expected"),
+    [
+        ("latest", {"check": True}, "machines shown"),
+        (OLD, {"stored": STORED}, "machines is_stored shown"),
+        ("", {}, "problems"),
+        ("", {"until": "100"}, ""),
+        (NEW, {"until": "100", "check": True}, "is_away problems"),
+        (NEW, {"can_receive": True}, "is_away shown"),
+        (NEW, {"can_receive": True, "check": True}, "is_away warnings shown"),
+        (NEW, {"can_receive": True, "check": True, "away": {"away": [NEW]}}, "is_away shown"),
+        ("latest", {"stored": STORED, "check": True}, "is_away is_stored"),
+        (f"{LOG}2", {"stored": STORED}, "is_away problems"),
+        ("latest", {"stored": {**STORED, "latest": NEW}, "node": {"restore": f"{LOG}@1"}}, "is_away is_stored"),
+    ],
+)
+def test_the_result_says_where_the_backup_comes_from(
+    ask: Ask, shown: list[str], backup: str, given: dict[str, t.Any], expected: str
+) -> None:
+    result = {**ask(backup, **given), "shown": shown}
+    assert {key for key, value in result.items() if value} - {"name"} == set(expected.split())
+
+
+@pytest.mark.parametrize(
+    ("given", "text"),
+    [
+        ({"machines": {"es1": {}}}, "es1 did not answer"),
+        ({"machines": {}}, "no backup of orders (?!.*eventstore_clone_of)"),
+        ({"machines": {}, "source": "other"}, "eventstore_clone_of"),
+        ({"stored": {**STORED, "error": Problem("backup-missing", "denied", "").facts()}}, "cannot be read: denied"),
+        (
+            {"machines": {"es1": {"backups": [{"name": OLD, "position": 9}, {"name": NEW, "history": "original"}]}}},
+            "new, empty cluster",
+        ),
+    ],
+)
+def test_latest_is_refused_if_it_is_not_known(ask: Ask, given: dict[str, t.Any], text: str) -> None:
+    with pytest.raises(ServiceError, match=text):
+        ask("latest", **given)
+
+
+def test_the_history_of_the_nodes_counts_only_for_their_own_backups(ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(es_backup_find, "time", SimpleNamespace(time=lambda: 1_767_225_600))  # when OLD was made
+    promoted, restored = ({"history": f"{name}@20251231T120000Z"} for name in ("promotion-9", "b"))
+    for node, text in ((promoted, "The old site"), (restored, "that restore has finished")):
+        with pytest.raises(ServiceError, match=text):
+            ask("latest", node=node)
+        assert ask("latest", node=node, source="other")["name"] == OLD
+    assert ask("latest", node=restored, until="100")["name"] == OLD
+
+
+def test_a_restore_to_a_point_is_resumed_despite_a_newer_backup(ask: Ask) -> None:
+    node = {"restore": f"{OLD}~100@20260102T000000Z", "restore_may_have_ended": True}
+    assert ask("latest", node=node, until="100", stored=STORED)["name"] == OLD
+
+
+def test_an_import_is_compared_with_the_newest_backup_of_the_repository(ask: Ask) -> None:
+    machines = {"es1": {"backups": [{"name": "20260105T000000Z-import-300-0123abcd", "position": 300}]}}
+    stored = {**STORED, "backups": [{"name": OLD}, {"name": NEW, "position": 400}], "latest": NEW}
+    assert ask("latest", machines=machines, stored=stored)["name"] == NEW
+
+
+def test_only_a_misspelt_point_is_refused_here(ask: Ask, monkeypatch: pytest.MonkeyPatch) -> None:
+    variables = {"restore_untill": "2026-01-01T00:00:00Z"}
+    monkeypatch.setattr(es_backup_find, "read_command_line", lambda: SimpleNamespace(names=list(variables)))
+    with pytest.raises(ServiceError, match="Did you mean restore_until"):
+        ask(OLD, variables=variables)
+    monkeypatch.setattr(
+        es_backup_find, "check_options", lambda *_given: ["a warning", Problem("option-unknown", "", "")]
+    )
+    assert ask(OLD)["name"] == OLD
