@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import functools
+import typing as t
 from types import SimpleNamespace
 
 import pytest
@@ -11,11 +13,22 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
-from tests.doubles.gossip import picture
-from tests.doubles.gossip.answers import REFUSED, info, ok
+from tests.doubles.gossip import answers, picture
+from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, info, ok
 
 IPS = ("10.0.0.1", "10.0.0.2", "10.0.0.3")
 KEYS = [Endpoint(ip, 2113) for ip in IPS]
+
+
+@functools.cache
+def see(*states: str) -> view.ClusterView:
+    """A cluster in which all nodes that are not dead list these states."""
+    words, views = cluster_of(*states), []
+    for number, (ip, state) in enumerate(words.items(), start=1):
+        target = view.Target(Endpoint(ip, 2113), f"node{number}", f"host{number}", kind=view.DATABASE)
+        said = ok(picture.modern_body(ip, words)), info(state.split()[0], "24.10.4")
+        views.append(view.read(target, *((REFUSED, REFUSED) if "dead" in state else said)))
+    return view.ClusterView(views, len(states))
 
 
 class Cluster:
@@ -30,17 +43,11 @@ class Cluster:
     def look(self) -> view.ClusterView:
         self.sweeps_until_whole -= 1
         down = self.ends if self.sweeps_until_whole > 0 else 0
-        words = {
-            ip: f"{'Leader' if number == self.master else 'Follower'} epoch={self.epoch}{' dead' * (number == down)}"
-            for number, ip in enumerate(IPS, start=1)
-        }
-        views = []
-        for number, ip in enumerate(IPS, start=1):
-            target = view.Target(Endpoint(ip, 2113), f"node{number}", f"host{number}", kind=view.DATABASE)
-            answer = REFUSED if number == down else ok(picture.modern_body(ip, words))
-            state = REFUSED if number == down else info(words[ip].split()[0], "24.10.4")
-            views.append(view.read(target, answer, state))
-        return view.ClusterView(views, 3)
+        states = [
+            f"{'Leader' if number == self.master else 'Follower'} epoch={self.epoch}{' dead' * (number == down)}"
+            for number in (1, 2, 3)
+        ]
+        return see(*states)
 
     def post(self, node: view.ServerView, path: str) -> None:
         self.posted.append(f"{node.name} {path.rpartition('/admin/node/')[2]}")
@@ -61,7 +68,7 @@ def clock(monkeypatch):
     now = SimpleNamespace(seconds=0.0)
 
     def pause(seconds: float) -> None:
-        now.seconds += seconds
+        now.seconds += max(seconds, 1.0)
 
     monkeypatch.setattr("time.monotonic", lambda: now.seconds)
     monkeypatch.setattr("time.sleep", pause)
@@ -185,3 +192,81 @@ def test_each_further_resignation_is_checked_first():
 
 def test_the_elections_of_a_switchover_are_counted():
     assert Cluster(1, 0, 2).hand_over().elections == 2
+
+
+# -- clusters that are not healthy -------------------------------------------------------------------------------------
+
+DOWN = "Follower dead"
+WHOLE, ELECTED = see("Leader", "Follower", "Follower"), see("Follower", "Leader", "Follower")
+ELECTING, ONE_DOWN = see("Unknown", "Unknown", "Unknown"), see("Leader", "Follower", DOWN)
+
+
+def replay(*sweeps: view.ClusterView) -> t.Callable[[], view.ClusterView]:
+    rest = iter(sweeps)
+    return lambda: next(rest, sweeps[-1])
+
+
+@pytest.mark.parametrize(
+    ("cluster", "code"),
+    [
+        (ELECTING, "no-one-master"),
+        (view.ClusterView(ONE_DOWN.views, 5), "no-one-master"),
+        (view.ClusterView([*ONE_DOWN.views[:2], WHOLE.views[2]], 3), "no-one-master"),
+        (see("Leader"), "no-candidate"),
+    ],
+)
+def test_no_leader_resigns_without_quorum_agreement_and_a_successor(cluster: view.ClusterView, code: str) -> None:
+    with pytest.raises(ServiceError, match=code):
+        handover.hand_over(replay(cluster), lambda _node, path: pytest.fail(path))
+
+
+@pytest.mark.parametrize(
+    ("sweeps", "host", "seconds", "successors"),
+    [
+        ([ELECTING, WHOLE], "host1", 1, KEYS[1:]),
+        ([ELECTING], "host9", 0, ()),
+        ([see("Unknown", DOWN, DOWN)], "host1", 0, ()),
+        ([see("Leader", "Follower", "PreReplica")], "host2", 0, ()),
+        ([view.ClusterView([answers.node(number, HEALTHY) for number in (1, 2, 3)], 3)], "host1", 0, ()),
+        ([view.ClusterView(WHOLE.views[:2], 3)], "host1", 15, KEYS[1:2]),
+    ],
+)
+def test_a_stop_waits_only_if_its_node_may_have_to_resign(
+    clock: SimpleNamespace, sweeps: list[view.ClusterView], host: str, seconds: int, successors: list[Endpoint]
+) -> None:
+    found = handover.await_switchover(replay(*sweeps), host, (), wait_s=15)
+    assert (clock.seconds, found.successors) == (seconds, successors)
+
+
+def test_a_stop_that_may_lose_the_quorum_waits_for_no_node_that_is_down() -> None:
+    assert handover.await_switchover(replay(ONE_DOWN), "host1", ["host1"], wait_s=15)[1:] == ((), "")
+
+
+@pytest.mark.parametrize(
+    "meanwhile",
+    [
+        WHOLE,
+        ELECTING,
+        view.ClusterView([*ELECTED.views[:2], see("Unknown", "Leader", "Follower").views[2]], 3),
+        view.ClusterView(see("Follower", "Leader", "Follower", "Follower").views, 3),
+    ],
+    ids=["not begun", "no leader", "no agreement", "more voters than places"],
+)
+def test_a_switchover_ends_with_its_election(clock: SimpleNamespace, meanwhile: view.ClusterView) -> None:
+    result = handover.hand_over(replay(WHOLE, meanwhile, ELECTED), lambda *_request: None)
+    assert (result, clock.seconds) == (handover.Result("node1", "node2", 1), 1)
+
+
+@pytest.mark.parametrize(("first", "seconds"), [(1, 0), (0, 16)])
+def test_a_leader_resigns_again_when_it_has_won_or_no_election_came(
+    clock: SimpleNamespace, first: int, seconds: int
+) -> None:
+    Cluster(first, 2).hand_over()
+    assert clock.seconds == seconds
+
+
+@pytest.mark.parametrize(("before", "after"), [(7, 7), (-1, 0)])
+def test_a_node_gets_its_own_priority_back_and_not_that_of_a_killed_switchover(before: int, after: int) -> None:
+    posted, look = [], replay(see(f"Leader priority={before}", "Follower", "Follower"), ELECTED)
+    handover.hand_over(look, lambda _node, path: posted.append(path))
+    assert posted[-1] == f"/admin/node/priority/{after}"

@@ -1,12 +1,16 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What one manager lends, and what it reads."""
+"""What one manager lends and reads, and what a client makes of the answers of all."""
 
 from __future__ import annotations
 
 import json
+import typing as t
+from types import SimpleNamespace
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import lease
 from es_manager import leases
 
@@ -149,3 +153,115 @@ def test_a_holder_in_words():
     assert str(lease.Lease("alice@control:1:node1", 3.2, 56.8)) == (
         "alice@control:1:node1 has held it for 3 s; it expires in 57 s"
     )
+
+
+# -- the client --------------------------------------------------------------------------------------------------------
+
+
+class Managers:
+    """Managers that are free, taken by bob, old (without leases), down, refusing or garbled, and answer in this order.
+
+    A request arrives only when it is waited for, or at ``deliver``.
+    """
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, states: str) -> None:
+        self.states, self.clock = states.split(), Clock()
+        self.endpoints = [Endpoint("127.0.0.1", number) for number in range(len(self.states))]
+        self.tables = [leases.LeaseTable(clock=self.clock) for _state in self.states]
+        self._under_way: list[SimpleNamespace] = []
+        for table, state in zip(self.tables, self.states):
+            if state == "taken":
+                ask(table, "bob", 30, "of-bob")
+        pool = SimpleNamespace(submit=self._submit, shutdown=lambda wait: wait and self.deliver())
+        monkeypatch.setattr(lease, "ThreadPoolExecutor", lambda _size: pool)
+        monkeypatch.setattr(lease, "as_completed", iter)
+        monkeypatch.setattr(lease, "wait", self.deliver)
+        monkeypatch.setattr(lease.client, "send", self._answer)
+
+    def connect(self, owner: str = "ann") -> lease.LeaseClient:
+        return lease.LeaseClient(self.endpoints, owner, cluster="orders")
+
+    def list_owners(self) -> list[str]:
+        return [table.holder().owner for table in self.tables]
+
+    def deliver(self, only: t.Container[SimpleNamespace] | None = None) -> None:
+        for request in [each for each in self._under_way if only is None or each in only]:
+            request.result()
+
+    def _submit(self, post: t.Callable[..., object], *arguments: object) -> SimpleNamespace:
+        def arrive() -> object:
+            self._under_way.remove(request)
+            return post(*arguments)
+
+        request = SimpleNamespace(result=arrive)
+        self._under_way.append(request)
+        return request
+
+    def _answer(self, _method: str, manager: Endpoint, _path: str, body: bytes, **_more: object) -> SimpleNamespace:
+        state, table = self.states[manager.port], self.tables[manager.port]
+        if state == "down":
+            raise GossipError("no connection")
+        if state in ("old", "refusing", "garbled"):
+            return SimpleNamespace(status={"old": 404, "refusing": 403, "garbled": 200}[state], body=b"not from there")
+        status = 200 if table.ask(leases.parse(body)) else 409
+        return SimpleNamespace(status=status, body=json.dumps(table.holder().to_wire()).encode())
+
+
+@pytest.mark.parametrize(
+    ("states", "is_held"), [("down free free", True), ("taken free free", True), ("free old down", False)]
+)
+def test_a_majority_grants_the_lease_or_has_none(monkeypatch: pytest.MonkeyPatch, states: str, is_held: bool) -> None:
+    client = Managers(monkeypatch, states).connect()
+    assert client.take(30) is is_held
+    assert client.renew(30)
+
+
+@pytest.mark.parametrize(
+    ("states", "said"),
+    [
+        ("taken taken free", r"bob has held it .*\[lease-held]"),
+        ("taken old old", r"\[lease-held]"),
+        ("free free down down", r"2 of 4 managers .*no connection.*\[no-lease]"),
+        ("free refusing garbled", r"not from there.*got something else.*\[no-lease]"),
+    ],
+)
+def test_without_a_majority_nothing_is_held(monkeypatch: pytest.MonkeyPatch, states: str, said: str) -> None:
+    managers = Managers(monkeypatch, states)
+    client, before = managers.connect(), managers.list_owners()
+    with pytest.raises(lease.LeaseHeld, match=said):
+        client.take(30)
+    assert managers.list_owners() == before
+    assert not client.renew(30)
+
+
+@pytest.mark.parametrize(("states", "is_renewed"), [("free free down", False), ("free old old", True)])
+def test_an_expired_lease_is_not_taken_by_a_renewal(
+    monkeypatch: pytest.MonkeyPatch, states: str, is_renewed: bool
+) -> None:
+    managers = Managers(monkeypatch, states)
+    client = managers.connect()
+    client.take(30)
+    managers.clock.now += 30
+    assert client.renew(30) is is_renewed
+    assert managers.list_owners() == ["", "", ""]
+
+
+def test_a_slow_manager_delays_no_stop_and_keeps_no_lease_after_the_release(monkeypatch: pytest.MonkeyPatch) -> None:
+    managers = Managers(monkeypatch, "free free free")
+    client = managers.connect()
+    client.take(30)
+    assert managers.list_owners() == ["ann", "ann", ""]
+    client.release()
+    assert managers.list_owners() == ["", "", ""]
+    managers.deliver()
+    assert managers.list_owners() == ["", "", ""]
+
+
+def test_another_process_ends_a_lease_only_by_breaking_it_by_name(monkeypatch: pytest.MonkeyPatch) -> None:
+    managers = Managers(monkeypatch, "taken free free")
+    managers.connect().take(30)
+    with pytest.raises(lease.LeaseHeld):
+        managers.connect().take(30)
+    assert managers.list_owners() == ["bob", "ann", "ann"]
+    managers.connect("eve").end("ann")
+    assert managers.list_owners() == ["bob", "", ""]
