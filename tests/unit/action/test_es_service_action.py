@@ -3,6 +3,9 @@
 
 from __future__ import annotations
 
+import contextlib
+import typing as t
+from types import SimpleNamespace
 from unittest.mock import MagicMock
 
 import pytest
@@ -10,7 +13,13 @@ from ansible.errors import AnsibleActionFail
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.shell import sh
 
+from ansible_collections.eventstore.cluster.plugins.action import es_service
 from ansible_collections.eventstore.cluster.plugins.action.es_service import ActionModule
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import HandedOver
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import reload, replacement, service
 from tests.doubles import certificates
 
 
@@ -77,7 +86,8 @@ def test_what_the_play_knows_of_the_data_of_each_node_goes_to_the_machine(sent):
         ({}, {"override": "c"}, False),
     ],
 )
-def test_check_mode_warns_that_a_switchover_needs_the_password(variables, cluster, warns, tmp_path):
+def test_check_mode_warns_that_a_switchover_needs_the_password(variables, cluster, warns, tmp_path, monkeypatch):
+    monkeypatch.setattr(query, "ask", lambda *_asked, **_how: [])  # no node answers
     (tmp_path / "ca.crt").write_bytes(certificates.authority().certificate_pem)
     trust = {"ca": str(tmp_path / "ca.crt")}
     given = {"name": "c", "endpoints": ["10.0.0.1:2113", "10.0.0.2:2113"], "tls": trust, **cluster}
@@ -97,3 +107,160 @@ def test_the_steps_after_the_stop_of_an_operation_ask_for_its_hold_and_later_one
     assert sent(cluster)["hold_owner"] == ""
     owner = sent(cluster, "stopped")["owner"]
     assert [sent(cluster, state)["hold_owner"] for state in ("stopped", "started", "started")] == [owner, owner, ""]
+
+
+# -- around a stop -----------------------------------------------------------------------------------------------------
+
+CANARY = {"eventstore_turn": {"canary": True}}
+WATCHED = {**Watch().facts(), "back_s": 1.0, "copied_bytes": 0}
+
+
+class Turn:
+    """The task of es1. ``done``: its steps. ``sent``: the option cluster of the module. ``holds``: those of the run."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.done, self.shown, self.holds, self.answer, self.handed = [], [], {}, {"changed": True}, HandedOver()
+        self.variables = {"inventory_hostname": "es1", "ansible_play_batch": ["es1"]}
+        self.variables |= dict.fromkeys(("ansible_play_hosts", "ansible_play_hosts_all"), ("es1", "es2"))
+        patch = monkeypatch.setattr
+        patch(es_service, "lock_stops", lambda *_given, shared: self._during("shared lock" if shared else "lock"))
+        patch(es_service, "make_pulse", lambda *_given: self._during("canary"))
+        patch(es_service, "show_progress", lambda *_given: self._during("progress"))
+        patch(es_service, "hand_over", self._hand_over)
+        patch(es_service, "show", self.shown.append)
+        patch(es_service.runs, "identify_play", lambda: "ann")
+        patch(es_service.runs, "notes", SimpleNamespace(load=self.holds.get, store=self.holds.__setitem__))
+
+    @contextlib.contextmanager
+    def _during(self, step: str) -> t.Iterator[SimpleNamespace]:
+        self.done.append(step)
+        yield SimpleNamespace(no_write_s=0.0)
+        self.done += ["unlock"] if "lock" in step else []
+
+    def _hand_over(self, *given: t.Any, check: bool, removes: bool) -> HandedOver:
+        _cluster, _host, self.operator, leaving, _batch = given
+        self.done.append(" ".join(["check" if check else "switchover", *leaving, *["for good"] * removes]))
+        return self.handed
+
+    def make(self, state: str, *, check: bool = False, async_s: int = 0, **more: object) -> ActionModule:
+        def run_module(**_how: object) -> dict[str, t.Any]:
+            self.done.append("module")
+            self.sent = arguments["cluster"]
+            return dict(self.answer)
+
+        self.done.clear()
+        arguments = {"name": "es", "state": state, "cluster": {"name": "c"}, **more}
+        task = SimpleNamespace(args=arguments, check_mode=check, async_val=async_s)
+        action = ActionModule(task, None, None, None, SimpleNamespace(template=lambda value: value), None)
+        action.variables, action.run_module = self.variables, run_module
+        return action
+
+    def run(self, state: str, **more: t.Any) -> dict[str, t.Any]:
+        return self.make(state, **more).run_on_posix()
+
+
+@pytest.fixture
+def turn(monkeypatch: pytest.MonkeyPatch) -> Turn:
+    return Turn(monkeypatch)
+
+
+@pytest.mark.parametrize(
+    ("state", "more", "steps"),
+    [
+        ("started", {}, "module"),
+        ("stopped", {"cluster": None}, "module"),
+        ("stopped", {"check": True}, "module, check"),
+        ("absent", {}, "lock, switchover for good, module, unlock"),
+        ("started", {"replaces": "eventstore"}, "lock, canary, switchover, progress, module, unlock"),
+        ("stopped", {"cluster": {"override": "c"}}, "shared lock, switchover es1 es2, module, unlock"),
+        ("restarted", {"cluster": {"override": "c"}}, "shared lock, canary, switchover es1, progress, module, unlock"),
+    ],
+)
+def test_each_stop_takes_the_lock_and_moves_the_leader_first(
+    turn: Turn, state: str, more: dict[str, t.Any], steps: str
+) -> None:
+    turn.variables |= CANARY
+    assert turn.run(state, **more) == {"changed": True}
+    assert ", ".join(turn.done) == steps
+
+
+def test_a_stop_with_async_is_refused(turn: Turn) -> None:
+    with pytest.raises(AnsibleActionFail, match="with async"):
+        turn.run("stopped", async_s=60)
+    assert turn.done == []
+
+
+def test_check_mode_warns_only_of_a_stop_that_would_happen(turn: Turn) -> None:
+    turn.handed = HandedOver(["a backlog"])
+    assert turn.run("stopped", check=True)["warnings"] == ["a backlog"]
+    for turn.answer in ({"changed": False}, {"changed": True, "failed": True}):
+        assert turn.run("stopped", check=True) == turn.answer
+
+
+def test_a_run_knows_its_hold_from_the_stop_until_it_has_released_it(turn: Turn) -> None:
+    for state, check, turn.answer, owner in [
+        ("stopped", True, {}, ""),
+        ("stopped", False, {"failed": True}, ""),
+        ("stopped", False, {}, "ann:es1"),
+        ("installed", False, {}, "ann:es1"),
+        ("started", False, {"failed": True, "codes": ["hold-lost"]}, "ann:es1"),
+        ("started", False, {"failed": True}, ""),
+    ]:
+        turn.run(state, check=check, cluster={"hold": "patch"})
+        assert (es_service.runs.find_hold_owner("es1", "es"), turn.sent.get("hold_limit", "")) == (owner, "")
+    turn.variables["ansible_limit"] = "es1"
+    turn.run("stopped", cluster={"hold": "patch"})
+    assert turn.sent["hold_limit"] == "es1"
+
+
+def test_the_module_learns_which_nodes_are_corrupt_and_which_hosts_start_with_it(turn: Turn) -> None:
+    node = {"name": "db", "has_data": True, "verification": {"faults": {"chunk-000000.000000": ""}}}
+    turn.variables["hostvars"] = {"es2": {"preflight_look": {"nodes": [node]}}}
+    cluster = {"endpoints": ["es1:2113", {"host": "es2"}, {"host": "unknown"}, {"address": "es4:2113"}]}
+    for state, starting in (("started", ["es1"]), ("restarted", [])):
+        turn.run(state, cluster=cluster)
+        assert (turn.sent["corrupt"], turn.sent["starting"]) == (["es2/db"], starting)
+
+
+def test_a_restart_reports_its_events_and_warns_of_writes_that_may_be_lost(turn: Turn) -> None:
+    turn.answer = {"seen": {"watched": dict(WATCHED)}}
+    assert turn.run("restarted") == {"seen": {}, "watched": WATCHED, "warnings": []}
+    assert turn.shown[0].startswith("es1: es was caught up")
+    turn.variables |= CANARY
+    turn.answer = {"seen": {"watched": {**WATCHED, "two_masters": ["es1", "es2"]}}}
+    turn.handed = HandedOver(["a backlog"], elections=2)
+    result = turn.run("restarted")
+    assert (result["watched"]["switchover_elections"], result["watched"]["no_write_s"]) == (2, 0)
+    assert result["warnings"][0] == "a backlog"
+    assert "writes of this time may be lost" in result["warnings"][1]
+
+
+def test_the_command_that_continues_a_restart_of_all_hosts_leaves_out_those_that_are_done(turn: Turn) -> None:
+    done, typed = {"services_results": {"results": [{"watched": WATCHED}]}}, {"stop_wait": "60"}
+    for is_all, check, second, command in [
+        ("true", False, done, Playbook("rolling_restart", {"rolling_all": "true", **typed}, ["es1"])),
+        ("true", False, {}, Again(typed)),
+        ("true", True, done, Again(typed)),
+        (None, False, done, Again(typed)),
+    ]:
+        turn.variables |= {"rolling_all": is_all, "hostvars": {"es1": {}, "es2": second}}
+        turn.run("restarted", check=check)
+        assert str(turn.operator.rerun(typed)) == str(command)
+
+
+def test_on_windows_a_stop_takes_the_lock_and_asks_the_cluster_too(turn: Turn, monkeypatch: pytest.MonkeyPatch) -> None:
+    def make_service(kind: str) -> object:
+        return lambda *_given: SimpleNamespace(bring_to=lambda state, peers: {kind: (state, peers.owner)})
+
+    def run(state: str, **more: object) -> dict[str, t.Any]:
+        return turn.make(state, kind="database", executable="C:/es.exe", config="C:/a.yaml", **more).on_windows(None)
+
+    monkeypatch.setattr(service, "refuse_unsupported", lambda _params: turn.done.append("validation"))
+    monkeypatch.setattr(service, "WindowsService", make_service("own"))
+    monkeypatch.setattr(replacement, "Replacement", make_service("replacement"))
+    monkeypatch.setattr(reload, "add_reasons", lambda _host, _params, result: result)
+    monkeypatch.setattr(reload, "reload", lambda *_given: {"reloaded": True})
+    assert run("stopped") == {"own": ("stopped", "ann:es1")}
+    assert turn.done == ["lock", "switchover", "validation", "unlock"]
+    assert run("started", replaces="other") == {"replacement": ("started", "ann:es1")}
+    assert run("reloaded") == {"reloaded": True}

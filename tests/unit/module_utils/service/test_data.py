@@ -15,6 +15,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data, planned
 
 
@@ -299,3 +300,81 @@ def test_the_note_of_a_new_database_stays(config):
     with history_marker.given_up(str(config)):
         pass
     assert data.noted(str(config)) == "/srv/new"
+
+
+def place(config: pathlib.Path, name: str, *, in_memory: bool = False) -> data.Place:
+    return data.Place(str(config), str(config.with_name(name)), "", in_memory, "Db")
+
+
+def test_a_node_whose_data_are_gone_is_not_taken_for_a_new_one(tmp_path: pathlib.Path, config: pathlib.Path) -> None:
+    database(tmp_path / "old", 1)
+    database(tmp_path / "unwritten", 0)
+    nodes = [*(place(config, name) for name in ("old", "unwritten", "none")), place(config, "old", in_memory=True)]
+    assert list(map(data.has_data, nodes)) == [True, False, False, False]
+    data.note_path(str(config)).touch()  # emptied by a power cut
+    assert list(map(data.has_data, nodes)) == [True, False, None, None]
+    assert codes(config, tmp_path / "none") == ["data-missing"]
+
+
+def test_a_database_with_an_unreadable_file_still_has_data(
+    tmp_path: pathlib.Path, config: pathlib.Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def find(directory: str, *, salvage: bool = False) -> data.Data | None:
+        if not salvage:
+            raise ServiceError("Input/output error")
+        return found if directory == found.directory else None
+
+    found = data.find(str(database(tmp_path / "old")))
+    monkeypatch.setattr(data, "find", find)
+    assert data.has_data(place(config, "old"))
+    assert codes(config, tmp_path / "new", tmp_path / "old") == ["data-left-behind"]
+
+
+def test_a_log_that_grows_while_it_is_compared_is_not_left_behind(
+    tmp_path: pathlib.Path, config: pathlib.Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    old = database(tmp_path / "old")
+    looks = [data.find(str(old))]
+    (old / "writer.chk").write_bytes(number(5000))
+    looks.append(data.find(str(old)))
+    monkeypatch.setattr(data, "find", lambda *_directory, **_how: looks.pop(0))
+    assert not losses(config, old, old)
+
+
+def test_the_note_follows_to_no_directory_that_the_node_has_no_data_in(
+    tmp_path: pathlib.Path, config: pathlib.Path
+) -> None:
+    data.note(str(config), str(database(tmp_path / "old", 0)))
+    database(tmp_path / "new")
+    data.follow(place(config, "none"))
+    data.follow(place(config, "new", in_memory=True))
+    assert data.read_noted_beside(str(tmp_path / "other.yaml")) == {str(tmp_path / "old")}
+
+
+def test_the_directories_of_a_node_without_a_file() -> None:
+    for more, expected in (([], ["/es/db"]), (["--index", "/fast"], ["/es/db", "/fast"]), (["--mem-db=true"], [])):
+        node = data.read_place(["--db", "db", *more], {})
+        assert (node.config, [*map(str, data.list_directories(node.effective, pathlib.Path("/es")))]) == ("", expected)
+
+
+def test_the_database_of_a_neighbour_is_not_taken_for_that_of_a_node(monkeypatch: pytest.MonkeyPatch) -> None:
+    commands = {1: ["node", "--config", "a.yaml"], 2: ["node", "--config=a.yaml"], 3: ["node", "--config=aa.yaml"]}
+    monkeypatch.setattr(procfs, "command_line", commands.get)
+    monkeypatch.setattr(data, "used_by", lambda pid: f"/db{pid}")
+    assert data.find_open_databases("a.yaml", commands) == ["/db1", "/db2"]
+
+
+def test_only_the_directories_that_a_node_has_used_may_be_emptied(tmp_path: pathlib.Path, config: pathlib.Path) -> None:
+    def require(db: object, index: str = "index") -> None:
+        data.require_own(str(config), str(db), f"{db}/{index}", refused="Nothing was removed")
+
+    old, other = database(tmp_path / "old"), database(tmp_path / "other")
+    require(old)
+    for wrong in ((other,), (old, "other")):
+        with pytest.raises(ServiceError, match="other-directory"):
+            require(*wrong)
+    config.unlink()
+    with pytest.raises(ServiceError, match="no node of this cluster is known to have used it"):
+        require(old)
+    data.note(str(config), str(old))
+    require(old)

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import MARK
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
 
 FILES = {"writer.chk": b"12345678", "chaser.chk": b"1234567", "chunk-000000.000000": b"a", "chunk-000001.000000": b"b"}
@@ -54,3 +55,25 @@ def test_the_command_of_the_message_saves_the_whole_log(db: Path, shell: str) ->
     remedy = lost_log.explain(lost).remedies[0]
     subprocess.run([shell, "-c", remedy.commands[0].facts()["shell"]], check=True, cwd=db.parent)
     assert {path.name: path.read_bytes() for path in Path(f"{db}-saved-{os.getpid()}").iterdir()} == FILES
+
+
+def test_other_deleted_files_are_no_loss(db: Path) -> None:
+    (db / "chaser.chk").unlink()
+    assert lost_log.find([os.getpid()]) == []
+
+
+def test_nothing_is_known_of_a_process_that_may_not_be_seen(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(lost_log.procfs, "is_visible", lambda _pid: False)
+    assert lost_log.is_on_disk(os.getpid()) is None
+
+
+def test_the_history_marker_is_saved_with_the_log_if_there_is_one(db: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    config = str(db / "a.yaml")
+    monkeypatch.setattr(lost_log.process_tree, "find_config_file", lambda _pid: config)
+    monkeypatch.setattr(lost_log.process_tree, "find_with_config", lambda paths: [os.getpid()] * (config in paths))
+    monkeypatch.setattr(lost_log.procfs, "list_descendants", lambda _pids: [])
+    (db / "chunk-000001.000000").unlink()
+    assert lost_log.check_node("b.yaml") == []
+    assert "tail" not in lost_log.check_node(config)[0].hint.replace(str(db), "")
+    Path(f"{config}.history").touch()
+    assert f"tail -n 1 '{config}.history' >\"$to/{MARK}\"" in lost_log.check_node(config)[0].hint

@@ -7,6 +7,8 @@ On machines with systemd and packages: molecule/take-over.
 from __future__ import annotations
 
 import contextlib
+import typing as t
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -19,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.replacement import Replacement
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.replacement import Replacement, Run
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import conditions, holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 
@@ -46,7 +48,7 @@ class Steps:
             raise ServiceError(f"no {step}")
 
     def install(self, _result, *, present, enabled):
-        del present
+        assert present is (enabled or None)  # no unit is removed
         self._log.append(f"{self._name} {'enabled' if enabled else 'disabled'}")
 
     def start(self, _result):
@@ -65,9 +67,11 @@ class Steps:
 class Noted(Steps, Replacement):
     """The new service."""
 
-    def __init__(self, log, previous, **steps):
+    def __init__(self, log, previous, *, check_mode=False, **steps):
         Steps.__init__(self, "es-orders", log, **steps)
-        Replacement.__init__(self, self.running, previous, "eventstore", "es-orders", enabled=True)
+        Replacement.__init__(
+            self, self.running, previous, "eventstore", "es-orders", enabled=True, check_mode=check_mode
+        )
 
 
 @pytest.fixture
@@ -122,7 +126,7 @@ class Machine:
         self.bar.touch()
         self.own, self.package = {"Db": f"{path}/old"}, {"Db": f"{path}/old"}
         self.last = self.planned = self.packaged = "24.10.14"
-        self.noted, self.strays = f"{path}/old", []
+        self.noted, self.strays, self.result = f"{path}/old", [], Outcome()
         monkeypatch.setattr(systemd, "UNITS", path / "units")
         monkeypatch.setattr(systemd, "show", lambda _unit, *names: {name: self.shown.get(name, "") for name in names})
         monkeypatch.setattr(conditions, "DATA_CONDITIONS", (*conditions.DATA_CONDITIONS, lambda *_case: self.strays))
@@ -150,7 +154,7 @@ class Machine:
             data.note(own.config, self.noted)
         old, new = (own, package) if back else (package, own)
         made = Replacement(new, Control(old), old.definition.name, new.definition.name)
-        made.prepare(Outcome(), present=True)
+        made.prepare(self.result, present=True)
         return made
 
     def move(self):
@@ -326,3 +330,132 @@ def test_a_service_that_starts_no_node_is_neither_barred_nor_started(tmp_path, m
     with pytest.raises(ServiceError, match=told) as raised:
         replacement.replace_service(own, "cron", "stopped" if is_back else "started")
     assert raised.value.codes == ("shared-service",)
+
+
+def test_each_change_of_the_package_unit_is_made_once_and_synced(
+    package: t.Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def install(state: str, *, enabled: bool) -> list[str]:
+        asked.clear()
+        monkeypatch.setattr(systemd, "show", lambda _unit, *names: dict.fromkeys(names, state))
+        provider = replacement.OthersProvider(Definition("eventstore", "database"))
+        provider.install(result, enabled=enabled, check_mode=False)
+        assert bool(provider.obstacles(check_mode=False)) == (state == "not-found")
+        return [command.split()[0] for command in asked]
+
+    (_provider, asked, bar), result = package, Outcome()
+    bar.parent.mkdir()
+    monkeypatch.setattr(replacement.atomic, "sync_tree", lambda _directory: asked.append("sync"))
+    monkeypatch.setattr(replacement.vendor, "list_database_packages", lambda _run: [])
+    assert install("not-found", enabled=False) == install("loaded", enabled=True) == []
+    assert install("masked", enabled=True) == ["unmask", "enable", "sync"]
+    assert install("loaded", enabled=False) == ["disable", "daemon-reload", "sync"]
+    assert "on hold" not in bar.read_text()
+    bar.write_text("")
+    assert install("loaded", enabled=True) == ["daemon-reload", "unmask", "enable", "sync"]
+    assert result.warnings == []
+
+
+def test_a_package_that_stays_on_hold_is_reported(package: t.Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    provider, result = package[0], Outcome()
+    provider.install(result, enabled=False, check_mode=False)
+    monkeypatch.setattr(programs, "run", lambda _argv: (1, "", "locked"))
+    provider.install(result, enabled=True, check_mode=False)
+    assert result.warnings[0].startswith("eventstoredb-ee is still on hold: locked")
+
+
+def test_a_service_that_is_unknown_or_does_other_work_is_not_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(replacement.packaged, "find", {"shop.service": SimpleNamespace(sharing="it runs a shop")}.get)
+    for name, said in (("unknown", "does not run a database node"), ("shop", "shared-service")):
+        with pytest.raises(ServiceError, match=said):
+            replacement.others(name, version="24.10.14", timeout_s=1)
+
+
+def test_the_service_that_runs_the_node_is_stopped_with_the_confirmation(
+    log: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Control, "stop", lambda service, _result, confirm: log.append(f"{service.name} {confirm()}"))
+    old, new = Steps("old", log).running, Steps("new", log).running
+    for old.provider.is_active in (lambda: True, lambda: False):
+        Replacement(new, Control(old), "old", "new").stop(Outcome(), lambda: "confirmed")
+    assert log == ["old confirmed", "new confirmed"]
+
+
+def test_check_mode_shows_only_the_new_unit(log: list[str]) -> None:
+    Noted(log, Steps("eventstore", log), check_mode=True).begin(Outcome(), None)
+    assert log == ["es-orders enabled"]
+
+
+def test_the_data_are_noted_before_the_first_start_in_the_new_service(log: list[str], machine: Machine) -> None:
+    nodes = [data.Place(f"{machine.path}/{db}.yaml", f"{machine.path}/{db}", "", False, "Db") for db in ("old", "no")]
+    made = Noted(log, Steps("eventstore", log))
+    made.running.places = lambda: nodes
+    made.go(Outcome())
+    assert [data.noted(node.config) for node in nodes] == [nodes[0].db, None]
+
+
+def test_a_node_is_moved_unless_it_runs_only_in_the_wanted_service(monkeypatch: pytest.MonkeyPatch) -> None:
+    their, own = Steps("eventstore", [], runs="24.10.14").running, Steps("es-orders", []).running
+    their.provider.pid, own.provider.pid, own.definition.timeout_s = lambda: None, lambda: 7, 1
+    monkeypatch.setattr(replacement, "others", lambda *_name, **_more: their)
+    monkeypatch.setattr(Replacement, "bring_to", lambda service, state: (service.running.previous, state))
+    assert replacement.replace_service(own, "eventstore", "stopped") == (their, (own, "restarted"))
+    their.definition.program, their.is_barred = "", lambda: True  # an interrupted take-over needs no program
+    assert replacement.replace_service(own, "eventstore", "started") == (own, (their, "restarted"))
+
+
+def test_what_is_not_known_prevents_only_the_way_back() -> None:
+    known = ("/db", "/index", "5.0.11")
+    for last, coming, refusal in [
+        (known, ("", "", "5.0.11"), "Db is not known"),
+        ((str(Path.cwd()), "", "5.0.11"), ("", "", "5.0.11"), "Db is not known"),
+        (known, ("/db", "/other", "5.0.11"), "has its index in"),
+        (known, ("/db", "/index", ""), "program of new does not tell"),
+        (("/db", "/index", ""), known, "program of old does not tell"),
+        (("", "/other", "5.0.11"), known, "None"),
+        (("/db", "", "5.0.11"), known, "None"),
+    ]:
+        runs = Run("old", *last), Run("new", *coming)
+        assert replacement.find_mismatch(*runs, "a.yaml", is_back=False) is None
+        assert refusal in str(replacement.find_mismatch(*runs, "a.yaml", is_back=True))
+
+
+@pytest.mark.parametrize("runs", [True, False])
+def test_a_barred_package_is_still_compared_if_it_runs_or_the_node_has_never_left_it(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch, runs: bool
+) -> None:
+    monkeypatch.setattr(data, "used_by", lambda _pid: None)
+    machine.move()
+    machine.pids["package"], machine.noted = ([1], machine.noted) if runs else ([], "")
+    with pytest.raises(ServiceError, match=r"es-orders\.yaml: the node has its data in .*/old"):
+        machine.prepare(back=False)
+
+
+def test_the_open_files_of_a_node_count_and_not_its_edited_configuration(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(data, "used_by", lambda _pid: f"{machine.path}/old")
+    machine.move()
+    machine.pids["own"] = [1]
+    machine.prepare(back=True)
+    assert machine.result.changed
+
+
+@pytest.mark.parametrize("options", [{"Db": "/none"}, {"MemDb": "true"}])
+def test_a_package_without_data_is_taken_over_into_any_directory(machine: Machine, options: dict[str, str]) -> None:
+    machine.bar.unlink()
+    machine.move()
+    machine.package |= options
+    machine.prepare(back=False)
+
+
+def test_a_relative_directory_is_below_the_working_directory_of_its_service(machine: Machine) -> None:
+    machine.bar.unlink()
+    machine.noted, machine.own["Db"], machine.package["Db"] = "", "../new", f"{machine.path}/old".lstrip("/")
+    with pytest.raises(ServiceError, match=r"has its data in /.*/old, and Db is /.*/24\.10\.14/\.\./new"):
+        machine.prepare(back=False)
+
+
+def test_a_program_in_a_directory_without_a_version_is_asked_for_it(machine: Machine) -> None:
+    machine.last = "bin"
+    machine.prepare(back=True)

@@ -3,6 +3,9 @@
 
 from __future__ import annotations
 
+import os
+import typing as t
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -11,10 +14,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.readiness import Readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import StagedFiles, Upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Disk, StagedFiles, Upgrade
+from tests.doubles.waited_time import WaitedTime
 
 EFFECTIVE = layers.effective(option_set("database", "4.1.4"), file="ExtIp: 127.0.0.1\n", environment={}, arguments=[])
 
@@ -38,8 +43,8 @@ class Steps:
         if step in self._fails:
             raise ServiceError(f"no {step}")
 
-    def install(self, _result, **_more):
-        self._step("install")
+    def install(self, _result, *, present, **_more):
+        self._step("install" if present else "remove")
 
     def start(self, _result):
         self._step("start")
@@ -57,9 +62,9 @@ class Steps:
 class Noted(Steps, Upgrade):
     """The new version."""
 
-    def __init__(self, log, previous, files, *, revive, **steps):
+    def __init__(self, log, previous, files, *, revive, given=None, **steps):
         Steps.__init__(self, "new", log, **steps)
-        Upgrade.__init__(self, self.running, previous, files, revive=revive)
+        Upgrade.__init__(self, self.running, previous, files, revive=revive, **given or {})
 
 
 @pytest.fixture
@@ -185,6 +190,40 @@ def test_the_way_back_is_to_what_a_node_of_the_previous_version_needs(tmp_path):
     assert made._previous.running.definition.environment == {"LD_LIBRARY_PATH": "/opt/5"}
 
 
+def test_check_mode_changes_nothing(upgrade: t.Callable[..., Outcome], log: list[str]) -> None:
+    upgrade(given={"check_mode": True})
+    assert log == []
+
+
+def test_the_way_back_of_a_manager_needs_the_program_of_its_nodes(log: list[str]) -> None:
+    def prepare(kind: str, options: dict[str, str] | None) -> None:
+        old = Steps("old", log)
+        old.running.definition.kind, old.running.effective = kind, options and SimpleNamespace(value=options.get)
+        Noted(log, old, StagedFiles("4.0.3", "4.1.4", ()), revive=True).prepare(Outcome(), present=True)
+
+    prepare("manager", None)
+    prepare("manager", {"NodeExecutable": ""})
+    prepare("database", {"NodeExecutable": "/none"})
+    with pytest.raises(ServiceError, match="/none: the program of"):
+        prepare("manager", {"NodeExecutable": "/none"})
+
+
+def test_a_slow_node_gets_the_stall_time_before_a_rollback_and_one_that_keeps_exiting_none(
+    upgrade: t.Callable[..., Outcome], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    clock, given = WaitedTime(monkeypatch), {"cluster": SimpleNamespace(stall_s=10)}
+    upgrade(given=given)
+    for loops, seconds in (("it exits", 0), ("", 10)):
+        with pytest.raises(ServiceError, match="runs again"):
+            upgrade(given=given, lacks="it is silent", loops=loops)
+        assert clock.now == seconds
+
+
+def test_a_rollback_that_is_forbidden_is_not_made_for_lack_of_a_leader(upgrade: t.Callable[..., Outcome]) -> None:
+    with pytest.raises(ServiceError, match="It is stopped"):
+        upgrade(revive=False, lost="positions are lost", fails=["start"])
+
+
 # -- the files of both versions ----------------------------------------------------------------------------------------
 
 
@@ -256,3 +295,23 @@ def test_a_directory_in_the_way_is_an_error_with_a_place(file, staged):
     with pytest.raises(ServiceError, match=r"database\.yaml"):
         staged.forward()
     assert file.read_text() == "old"
+
+
+def test_a_change_within_one_version_keeps_the_old_file_too(file: Path) -> None:
+    stage(file)
+    StagedFiles("4.1.4", "4.1.4", (file,)).forward()
+    assert names(file) == {"database.yaml": "new", "database.yaml.before": "old"}
+
+
+def test_a_file_keeps_its_group_unless_the_node_could_not_read_its_first_secret(file: Path) -> None:
+    written = []
+    for mode in (0o644, 0o640):
+        owners = {
+            file: SimpleNamespace(st_mode=mode, st_uid=1, st_gid=2),
+            "old": SimpleNamespace(st_mode=0o644, st_uid=3, st_gid=4),
+        }
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(os, "stat", owners.get)
+            patch.setattr(atomic, "write", lambda *_file, **how: written.append(how))
+            Disk().copy(file, "old", owner_of="old")
+    assert written == [{"mode": 0o644, "owner": (3, 4)}, {"mode": 0o640, "owner": (3, 2)}]

@@ -87,3 +87,75 @@ def test_a_step_needs_its_own_hold(tmp_path: Path) -> None:
     holds.acquire(config, "move_data", "bob")
     with pytest.raises(ServiceError, match=r"now it is held by playbook move_data of bob .*\[hold-lost\]"):
         holds.require_own(config, "ann")
+
+
+def see(*records: Unfinished, **more: object) -> holds.Seen:
+    return {f"es{number}/database": {**record.facts(), **more} for number, record in enumerate(records, start=1)}
+
+
+def test_a_hold_and_a_restore_end_separately(tmp_path: Path) -> None:
+    config = str(tmp_path / "a.yaml")
+    holds.acquire(config, "restore", "ann", arguments={"lost": "es3"}, limit="es1", version="5.0.11")
+    holds.note_restore(config, "b@1")
+    assert holds.read_hold(config)[3:] == ({"lost": "es3"}, "es1", "5.0.11")
+    holds.release(config)
+    assert holds.read(config)[:2] == (None, "b@1")
+    holds.note_restore(config, "")
+    assert (holds.read(config).facts(), list(tmp_path.iterdir())) == ({}, [])
+
+
+def test_a_restore_that_is_continued_keeps_its_note_and_another_one_does_not(tmp_path: Path) -> None:
+    config = str(tmp_path / "a.yaml")
+    holds.locate_restore(config).write_text("b@1\n")  # by an earlier release
+    before = holds.read(config)
+    holds.note_restore(config, "b@1")
+    assert (holds.read(config), before.restore_may_have_ended) == (before, True)
+    holds.note_restore(config, "b@2")
+    assert holds.read_restore(config) == "b@2"
+
+
+@pytest.mark.parametrize(
+    ("operation", "given", "in_the_way"),
+    [
+        ("restore", {"operation": "restore"}, []),
+        ("restore", {"operation": "patch"}, ["es1/database, es2/database"]),
+        ("restore", {"released": ["es1"]}, ["es2/database"]),
+        ("scale", {"released": ["es1", "es2"]}, ["es1/database, es2/database"]),
+    ],
+)
+def test_only_the_same_operation_or_the_name_of_its_host_passes_a_hold(
+    operation: str, given: dict[str, t.Any], in_the_way: list[str]
+) -> None:
+    held = Unfinished(RESTORE._replace(operation=operation))
+    assert [problem.where for problem in holds.find_holds(see(held, held, FREE), **given)] == in_the_way
+    assert holds.list_held_machines(see(held, FREE)) == ["es1"]
+
+
+def test_a_run_that_still_runs_is_neither_continued_nor_offered_for_release() -> None:
+    (problem,) = holds.find_holds(see(PUT), operation="restore", is_running=lambda owner: owner == RESTORE.owner)
+    assert (problem.hint, problem.remedies) == ("Wait for that run to finish", ())
+
+
+def test_the_latest_operation_is_the_one_to_finish() -> None:
+    assert holds.find_operations(see(FREE), "orders") == []
+    earlier = RESTORE._replace(since="morning", arguments={"backup_name": "a"})
+    assert list_commands(Unfinished(earlier), Unfinished(RESTORE))[0] == FINISH
+    assert list_commands(Unfinished(restore="c@1"), Unfinished(restore="b@2"), FREE) == [FINISH]
+    assert list_commands(Unfinished(AGAIN, "b@1"), Unfinished(AGAIN)) == [FINISH]
+
+
+def test_no_way_back_is_offered_that_would_lose_data() -> None:
+    assert list_commands(Unfinished(Hold("scale", "", ""))) == ["scale", "scale"]
+    assert list_commands(Unfinished(Hold("full_stop_upgrade", "", ""))) == ["full_stop_upgrade"]
+    assert list_commands(REPLACED._replace(hold=Hold("patch", "", ""))) == ["patch"]
+    nodes = {**see(PUT, FREE, cluster_size=3), "es3/database": {"cluster_size": 5}}
+    (problem,) = holds.find_holds(nodes)
+    assert "It cannot be abandoned" in problem.hint
+
+
+def test_a_hold_without_options_gives_no_command_that_would_restore_another_backup() -> None:
+    old = Hold("restore", "", "")
+    assert list_commands(Unfinished(old)) == ["start -e release_hold=es1"]
+    assert "It restores b." in holds.find_holds(see(Unfinished(old, "b@1"), FREE))[0].hint
+    assert "If it had a --limit" in holds.explain(Hold("patch", "", "")).hint
+    assert "cannot be abandoned" not in holds.explain(old).hint

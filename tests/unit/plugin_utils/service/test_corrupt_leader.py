@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A node that may start empty learns of a corrupt leader, also of one that --limit excludes."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+from dataclasses import replace
+from types import SimpleNamespace
+
+import pytest
+from ansible.errors import AnsibleError
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import corrupt_leader
+from tests.doubles.gossip.answers import cluster_of, node
+
+ALONE = node(1, cluster_of("Master"))
+LEADER = replace(ALONE, target=replace(ALONE.target, name="es1/b"))
+NODES = [{"name": name, "options": {"Db": f"/{name}"}} for name in "ab"]
+CLUSTER = {"name": "orders", "endpoints": ["10.0.0.1:2113"], "cluster_size": 3}
+EMPTY, FULL = {"has_data": False}, {"has_data": True}
+
+
+class Start:
+    """A start with --limit es2. The leader es1/b has a corrupt chunk in /b."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.host, self.variables, self.arguments = "es2", {"ansible_limit": "es2"}, {}
+        self.plan = {"hosts": {"es1": {"platform": "linux", "nodes": NODES}}}
+        self.seen, self.views, self.is_reachable, self.warnings = {"es2/a": FULL, "es2/b": EMPTY}, [LEADER], True, []
+        monkeypatch.setattr(query, "ask", lambda *_asked: self.views)
+        monkeypatch.setattr(corrupt_leader, "visit_host", self._visit)
+        monkeypatch.setattr(corrupt_leader, "Display", lambda: SimpleNamespace(warning=self.warnings.append))
+
+    def _visit(self, _action: object, host: str) -> t.ContextManager[Start]:
+        if host != "es1" or not self.is_reachable:
+            raise AnsibleError("no route")
+        return contextlib.nullcontext(self)
+
+    def execute_module(self, request: dict[str, t.Any], *_given: object, **_more: object) -> dict[str, t.Any]:
+        stored = {"/b": {"verification": {"faults": {"chunk-000000.000000": ""}}}}
+        return {"nodes": {name: stored[asked["data"]] for name, asked in request["nodes"].items()}}
+
+    def list_corrupt(self, **changes: object) -> list[str]:
+        vars(self).update(changes)
+        return corrupt_leader.list_corrupt(self, {"cluster": CLUSTER, **self.arguments}, self.seen)
+
+
+@pytest.fixture
+def start(monkeypatch: pytest.MonkeyPatch) -> Start:
+    return Start(monkeypatch)
+
+
+def test_the_leader_is_read_for_a_node_that_has_no_data_or_may_give_them_up(start: Start) -> None:
+    assert start.list_corrupt() == ["es1/b"]
+    assert start.list_corrupt(seen={"es2/a": FULL}, arguments={"start_empty": True}) == ["es1/b"]
+    assert start.warnings == []
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"seen": {"es2/a": FULL, "es3/a": EMPTY}},
+        {"seen": {"es2/a": EMPTY, "es1/b": FULL}},
+        {"seen": {}, "arguments": {"start_empty": True}},
+        {"variables": {}},
+        {"arguments": {"state": "stopped"}},
+        {"views": []},
+        {"plan": None},
+        {"plan": {"hosts": {}}},
+        {"plan": {"hosts": {"es1": {"platform": "windows", "nodes": NODES}}}},
+        {"plan": {"hosts": {"es1": {"platform": "linux", "nodes": []}}}},
+    ],
+)
+def test_the_leader_is_not_read_if_that_is_needless_or_impossible(start: Start, changes: dict[str, t.Any]) -> None:
+    assert (start.list_corrupt(**changes), start.warnings) == ([], [])
+
+
+def test_a_leader_that_cannot_be_reached_is_a_warning(start: Start) -> None:
+    assert start.list_corrupt(is_reachable=False) == []
+    assert start.warnings == ["Could not check whether the leader es1/b has known corruption: no route"]
