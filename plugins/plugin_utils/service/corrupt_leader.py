@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible.errors import AnsibleError
+from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election
@@ -23,7 +24,8 @@ if t.TYPE_CHECKING:
 def list_corrupt(action: HostAction, arguments: t.Mapping[str, t.Any], seen: t.Mapping[str, t.Any]) -> list[str]:
     """List the nodes with a corrupt chunk. ``arguments``: of es_service. ``seen``: the facts of the play's nodes."""
     own = (node for name, node in seen.items() if name.partition("/")[0] == action.host)
-    may_be_empty = arguments.get("start_empty") is True or any(node.get("has_data") is False for node in own)
+    start_empty = boolean(arguments.get("start_empty"), strict=False)
+    may_be_empty = start_empty or any(node.get("has_data") is False for node in own)
     is_limited_start = action.variables.get("ansible_limit") and arguments.get("state", "started") == "started"
     if seen and may_be_empty and is_limited_start and action.plan:
         seen = {**seen, **_read_leader(action, arguments["cluster"], seen)}
@@ -31,7 +33,10 @@ def list_corrupt(action: HostAction, arguments: t.Mapping[str, t.Any], seen: t.M
 
 
 def _read_leader(action: HostAction, cluster: t.Mapping[str, t.Any], seen: t.Container[str]) -> dict[str, t.Any]:
-    leader = election.await_election_end(Peers(cluster).sweep).master
+    # The module has not converted the arguments yet: a number from -e, or from a template up to 2.18, is a string.
+    needed = {option: cluster.get(option) for option in ("name", "endpoints", "tls")}
+    peers = Peers({**needed, "cluster_size": int(cluster.get("cluster_size") or 0)})
+    leader = election.await_election_end(peers.sweep).master
     if not leader or leader.name in seen:
         return {}
     host, _slash, name = leader.name.partition("/")

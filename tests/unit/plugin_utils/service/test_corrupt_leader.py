@@ -13,7 +13,7 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import corrupt_leader
-from tests.doubles.gossip.answers import cluster_of, node
+from tests.doubles.gossip.answers import REFUSED, cluster_of, node
 
 ALONE = node(1, cluster_of("Master"))
 LEADER = replace(ALONE, target=replace(ALONE.target, name="es1/b"))
@@ -80,3 +80,22 @@ def test_the_leader_is_not_read_if_that_is_needless_or_impossible(start: Start, 
 def test_a_leader_that_cannot_be_reached_is_a_warning(start: Start) -> None:
     assert start.list_corrupt(is_reachable=False) == []
     assert start.warnings == ["Could not check whether the leader es1/b has known corruption: no route"]
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"arguments": {"cluster": {**CLUSTER, "wait": "60"}}},
+        {"arguments": {"cluster": {**CLUSTER, "cluster_size": "3"}}},
+        {"arguments": {"cluster": {**CLUSTER, "cluster_size": None}}},
+        {"arguments": {"start_empty": "true"}, "seen": {"es2/a": FULL}},
+    ],
+)
+def test_arguments_may_be_strings(start: Start, changes: dict[str, t.Any]) -> None:
+    """They are with -e stop_wait=60, and up to ansible-core 2.18 each number from a template is."""
+    assert start.list_corrupt(**changes) == ["es1/b"]
+
+
+def test_a_single_node_is_the_leader_although_it_has_no_gossip(start: Start) -> None:
+    single = replace(node(1, REFUSED, "Master"), target=LEADER.target)
+    assert start.list_corrupt(views=[single], arguments={"cluster": {**CLUSTER, "cluster_size": 1}}) == ["es1/b"]
