@@ -127,6 +127,7 @@ class Machine:
         self.own, self.package = {"Db": f"{path}/old"}, {"Db": f"{path}/old"}
         self.last = self.planned = self.packaged = "24.10.14"
         self.noted, self.strays, self.result = f"{path}/old", [], Outcome()
+        self.program, self.unreadable = path / "eventstored", ""
         monkeypatch.setattr(systemd, "UNITS", path / "units")
         monkeypatch.setattr(systemd, "show", lambda _unit, *names: {name: self.shown.get(name, "") for name in names})
         monkeypatch.setattr(conditions, "DATA_CONDITIONS", (*conditions.DATA_CONDITIONS, lambda *_case: self.strays))
@@ -134,18 +135,19 @@ class Machine:
     def _service(self, kind, name, options, program):
         config, known = self.path / f"{name}.yaml", option_set("database", self.planned)
         config.write_text("".join(f"{option}: {value}\n" for option, value in options.items()) + "Insecure: true\n")
-        effective = layers.effective(known, file=config.read_text())
+        effective = None if name == self.unreadable else layers.effective(known, file=config.read_text())
         definition = Definition(name=name, kind="database", argv=(str(program),))
         running = kind(definition, None, options=known, config=str(config), effective=effective)
         running.pids = lambda: self.pids["own" if kind is ServiceProcesses else "package"]
-        running.inspect = lambda: SimpleNamespace(answer={"version": self.last})
+        if effective:
+            running.inspect = lambda: SimpleNamespace(answer={"version": self.last})
         return running
 
     def prepare(self, *, back):
-        paths = {"own": self.path / self.last / "eventstored", "package": self.path / "eventstored"}
+        paths = {"own": self.path / self.last / "eventstored", "package": self.program}
         paths["own"].parent.mkdir()
         for program in paths.values():
-            program.write_text(f"#!/bin/sh\necho 'EventStoreDB version {self.packaged}'\n")
+            program.write_text(f"#!/bin/sh\necho 'EventStoreDB version {self.packaged}'\nexit 1\n")
             program.chmod(0o755)
         (self.path / "units/es-orders.service").write_text(f"{systemd.MARK}ExecStart={paths['own']}\n")
         own = self._service(ServiceProcesses, "es-orders", self.own, paths["own"])
@@ -217,7 +219,14 @@ def test_a_stopped_node_goes_back_to_its_own_data_under_any_name(machine):
     assert machine.prepare(back=True).stays(None) == (False, "")
 
 
-@pytest.mark.parametrize(("since", "why"), [(Machine.move, "has its data in"), (Machine.upgrade, "would start 24.10")])
+@pytest.mark.parametrize(
+    ("since", "why"),
+    [
+        (Machine.move, "has its data in"),
+        (Machine.move_index, "has its index in"),
+        (Machine.upgrade, "would start 24.10"),
+    ],
+)
 def test_a_second_take_over_that_fails_does_not_fall_back_to_an_outdated_package(machine, since, why):
     since(machine)
     stays, said = machine.prepare(back=False).stays(None)
@@ -459,3 +468,31 @@ def test_a_relative_directory_is_below_the_working_directory_of_its_service(mach
 def test_a_program_in_a_directory_without_a_version_is_asked_for_it(machine: Machine) -> None:
     machine.last = "bin"
     machine.prepare(back=True)
+
+
+def test_a_held_node_is_not_started_by_a_take_over(machine: Machine) -> None:
+    machine.be_held()
+    with pytest.raises(ServiceError, match="held by playbook restore"):
+        machine.prepare(back=False)
+
+
+def test_the_directory_of_a_foreign_program_is_not_taken_for_its_version(machine: Machine) -> None:
+    machine.bar.unlink()
+    machine.program, machine.packaged = machine.path / "24.10.14/upgraded", "25.1.4"
+    with pytest.raises(ServiceError, match=r"the node runs 25\.1\.4"):
+        machine.prepare(back=False)
+
+
+def test_a_stopped_node_without_a_unit_has_no_known_version(machine: Machine, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(systemd, "read_installed_command", lambda _name: [])
+    with pytest.raises(ServiceError, match="the program of es-orders does not tell its version"):
+        machine.prepare(back=True)
+
+
+def test_a_node_with_an_unreadable_configuration_is_compared_by_its_open_files(
+    machine: Machine, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(data, "used_by", lambda _pid: f"{machine.path}/new")
+    machine.pids["package"], machine.unreadable = [1], "eventstore"
+    with pytest.raises(ServiceError, match=r"has its data in .*/new"):
+        machine.prepare(back=False)

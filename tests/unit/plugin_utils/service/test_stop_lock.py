@@ -68,3 +68,8 @@ def test_nothing_is_stopped_without_the_lock(lock: Path) -> None:
     lock.mkdir(parents=True)
     with pytest.raises(TaskFailure, match="cannot be locked"), stop_lock.lock_stops(CLUSTER, "ann", shared=False):
         pytest.fail("the stop went ahead")
+
+
+def test_endpoints_with_host_names_have_their_own_locks(lock: Path) -> None:
+    with stop_lock.lock_stops({**CLUSTER, "endpoints": ["es1:2113", "es2:2113"]}, "ann", shared=False):
+        assert list(map(keeps_all_waiting, lock.parent.iterdir())) == [True, True]
