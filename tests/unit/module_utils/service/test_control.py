@@ -167,6 +167,12 @@ def test_the_cluster_gets_the_certificate_of_a_node_that_has_one(host: Host) -> 
     assert host.done == ["node.crt"]
 
 
+def test_data_may_be_given_up_only_with_start_empty_and_the_admission_knows_of_check_mode(host: Host) -> None:
+    host.patch(control, "Admission", lambda *_given, **how: [name for name, value in how.items() if value is True])
+    assert host.make().admission == []
+    assert host.make(start_empty=True, check_mode=True).admission == ["start_empty", "check_mode"]
+
+
 def test_orphans_and_a_pending_restart_are_stopped_too(host: Host) -> None:
     for facts, stops in (({}, False), ({"active": True}, True), ({"alive": {CHILD: 1}}, True)):
         assert host.make({**MANAGER, **DOWN, **facts}).look("stopped") == Steps(ends=True, stops=stops, starts=False)

@@ -112,3 +112,12 @@ def test_a_node_is_asked_for_its_size_again_after_silence_a_restart_or_an_introd
 def test_a_stop_is_refused_by_the_size_with_which_the_nodes_run() -> None:
     (problem,) = peers.Peers({"name": "orders"}).refusals([see()], conditions.Stop("es", (frozenset(KEYS[2:]),)))
     assert problem.code == "no-majority"
+
+
+def test_a_long_stop_is_refused_while_any_other_node_is_away(options: dict[Endpoint, object]) -> None:
+    silent = view.read(view.Target(Endpoint("10.0.0.4", 2113)), REFUSED, None)
+    cluster, stop = view.ClusterView([*see().views, silent], 3), conditions.Stop("es", (frozenset(KEYS[2:]),))
+    options.update(dict.fromkeys(KEYS, size(3)))
+    for whole, codes in ((False, []), (True, ["others-away"])):
+        problems = peers.Peers({"name": "orders", "whole": whole}).refusals([cluster], stop)
+        assert [problem.code for problem in problems] == codes

@@ -270,3 +270,9 @@ def test_a_node_gets_its_own_priority_back_and_not_that_of_a_killed_switchover(b
     posted, look = [], replay(see(f"Leader priority={before}", "Follower", "Follower"), ELECTED)
     handover.hand_over(look, lambda _node, path: posted.append(path))
     assert posted[-1] == f"/admin/node/priority/{after}"
+
+
+@pytest.mark.parametrize("whole", [False, True])
+def test_no_leader_resigns_for_a_long_stop_while_another_node_is_away(whole: bool) -> None:
+    look = replay(see("Leader", "Follower", "Follower", "Follower", DOWN))
+    assert bool(handover.await_switchover(look, "host1", (), wait_s=0, whole=whole).refusal) == whole
