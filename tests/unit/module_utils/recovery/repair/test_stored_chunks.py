@@ -11,8 +11,16 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Kind
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import locate_data_directories
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import examination, planner, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import (
+    examination,
+    planner,
+    stored_chunks,
+    task,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.run import (
     Progress,
     RepairRequest,
@@ -20,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Transfer
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import upload
-from tests.doubles import backup_repository, logs
+from tests.doubles import backup_repository, directory_rclone, logs, memory_storage
 from tests.doubles.database import back_up
 
 
@@ -37,7 +45,7 @@ class Host:
         del line
 
 
-@backup_repository.needs_rclone
+@directory_rclone.install()
 def test_the_chunk_comes_from_the_repository_and_no_download_stays(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -75,3 +83,55 @@ def test_the_chunk_comes_from_the_repository_and_no_download_stays(
     run.stage()
     assert copied == [intact]
     assert not list((tmp_path / "backups/orders").iterdir())
+
+
+def store_backup(files: dict[str, bytes], day: int, chunks: dict[int, bytes], **fields: t.Any) -> None:
+    """Store a backup whose files begin with the chunks of these numbers."""
+    made = memory_storage.make_manifest(day, [chunks.get(at, b"") for at in range(4)], sequence=day, **fields)
+    made.backup.files = {key: file for key, file in made.backup.files.items() if file.size}
+    files |= {memory_storage.locate(content): content for content in chunks.values()}
+    files[f"backups/{made.backup.name}"] = made.to_bytes()
+
+
+def offer(files: dict[str, bytes], folder: Path, database: str = memory_storage.DATABASE) -> list[list[bytes]]:
+    """Return the content of each offer for a node whose chunk 2 is missing."""
+    own = mock.Mock(database=database)
+    own.files.chunks = [Chunk("intact", 0, 1), Chunk("missing", 2, 2).with_fault(Kind.MISSING)]
+    copies = stored_chunks.offer(memory_storage.connect(files), own, folder)
+    return [[(copy.files.db / file.name).read_bytes() for file in copy.files.chunks] for copy in copies]
+
+
+def test_the_three_newest_versions_of_the_corrupt_chunk_are_offered(tmp_path: Path) -> None:
+    files: dict[str, bytes] = {}
+    merged, plain = {0: b"0", 1: b"1 and 2", 3: b"3"}, {0: b"0", 1: b"1", 2: b"2"}
+    for day, chunks in enumerate([{2: b"oldest"}, {2: b"lost"}, plain, merged, merged, {3: b"3"}], start=1):
+        store_backup(files, day, chunks)
+    del files[memory_storage.locate(b"lost")]
+    assert offer(files, tmp_path) == [[b"1 and 2"], [b"2"], []]
+
+
+def test_a_backup_is_passed_over_if_it_is_known_to_be_of_another_database_or_is_unreadable(tmp_path: Path) -> None:
+    files: dict[str, bytes] = {}
+    store_backup(files, 1, {2: b"2"})
+    unreadable = memory_storage.make_manifest(2, [b"0"])
+    unreadable.objects = {key: stored._replace(sha256="none") for key, stored in unreadable.objects.items()}
+    files[f"backups/{unreadable.backup.name}"] = unreadable.to_bytes()
+    assert offer(files, tmp_path, "another") == []
+    assert offer(files, tmp_path, "") == [[b"2"]]
+
+
+def test_a_download_does_not_fill_the_disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    files: dict[str, bytes] = {}
+    store_backup(files, 1, {2: b"2"})
+    monkeypatch.setattr(node_copy, "RESERVE_BYTES", 2**60)
+    with pytest.raises(node_copy.NoSpace):
+        offer(files, tmp_path)
+    assert not list(tmp_path.rglob("chunk-*"))
+
+
+def test_a_repair_deletes_only_the_earlier_downloads_of_its_node_and_a_dry_run_none(tmp_path: Path) -> None:
+    for at, (name, check) in enumerate([("one", False), ("two", False), ("one", False), ("one", True)]):
+        with stored_chunks.open_directory(store.Store(str(tmp_path), "orders"), name, check=check) as directory:
+            (directory / f"chunk-{at}").touch()
+    assert {path.name for path in tmp_path.rglob("chunk-*")} == {"chunk-1", "chunk-2"}
+    assert not directory.exists()
