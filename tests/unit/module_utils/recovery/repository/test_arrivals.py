@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import hashlib
 import os
+from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -91,7 +93,7 @@ def test_the_notes_of_damage_are_listed_only_to_choose_between_copies():
     repository, manifest = connect(files, lambda *request: requests.append(request)), make_manifest(0, [CONTENT])
     assert download.Downloader(repository, manifest).list_copies(KEY)
     assert requests == [("list", layout.OBJECTS)]
-    files[locate(CONTENT, "bb")] = CONTENT
+    files |= {locate(CONTENT, "bb"): CONTENT, locate(b"single"): b"single"}
     assert download.Downloader(repository, manifest).list_copies(KEY)[0].path == locate(CONTENT, "bb")
 
 
@@ -100,3 +102,22 @@ def test_a_name_that_is_no_backup_is_never_asked_for(name):
     requests = []
     assert connect({}, lambda *request: requests.append(request)).load_manifest(name) is None
     assert requests == [("list", layout.BACKUPS)]
+
+
+@pytest.mark.parametrize(("size", "syncs", "followed"), [(999, True, 0), (1000, True, 1), (HALF, False, 1)])
+def test_only_large_files_are_held_open_and_only_whole_blocks_of_lasting_files_are_dropped(
+    tmp_path: Path, size: int, syncs: bool, followed: int
+) -> None:
+    (tmp_path / "file").write_bytes(CONTENT[:size])
+    with (
+        mock.patch.object(os, "pread", wraps=os.pread) as pread,
+        mock.patch.object(os, "posix_fadvise") as advise,
+        arrivals.Arrivals(tmp_path, syncs=syncs) as arriving,
+    ):
+        arriving.follow()
+        arriving.follow()
+    descriptors = {call.args[0] for call in pread.call_args_list}
+    assert (len(descriptors), advise.called) == (followed, False)
+    assert not any(os.path.exists(f"/proc/self/fd/{each}") for each in descriptors)
+    with pytest.raises(RuntimeError, match="after shutdown"):
+        arriving.finish([tmp_path / "file"])

@@ -1,0 +1,252 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When a node is backed up to the repository, and which of its files are. No test starts rclone."""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import os
+import time
+import typing as t
+from pathlib import Path
+from types import SimpleNamespace
+from unittest import mock
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk, move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_BACKUP
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    aftercare,
+    node_upload,
+    upload,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
+from tests.doubles import memory_storage
+from tests.doubles.corruption import point, shorten
+from tests.doubles.database import TABLE, Database, back_up
+
+FILTER, OTHER_TABLE = f"{TABLE}.bloomfilter", TABLE.replace("e", "a")
+COMPLETE, ACTIVE = "chunk-000000.000000", "chunk-000001.000000"
+
+
+class Node:
+    """A node, its machine and its lock against stops. ``changes``: what happens once after a file is queued."""
+
+    def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.database, self.db, self.index = Database(folder / "db"), folder / "db", folder / "db/index"
+        self.database.write(1500)
+        self.database.add_table()
+        self.files, self.events, self.warnings = dict[str, bytes](), list[str](), list[str]()
+        self.changes: dict[str, t.Callable[[], object]] = {}
+        self.repository = memory_storage.connect(self.files, self._note_request)
+        self.settings, self.is_scavenged, self.is_archived, self.answers = folder / "settings", False, False, True
+        self.settings.touch()
+        self.overlaps, add = node_backup.LocalMachine().overlaps, upload.Upload.add
+
+        def add_and_change(running: upload.Upload, path: Path, *more: int, is_final: bool) -> upload.Content:
+            content = add(running, path, *more, is_final=is_final)
+            self.events.append(path.name)
+            self.changes.pop(path.name, list)()
+            return content
+
+        data_dirs, itself = move_aside.locate_data_directories(str(self.db), "index"), t.cast("t.Any", self)
+        source = node_backup.Source(data_dirs, store.Store(str(folder), "orders"), itself, itself)
+        monkeypatch.setattr(upload.Upload, "add", add_and_change)
+        monkeypatch.setattr(node_backup, "open_source", lambda _params: source)
+        monkeypatch.setattr(node_upload, "open_stored", lambda *_where: self.repository)
+
+    def _note_request(self, kind: str, path: str) -> None:
+        self.repository.rclone.keep_alive()
+        if kind == "put" and path.startswith("objects"):
+            self.events.append("sent")
+
+    def target(self, name: str) -> SimpleNamespace:
+        return SimpleNamespace(name=name)
+
+    def version(self, _node: object) -> str:
+        if not self.answers:
+            raise ServiceError("no answer")
+        return "5.0.11"
+
+    def require_current(self, _node: object) -> None:
+        raise ServiceError("is behind")
+
+    @contextlib.contextmanager
+    def held(self, _node: object) -> t.Iterator[t.Callable[[], None]]:
+        self.events.append("locked")
+        yield lambda: self.events.append("renewed")
+
+    def find_activity(self, _dirs: object) -> tuple[bool, bool]:
+        return True, self.is_scavenged
+
+    def has_archive(self, _db: Path, _version: str) -> bool:
+        return self.is_archived
+
+    def run(self, *, check: bool = False, alive: disk.Keep = lambda: None, **more: object) -> dict[str, t.Any]:
+        params = {"name": "es2/database", "event": "", "cluster": {"name": "orders"}, "data": str(self.db)}
+        return node_upload.run(
+            {**params, "repository": str(self.settings), "local": False, **more}, check=check, alive=alive
+        )
+
+    def back_up(self) -> dict[str, bytes]:
+        """Return the files of a new backup by their names."""
+        lines = self.files[f"backups/{self.run()['uploaded']}"].decode().splitlines()[1:-1]
+        stored = {Path(path).stem: content for path, content in self.files.items()}
+        return {Path(line[-1]).name: stored[line[0]].ljust(int(line[1]), b"\0") for line in map(str.split, lines)}
+
+    def refuse(self, reason: str, **given: t.Any) -> ServiceError:
+        with pytest.raises(ServiceError, match=reason) as caught:
+            self.run(**given)
+        assert self.repository.list_names() == []
+        return caught.value
+
+
+@pytest.fixture
+def node(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Node:
+    for name in ("fsync", "fdatasync"):
+        monkeypatch.setattr(os, name, lambda _descriptor: None)
+    monkeypatch.setattr(node_backup, "ATTEMPTS", 2)
+    monkeypatch.setattr(node_upload, "TURN_S", 0)
+    return Node(tmp_path, monkeypatch)
+
+
+def test_a_backup_has_each_file_as_it_was_when_it_was_read(node: Node) -> None:
+    (node.index / FILTER).write_bytes(b"filter")
+    before = {path.name: path.read_bytes() for path in node.db.rglob("*") if path.is_file()}
+    node.changes = {"writer.chk": lambda: node.database.write(10), ACTIVE: lambda: node.database.add_table(OTHER_TABLE)}
+    with mock.patch.object(upload, "_write_to_spool", wraps=upload._write_to_spool) as spool:
+        assert node.back_up() == before
+    spooled = b"".join(call.args[1] for call in spool.call_args_list)
+    assert not any(before[name] in spooled for name in (COMPLETE, TABLE, FILTER)), "they could fill the system disk"
+    assert node.events[:3] == [COMPLETE, "sent", "locked"]
+    assert (
+        (node.db / LAST_BACKUP).read_text().split()
+        == (node.db / move_aside.LAST_SENT).read_text().split()
+        == node.repository.list_names()
+    )
+
+
+def test_a_chunk_that_is_trimmed_during_the_backup_keeps_its_room_for_new_events(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    plan = node_upload.node_copy.plan_chunk_copy
+    monkeypatch.setattr(
+        node_upload.node_copy, "plan_chunk_copy", lambda *given: shorten(node.db / ACTIVE, 756) and plan(*given)
+    )
+    assert len(node.back_up()[ACTIVE]) == 1256
+
+
+def test_full_batches_are_sent_at_once_and_the_lock_is_renewed_meanwhile(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(upload, "BATCH_FILES", 1)
+    node.database.write(500)
+    node.run(alive=lambda: node.events.append("alive"))
+    events = " ".join(node.events)
+    assert f"{COMPLETE} alive sent" in events
+    assert events.index(ACTIVE) < events.index("locked")
+    assert all(f"{name} renewed alive sent" in events for name in (TABLE, "chunk-000002.000000"))
+    assert node.events[-2:] == ["alive", "alive"]
+
+
+def test_an_upload_waits_for_another_of_its_host_and_a_dry_run_does_not(node: Node) -> None:
+    alive = mock.Mock()
+    with node.settings.open() as held:
+        fcntl.flock(held, fcntl.LOCK_EX)
+        node.refuse("another upload of this host", alive=alive)
+        assert node.run(check=True)["changed"]
+    assert (node.files, alive.called) == ({}, True)
+
+
+def test_a_dry_run_refuses_what_a_real_run_would(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(node.db)  # the name of a remote is no relative path
+    node.run(check=True)
+    node.repository.rclone.settings = Settings(str(node.db.parent / "share"))
+    (node.db / COMPLETE).unlink()
+    node.refuse("begins with chunk 1", check=True)
+    node.is_scavenged = True
+    node.refuse("being scavenged", check=True)
+    node.answers = False
+    node.refuse("no answer", check=True)
+    node.repository.rclone.settings = Settings(str(node.db / "share"))
+    node.refuse("in a directory of the node's data", check=True)
+
+
+def test_the_node_is_checked_again_after_the_first_pass(node: Node) -> None:
+    node.refuse("is behind", current=True)
+    node.changes[COMPLETE] = lambda: setattr(node, "is_scavenged", True)
+    node.refuse("being scavenged")
+
+
+def test_a_merge_or_a_truncation_makes_the_backup_start_again(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(node_backup, "ATTEMPTS", 3)
+    node.changes["indexmap"] = lambda: node.database.add_table(OTHER_TABLE)
+    node.changes[ACTIVE] = lambda: [point(node.db / name, 1200) for name in ("writer.chk", "chaser.chk")]
+    files = node.back_up()
+    assert (OTHER_TABLE in files, files["writer.chk"]) == (True, (1200).to_bytes(8, "little"))
+    assert TABLE not in node.events
+
+
+def test_a_log_that_is_about_to_be_truncated_is_not_backed_up(node: Node) -> None:
+    point(node.db / "truncate.chk", 1200)
+    node.is_archived = True
+    node.refuse("did not fit together.*about to truncate")
+
+
+def test_a_missing_chunk_is_corruption_unless_the_node_has_an_archive(node: Node) -> None:
+    node.database.write(1000)
+    (node.db / ACTIVE).unlink()
+    assert isinstance(node.refuse("chunk"), disk.Corrupt)
+    node.is_archived = True
+    node.refuse("in the archive only")
+
+
+def test_a_missing_table_is_recorded_as_corruption(node: Node) -> None:
+    (node.index / TABLE).unlink()
+    assert node.run(skip_corrupt=True)["corrupt_file"] == str(node.index / TABLE)
+    assert list(last_verification.read_faults(node.db)) == [f"index/{TABLE}"]
+
+
+def test_an_index_may_lack_its_map_only_if_it_has_no_tables(node: Node) -> None:
+    (node.index / "indexmap").rename(node.index / "other")
+    node.refuse("replaces the map")
+    (node.index / TABLE).unlink()
+    assert "indexmap" not in node.back_up()
+
+
+def test_a_corrupt_filter_is_left_out_and_no_backup_replaces_one_of_the_same_second(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(time, "time", lambda: 1798761600)
+    earlier = memory_storage.add_backup(node.files, 0, node="es2/database")
+    (node.index / FILTER).write_bytes(b"filter")
+    fault = last_verification.make_fault(node.db, node.index, f"index/{FILTER}", "contains only zeros")
+    last_verification.write(node.db, last_verification.Record(1, {fault.path: fault}))
+    assert FILTER not in node.back_up()
+    assert node.repository.list_names() == [earlier, "20270101T000001Z-es2-database"]
+
+
+def test_a_local_backup_counts_as_sent_only_after_its_upload(
+    node: Node, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    made = back_up(node.db, tmp_path, "20261201T000000Z")
+    monkeypatch.setattr(node_backup, "run", lambda *_params, **_how: {"position": 1, "directory": str(made.path)})
+    monkeypatch.setattr(aftercare, "run", lambda _repository: ["expired"])
+    with mock.patch.object(node.repository.rclone, "settings", Settings(str(node.db / "share"))):
+        node.refuse("was not uploaded: is in a directory of a node's data", local=True)
+    assert not list(tmp_path.rglob("*.sent"))
+    assert node.run(local=True)["warnings"] == ["expired"]
+    assert node.repository.list_names() == [path.stem for path in tmp_path.rglob("*.sent")] == [made.name]
+    monkeypatch.setattr(backup_manifest.BackupName, "is_imported", True)  # its date must make nothing expire
+    assert node_upload.upload_local(str(node.settings), made.path) == []
+
+
+def test_an_outage_fails_a_dry_run_but_prevents_no_local_backup(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(node_backup, "run", lambda *_params, **_how: {"changed": False})
+    monkeypatch.setattr(node_upload, "open_stored", mock.Mock(side_effect=StorageError("outage")))
+    node.refuse("outage", local=True, check=True)
+    assert node.run(local=True) == node.run(repository="") == {"changed": False}
