@@ -6,6 +6,7 @@ from __future__ import annotations
 import json
 import typing as t
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import MagicMock
 
 import pytest
@@ -18,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import r
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from tests.doubles.certificates import authority, leaf, rsa_key
 from tests.doubles.sites import FIRST, SECOND, choose, look_at, plan_sites, promote
+from tests.unit.module_utils.deploy.fence.test_fence import make_fence, plan_once  # noqa: F401  # a fixture
 
 INSECURE = {"tls": "insecure"}
 Calls = list[tuple[str, t.Any]]
@@ -224,3 +226,134 @@ def test_a_name_that_only_the_machines_can_resolve_is_named(monkeypatch: pytest.
     monkeypatch.setattr(es_fence, "_resolve", lambda _name: None)
     monkeypatch.setattr(action, "run_command", lambda _line: {"rc": 0, "stdout": "10.0.0.2  STREAM es.test\r\n"})
     assert "es.test still leads to 10.0.0.2 (es2)" in action._report()["lines"][-1]
+
+
+class Sites:
+    """Runs es_fence where es4 has this fence, and es1 has a node from before it. ``asked``: the last calls."""
+
+    def __init__(self, fence: t.Any, **variables: object) -> None:
+        self.plan, self.asked = plan_sites(SECOND, **variables), list[t.Any]()
+        self.looks = look_at(self.plan, ["es4"], fence) | look_at(self.plan, ["es1"])
+        self.answer: dict[str, t.Any] = {"blocked": {}, "closed": [], "common_name": "site-b"}
+        self.decision, self.hostvars = deciding(fence), dict[str, t.Any]()
+
+    def _call(self, given: t.Any, **how: object) -> t.Any:
+        work = json.loads(given["work"]) if "work" in given else {**given, **how}
+        self.asked.append({key: value for key, value in work.items() if key != "directory"})
+        return self.answer
+
+    def run(self, state: str, host: str = "es4", *, check: bool = False, **arguments: object) -> t.Any:
+        action: t.Any = es_fence.ActionModule.__new__(es_fence.ActionModule)
+        action._task, self.asked = SimpleNamespace(args={"state": state, **arguments}, check_mode=check), []
+        action.run_module, action.run_step = self._call, lambda _name, given, **how: self._call(given, **how)
+        action.resolve, action.run_command = lambda value: value, lambda _line: self.answer
+        action._find_needle = lambda _kind, path: path
+        hostvars = {name: {"preflight_look": look} for name, look in self.looks.items()} | self.hostvars
+        action.variables = {"inventory_hostname": host, "preflight_plan": self.plan, "hostvars": hostvars}
+        action.variables |= {"ansible_play_hosts_all": list(self.looks), **hostvars.get(host, {}), **self.decision}
+        return action.run_on_posix()
+
+    def list_calls(self, state: str, host: str = "es4", *, check: bool = False) -> list[t.Any]:
+        self.run(state, host, check=check)
+        return self.asked
+
+
+def test_a_decision_says_whether_the_fence_is_new_and_who_lacks_it() -> None:
+    def decide(sites: Sites, **arguments: t.Any) -> tuple[object, ...]:
+        found = sites.run("decided", **arguments)
+        return found["is_new"], found["outside"], found["msg"].partition(":")[0], len(found["warnings"])
+
+    assert decide(Sites(make_fence(), **INSECURE)) == (False, ["es1"], "The fence against es2, es3", 0)
+    sites = Sites(None, **INSECURE)
+    sites.looks["es5"] = {"deployed": {"nodes": [], "managers": []}}
+    assert decide(sites, lost=["es1"], kind="network") == (True, ["es4"], "The fence against es1", 1)
+    sites.looks = {"es5": sites.looks["es5"]}
+    assert decide(sites) == (False, [], "", 0)
+
+
+def test_a_name_is_chosen_only_with_the_key_of_the_ca(monkeypatch: pytest.MonkeyPatch) -> None:
+    sites = Sites(None)
+    sites.hostvars["es2"] = {"ansible_host": "10.9.0.2", "ansible_facts": {"default_ipv4": {"address": "10.8.0.2"}}}
+    monkeypatch.setattr(es_fence, "has_authority_key", lambda _folder: False)
+    with pytest.raises(TaskFailure, match="no-fence"):
+        sites.run("decided", lost=["es2"])
+    monkeypatch.setattr(es_fence, "has_authority_key", lambda _folder: True)
+    assert sites.run("decided", lost=["es2"])["fence"]["against"] == {"es2": ["10.0.0.2", "10.9.0.2", "10.8.0.2"]}
+
+
+def test_new_certificates_are_tried_before_the_stop_and_not_installed() -> None:
+    sites = Sites(make_fence(name="site-b"))
+    assert sites.list_calls("checked", "es1") == [{"check": True}, {"state": "checked"}]
+    sites.answer = {"failed": True, "msg": "no key"}
+    assert sites.list_calls("checked") == []
+    with pytest.raises(TaskFailure, match="no key"):
+        sites.run("checked", "es1")
+
+
+def test_the_operators_certificate_is_read_only_for_a_fence_with_a_name() -> None:
+    sites = Sites(make_fence(name="site-b"))
+    machine, file = sites.plan["hosts"]["es1"], {"CertificateFile": "/a"}
+    machine["certificates"] = None
+    for options, path, password in (
+        ({}, "", None),
+        (file, "/a", ""),
+        ({**file, "CertificatePassword": "secret"}, "/a", "secret"),
+        ({**file, "CertificatePrivateKeyFile": "/key"}, "/a", None),
+    ):
+        machine["nodes"][0]["options"] = options
+        assert sites.list_calls("checked", "es1") == [{"certificate": path, "password": password}]
+    for fence, tls in ((None, sites.plan["tls"]), (make_fence(), sites.plan["tls"]), (make_fence(name="site-b"), None)):
+        sites.decision, sites.plan["tls"] = deciding(fence), tls
+        assert sites.list_calls("checked", "es1") == []
+
+
+def test_only_a_new_fence_may_rely_on_another_firewall_instead_of_its_rules() -> None:
+    sites = Sites(make_fence(kind="firewall"))
+    sites.answer = {"blocked": {"10.0.0.1": 1}}
+    for is_new in (True, False):
+        with pytest.raises(TaskFailure, match="no-fence") as raised:
+            sites.run("checked")
+        assert ("fence=network" in str(raised.value)) == is_new
+        sites.decision = {}
+    assert Sites(make_fence(kind="firewall", against={})).list_calls("checked") == []
+
+
+def test_other_playbooks_and_dry_runs_never_ask_to_open_the_fence(held: set[str]) -> None:
+    held.add("es1")
+    sites = Sites(fence := make_fence(kind="firewall"))
+    assert sites.list_calls("present", check=True) == [{"fence": fence}]
+    sites.decision = {}
+    assert sites.list_calls("present") == [{"fence": fence}]
+    assert (sites.list_calls("read"), sites.list_calls("absent")) == ([{}], [{"fence": None}])
+    assert Sites(None).list_calls("present", "es5") == [{"state": "read"}]
+
+
+def test_the_fence_is_opened_for_all_addresses_of_a_returning_machine_and_for_no_lost_one(held: set[str]) -> None:
+    held.add("es1")
+    sites = Sites(fence := make_fence(against={"es1": ["10.9.0.1"], "es2": ["10.0.0.2"]}))
+    sites.answer["blocked"], sites.looks["es4"]["deployed"]["nodes"][0]["running"] = {"10.0.0.1": 0}, True
+    assert sites.list_calls("present") == [{"addresses": ["10.0.0.1", "10.9.0.1"]}, {"fence": fence}]
+
+
+@pytest.mark.parametrize(
+    ("kind", "is_running", "is_asked"), [("network", True, True), ("network", False, False), ("port", True, False)]
+)
+def test_a_machine_that_returns_through_a_firewall_must_reach_the_running_nodes(
+    held: set[str], kind: str, is_running: bool, is_asked: bool
+) -> None:
+    held.add("es1")
+    sites = Sites(make_fence(kind=kind))
+    for look in sites.looks.values():
+        look["deployed"]["nodes"][0]["running"] = is_running
+    assert sites.list_calls("present", "es1")[1:-1] == [{"peers": ["10.0.0.4:2113"]}] * is_asked
+
+
+def test_names_are_reported_only_while_a_machine_is_kept_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(es_fence.names, "lookup", MagicMock(side_effect=[["10.0.0.1"], OSError(), OSError()]))
+    sites = Sites(make_fence(), discovery="dns", cluster_dns="es.test")
+    for code, words in ((0, "leads to 10.0.0.1"), (0, "leads to 10.0.0.2"), (2, "cannot be resolved")):
+        sites.answer = {"rc": code, "stdout": "\n10.0.0.2 STREAM\n"}
+        assert words in sites.run("reported")["lines"][-1]
+    for fence in (None, make_fence(against={})):
+        sites.decision = deciding(fence)
+        assert sites.run("reported")["lines"] == []

@@ -3,6 +3,9 @@
 
 from __future__ import annotations
 
+import functools
+import ipaddress
+import json
 import typing as t
 
 import pytest
@@ -19,10 +22,26 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence im
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import OPTION
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.rules import count_directions
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.starts import compute_effective_options
+from tests.doubles import sites
 from tests.doubles.sites import FIRST, SECOND, choose, look_at, plan_sites, promote
 
 INSECURE = {"tls": "insecure"}
 MOVED = {**INSECURE, "node_port": 2114}
+_RESULTS: dict[str, str] = {}
+
+
+@pytest.fixture(autouse=True)
+def plan_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Plan each inventory and describe each node once, as that takes most of the time. Each test gets a copy."""
+
+    def recall(function: t.Callable[..., object], *arguments: object) -> t.Any:
+        key = repr(arguments)
+        if key not in _RESULTS:
+            _RESULTS[key] = json.dumps(function(*arguments))
+        return json.loads(_RESULTS[key])
+
+    for name in ("make_plan", "describe_planned"):
+        monkeypatch.setattr(sites, name, functools.partial(recall, getattr(sites, name)))
 
 
 def named(name: str) -> dict[str, t.Any]:
@@ -284,3 +303,165 @@ def test_a_firewall_also_blocks_the_other_addresses_of_lost_machines():
     fence = choose(plan_sites(SECOND), look_at(plan_sites(FIRST), SECOND), kind="firewall", other_addresses=others)
     assert record.list_blocked(fence) == ["10.0.0.1", "10.9.0.1", "10.0.0.2", "10.0.0.3"]
     assert "another source address" in report.warn_of_other_addresses(fence)[0]
+
+
+def make_fence(**fields: t.Any) -> t.Any:
+    usual = {
+        "number": 1,
+        "kind": "network",
+        "value": "",
+        "time": "2026",
+        "name": "",
+        "former_names": [],
+        "former_ports": [],
+    }
+    return {**usual, "against": {host: [f"10.0.0.{host[2:]}"] for host in FIRST}, **fields}
+
+
+def get_node(looks: t.Any, host: str = "es4") -> t.Any:
+    return looks[host]["deployed"]["nodes"][0]
+
+
+def test_a_machine_that_is_lost_or_was_not_read_is_never_let_in() -> None:
+    plan, fence = plan_sites(SECOND), make_fence()
+    looks = look_at(plan, ["es4"], fence) | {"es2": {}, "unplanned": {}}
+    assert choose(plan, looks, lost=(), valid=["es4"]) == fence
+    assert choose(plan, looks | look_at(plan, ["es1"]), lost=["es1"]) == fence
+
+
+def test_a_further_loss_gets_the_next_fence_which_keeps_the_earlier_site_out_too() -> None:
+    plan = plan_sites(SECOND)
+    fence = choose(plan, look_at(plan, ["es4"], make_fence(former_ports=[2000])), lost=["es6"], kind="network")
+    assert (fence["number"], list(fence["against"]), fence["former_ports"]) == (2, [*FIRST, "es6"], [2000])
+
+
+def test_a_fence_is_used_up_once_a_planned_voter_has_followed_the_lost_site_behind_it() -> None:
+    plan, fence = plan_sites(SECOND), make_fence(kind="port", value="2113", former_ports=[2000])
+    looks = look_at(plan_sites(FIRST), ["es4"], fence)
+    assert choose(plan, looks, kind="network")["number"] == 2
+    assert choose(plan_sites(FIRST), looks, kind="network") == fence
+    looks["es4"]["deployed"]["fence"], get_node(looks)["options"][OPTION] = make_fence(), ""
+    assert choose(plan, looks, kind="network") == make_fence()
+
+
+def test_nodes_that_stop_anyway_may_get_another_port() -> None:
+    plan, fence = plan_sites(SECOND), make_fence()
+    looks = look_at(plan, ["es4"], fence) | look_at(plan, ["es1"])
+    for host, lost in (("es1", ()), ("es4", FIRST)):
+        looks[host]["stop_all_needed"] = ["NodePort"]
+        assert choose(plan, looks, lost=lost)["number"] == 1
+
+
+def test_rules_are_no_fence_without_the_address_of_each_lost_machine() -> None:
+    plan, looks = plan_sites(SECOND), look_at(plan_sites(FIRST), ["es4"])
+    plan["hosts"]["es1"] |= {"int_ip": "es1.test", "ext_ip": str(ipaddress.IPv4Address(0)), "nodes": []}
+    assert "the address of es1 is not known" in choose(plan, looks, kind="firewall")[0].text
+    assert [remedy.commands[-1].variables.get("fence") for remedy in choose(plan, looks)[0].remedies] == [
+        None,
+        "network",
+    ]
+    assert choose(plan, looks, kind="network")["against"]["es1"] == []
+
+
+def test_neither_a_name_nor_a_port_is_a_fence_while_the_old_options_are_unknown() -> None:
+    looks = look_at(plan_sites(FIRST), SECOND)
+    get_node(looks, "es6")["unknown"] = "unreadable"
+    for plan in (plan_sites(SECOND, **named("site-b")), plan_sites(SECOND, **MOVED)):
+        (problem,) = choose(plan, looks)
+        assert "certificates" not in problem.hint
+        assert "iptables -I INPUT" in problem.hint
+        assert [remedy.commands[-1].variables for remedy in problem.remedies] == [
+            {"fence": "firewall"},
+            {"fence": "network"},
+        ]
+
+
+def test_the_old_site_has_the_name_of_its_certificates_and_before_23_10_the_default_one() -> None:
+    plan, looks = plan_sites(SECOND, **named("site-b")), look_at(plan_sites(FIRST), ["es4"], common_name="site-a")
+    del plan["hosts"]["es1"]["nodes"][0]["options"][OPTION]
+    assert choose(plan, looks)["former_names"] == ["site-a"]
+    assert choose({**plan, "version": "22.10.5"}, looks)["former_names"] == ["eventstoredb-node", "site-a"]
+
+
+def test_a_name_is_a_fence_only_if_every_node_gets_it_and_checks_it() -> None:
+    looks = look_at(plan_sites(FIRST), SECOND)
+    insecure, old, overridden, unmanaged, mixed = (plan_sites(SECOND, **named("site-b")) for _plan in range(5))
+    insecure["tls"], old["version"] = None, "5.0.11"
+    overridden["hosts"]["es6"]["nodes"][0]["environment"] = {"KURRENTDB_CERTIFICATE_RESERVED_NODE_COMMON_NAME": "x"}
+    unmanaged["hosts"]["es6"]["certificates"] = None
+    for plan in (unmanaged, mixed):
+        plan["hosts"]["es6"]["nodes"][0]["options"][OPTION] = "site-c"
+    for plan in (insecure, old, overridden, unmanaged):
+        assert codes(choose(plan, looks, can_sign=True)) == ["no-fence"]
+    assert "certificates" not in choose(insecure, looks)[0].hint
+    assert codes(choose(mixed, looks)) == codes(choose(mixed, {})) == ["no-fence"]
+
+
+def test_a_port_that_the_old_site_knows_from_an_option_is_no_fence() -> None:
+    plan = plan_sites(SECOND, **MOVED)
+    for options, is_known in (
+        ({"NodePortAdvertiseAs": 2114}, True),
+        ({"DiscoverViaDns": True, "ClusterGossipPort": 2114}, True),
+        ({"DiscoverViaDns": False, "ClusterGossipPort": 2114}, False),
+    ):
+        looks = look_at(plan_sites(FIRST, **INSECURE), ["es4"])
+        get_node(looks)["options"] |= options
+        assert isinstance(choose(plan, looks), list) == is_known
+
+
+def test_the_advised_port_is_the_nearest_that_nothing_uses_and_is_one_number() -> None:
+    plan = plan_sites(SECOND)
+    assert keeping.choose_port(plan, [2112, 3000]) == 2114
+    for kind, value in (("port", "2114, 2115"), ("name", "2027")):
+        (problem,) = keeping.check_plan(plan, make_fence(kind=kind, value=value, former_ports=[2113]), ["es4"])
+        assert not problem.remedies
+
+
+def test_the_name_is_enforced_only_with_tls_and_a_fence_that_has_one() -> None:
+    plan, fence = plan_sites(SECOND, **named("site-b")), make_fence(name="site-c")
+    machine, insecure = plan["hosts"]["es4"], plan_sites(SECOND, **INSECURE)["hosts"]["es4"]
+    assert keeping.apply_to_machine(machine, make_fence()) == machine
+    assert keeping.apply_to_machine(insecure, fence) == insecure
+    machine["nodes"][0]["environment"] = {"TZ": "UTC"}
+    cases = [(plan, fence), ({**plan, "tls": None}, fence), (plan, make_fence())]
+    assert [len(list(keeping.check_plan(*case, ["es4"]))) for case in cases] == [1, 0, 0]
+
+
+def test_only_planned_machines_that_were_read_are_checked_or_advised() -> None:
+    plan = plan_sites(SECOND)
+    old, looks = look_at(plan, ["es1"]), look_at(plan, ["es4"], make_fence(former_ports=[2113])) | {"es5": {}}
+    assert keeping.check_fence("site", plan, old) == []
+    assert [each.where for each in keeping.check_fence("site", plan, looks | {"unplanned": looks["es4"]})] == ["es4"]
+    assert "--limit es4. " in keeping.check_fence("site", plan, looks | old)[0].hint
+
+
+def test_only_an_unread_machine_with_a_node_beside_replicas_can_be_a_promoted_site() -> None:
+    def check(plan: t.Any) -> list[str]:
+        return [
+            problem.text.partition(" were")[0] for problem in keeping.check_all_seen(plan, looks, {"es4": "new port"})
+        ]
+
+    plan = plan_sites(SECOND)
+    looks, plan["hosts"]["es6"]["nodes"] = look_at(plan, ["es4"], make_fence()) | {"es5": {}}, []
+    assert check(plan) == ["new port, but es5"]
+    assert check({**plan, "hosts": {host: plan["hosts"][host] for host in SECOND}}) == []
+
+
+def having(fence: t.Any, *, is_ours: bool = True) -> t.Any:
+    return {"deployed": {"fence": fence, "nodes": [{"is_ours": is_ours, "config": "/etc/es/node.yaml"}]}}
+
+
+def test_the_latest_fence_counts_and_only_its_own_records_say_who_has_returned() -> None:
+    latest, returned = make_fence(number=2), make_fence(number=2, against={"es1": ["10.0.0.1"], "es2": ["10.0.0.2"]})
+    looks = {"es1": having(make_fence(time="2030", against={})), "es2": {}, "es4": having(latest)}
+    assert record.find_fence(looks) == latest
+    assert record.find_fence(looks | {"es5": having(returned)}) == returned
+    assert record.find_fence(looks | {"es3": having(None, is_ours=False)}) == returned
+    assert record.is_outside(having(make_fence(number=2, time="2025")), latest)
+
+
+def test_a_record_is_written_again_if_it_differs_or_the_configuration_moves() -> None:
+    look = having(make_fence())
+    assert record.has_record(look, make_fence(), "/etc/es/")
+    assert not record.has_record(look, make_fence(), "/etc/other")
+    assert not record.has_record(look, make_fence(against={}), "/etc/es")
