@@ -277,8 +277,10 @@ def make_authority(root: str, cluster: str, *, check_mode: bool) -> dict[str, t.
     made = certificates.create_authority(f"{cluster[: 64 - len(mark)]}{mark}")
     if not check_mode:
         atomic.make_directory(folder, 0o700)
-        if os.path.exists(certificate):  # that of another CA, which the nodes go on trusting
-            atomic.rename(certificate, os.path.join(folder, f"{time.strftime('%Y-%m-%d-%H%M%S')}.crt"))
+        # Keep what is there of another CA: the nodes go on trusting its certificate, and its key may have no copy.
+        for path, ending in ((certificate, "crt"), (key, "key")):
+            if os.path.exists(path):
+                atomic.rename(path, os.path.join(folder, f"{time.strftime('%Y-%m-%d-%H%M%S')}.{ending}"))
         # A run that is killed before the last step is repeated.
         atomic.write(key, made.key.encode(), mode=0o600)
         atomic.write(certificate, made.certificate.encode(), mode=0o644)
