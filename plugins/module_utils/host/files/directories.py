@@ -176,7 +176,7 @@ def keep(path: str, owner: tuple[int, int]) -> None:
             return
         is_open = Others.of(*owner).may_replace_in(os.fstat(descriptor))
         os.fchown(descriptor, 0 if is_open else -1, owner[1])
-        if is_open:
+        if is_open or Others.of(*owner).may_replace_in(os.fstat(descriptor)):  # also through its new group
             os.fchmod(descriptor, os.fstat(descriptor).st_mode & 0o7755)
         atomic.sync_descriptor(descriptor)
 
