@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from tests.doubles.database import Database
 
@@ -141,3 +142,61 @@ def test_a_relative_path_and_the_root_are_refused(tmp_path: Path, run_module, mo
     monkeypatch.chdir(tmp_path)
     result = run_module("es_data", {"directories": [path], "state": "absent"}, check=True)
     assert "expected an absolute path" in result["msg"]
+
+
+def test_nothing_is_removed_while_one_directory_is_in_use(
+    tmp_path: Path, remove: t.Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    before = list_paths(tmp_path)
+    for used in ("own", "other"):
+        monkeypatch.setattr(
+            gate, "_find_users", lambda path, _names, used=used: [os.getpid()] * (Path(path).name == used)
+        )
+        assert "is used by process" in remove("own", "other")["msg"]
+        assert list_paths(tmp_path) == before
+
+
+def test_other_files_stay_and_are_reported(tmp_path: Path, remove: t.Any) -> None:
+    (tmp_path / "own/notes.txt").touch()
+    result = remove("own")
+    assert (result["left"], result["kept"]) == ([f"{tmp_path}/own/notes.txt"], [])
+    assert "notes.txt" in result["warnings"][0]
+    assert os.listdir(tmp_path / "own") == ["notes.txt"]
+    assert not remove("own")["changed"]
+
+
+def test_an_empty_directory_that_is_named_too_is_removed(tmp_path: Path, remove: t.Any) -> None:
+    (tmp_path / "own/fast").mkdir()
+    result = remove("own", "own/fast")
+    assert (result["left"], result.get("warnings", [])) == ([], [])
+    assert not (tmp_path / "own").exists()
+
+
+@pytest.mark.parametrize("days", [0, 30])
+def test_an_age_without_content_logs_does_not_remove_the_database(tmp_path: Path, run_module: t.Any, days: int) -> None:
+    (tmp_path / "writer.chk").touch()
+    assert (
+        "for logs only"
+        in run_module("es_data", {"directories": [str(tmp_path)], "days": days, "state": "absent"})["msg"]
+    )
+    assert (tmp_path / "writer.chk").exists()
+
+
+@pytest.mark.parametrize(
+    ("days", "check", "removed"), [(30, False, "2020-01-01"), (30, True, None), (None, False, "."), (None, True, None)]
+)
+def test_only_the_requested_logs_are_removed(
+    tmp_path: Path, run_module: t.Any, days: int | None, check: bool, removed: str | None
+) -> None:
+    log = tmp_path / "log"
+    for name in (".", "2020-01-01", "2020-01-02"):
+        (log / name).mkdir()
+        (log / name / "a-node.log").touch()
+        (log / name / "writer.chk").touch()
+    os.utime(log / "2020-01-01", (0, 0))
+    before = set(list_paths(log))
+    task = {"directories": [str(log), str(tmp_path / "typo")], "content": "logs", "days": days, "state": "absent"}
+    warnings = "".join(run_module("es_data", task, check=check)["warnings"])
+    assert before - set(list_paths(log)) == ({log / removed / "a-node.log"} if removed else set())
+    assert "writer.chk" in warnings
+    assert ("typo cannot be read" in warnings) == bool(days)

@@ -12,7 +12,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import scavenge, server_scavenge
 
@@ -129,3 +129,150 @@ def test_a_dry_run_stops_neither_the_job_nor_the_scavenge(node: Node, check: boo
         with mock.patch.object(server_scavenge.Scavenge, "stop", return_value=False) as stop:
             assert node.run(state="stopped", job="job", data="/data", check=check)["changed"]
     assert stop.called == mocks["timers"].run_systemctl.called == (not check)
+
+
+@pytest.mark.parametrize("check", [False, True])
+def test_undeleted_events_are_erased_only_with_consent(node: Node, check: bool) -> None:
+    node.files.find_endangered.return_value = mock.Mock(streams=[b"orders"], point=mock.Mock(time=0))
+    node.machine.stops.target.return_value.name = "es1/database"
+    with pytest.raises(ServiceError, match="undeleted"):
+        node.run(check=check, verify=False, sync_only=True)
+    assert not node.started
+    assert node.run(check=check, discard_undeleted=True)["changed"]
+
+
+def test_a_node_is_due_when_the_interval_is_just_over(node: Node, tmp_path: Path) -> None:
+    (tmp_path / "last-scavenge").touch()
+    os.utime(tmp_path / "last-scavenge", (0, 0))
+    with mock.patch.object(scavenge, "time", mock.Mock(time=lambda: 3600)):
+        assert node.run(every=1)["changed"]
+
+
+@pytest.mark.parametrize(("outcome", "words"), [("failed", "has failed"), ("cut off", "interrupted by restarts")])
+def test_an_unfinished_scavenge_is_an_error(node: Node, outcome: str, words: str) -> None:
+    with (
+        mock.patch.object(server_scavenge.Scavenge, "run", return_value=outcome),
+        pytest.raises(ServiceError, match=words),
+    ):
+        node.run()
+    assert not node.machine.note_end.called
+
+
+@pytest.mark.parametrize(("given", "sent"), [("secret", "secret"), (None, "")])
+def test_the_node_gets_the_credentials_of_the_task(node: Node, given: str | None, sent: str) -> None:
+    with mock.patch(f"{scavenge.__name__}.Admin.of", return_value=node) as connect:
+        node.run(check=True, user="ops", password=given)
+    assert connect.call_args.args[2:] == ("ops", sent)
+
+
+@pytest.mark.parametrize("is_active", [False, True])
+def test_only_an_active_job_is_stopped_and_recorded_as_cancelled(node: Node, is_active: bool) -> None:
+    with mock.patch.multiple(scavenge, timers=mock.DEFAULT, results=mock.DEFAULT) as mocks:
+        mocks["timers"].read_units.return_value = {"job.service": mock.Mock(is_active=is_active)}
+        for check, words in ((True, "would be stopped"), (False, "was stopped")):
+            notes = node.run(state="stopped", job="job", data="/data", check=check)["notes"]
+            assert (words in "".join(notes)) == is_active
+    assert mocks["timers"].run_systemctl.mock_calls == [mock.call("stop", "job.service")] * is_active
+    assert mocks["results"].note_cancellation.mock_calls == [mock.call("/data", "scavenge")] * is_active
+
+
+def test_the_scavenge_is_stopped_without_a_job_and_if_systemd_fails(node: Node) -> None:
+    with (
+        mock.patch.object(server_scavenge.Scavenge, "stop", return_value=True) as stop,
+        mock.patch.object(scavenge, "timers") as timers,
+    ):
+        assert node.run(state="stopped")["changed"]
+        timers.read_units.side_effect = ServiceError("systemd does not answer")
+        with pytest.raises(ServiceError, match="systemd"):
+            node.run(state="stopped", job="job", data="/data")
+    assert stop.call_count == 2
+
+
+def make_machine(**params: object) -> t.Any:
+    with mock.patch.object(scavenge, "job_lock"):
+        return scavenge.Machine({"cluster": {}, **params})
+
+
+@pytest.mark.parametrize(
+    ("given", "expected"),
+    [({"log": None}, ["/data/index", "/var/log/kurrentdb"]), ({"index": "/fast", "log": "/logs"}, ["/fast", "/logs"])],
+)
+def test_the_directories_default_to_those_of_the_server(given: dict[str, object], expected: list[str]) -> None:
+    files = make_machine(data="/data", **given).open_files("26.1.0")
+    assert [str(files.data), str(files.index), str(files.log)] == ["/data", *expected]
+
+
+@pytest.fixture
+def known_faults(monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
+    faults: dict[str, str] = {}
+    monkeypatch.setattr(f"{scavenge.__name__}.last_verification.read_faults", lambda _data: dict(faults))
+    return faults
+
+
+@pytest.fixture
+def verification(node: Node, monkeypatch: pytest.MonkeyPatch) -> mock.Mock:
+    stand_in = mock.Mock()
+    monkeypatch.setattr(scavenge, "Verification", stand_in)
+    node.machine.find_corruption = make_machine().find_corruption
+    return stand_in
+
+
+def test_a_dry_run_goes_by_the_last_verification(
+    node: Node, known_faults: dict[str, str], verification: mock.Mock
+) -> None:
+    known_faults["chunk-000001.000000"] = "is missing"
+    with pytest.raises(CorruptionError):
+        node.run(check=True)
+    assert not verification.called
+
+
+def test_a_failed_verification_refuses_only_if_it_has_found_corruption(
+    node: Node, known_faults: dict[str, str], verification: mock.Mock
+) -> None:
+    def find_and_fail(**_options: object) -> None:
+        known_faults["chunk-000001.000000"] = "is missing"
+        raise PermissionError
+
+    verification().run.side_effect = PermissionError("denied")
+    assert node.run()["notes"] == ["the data was not verified first: denied"]
+    verification().run.side_effect = find_and_fail
+    with pytest.raises(CorruptionError):
+        node.run()
+
+
+@pytest.mark.parametrize(("given", "rate"), [(None, 0), (20, 20)])
+def test_the_verification_spares_the_disk(node: Node, verification: mock.Mock, given: int | None, rate: int) -> None:
+    make_machine(verify_rate=given).find_corruption(node.files, check=False)
+    assert verification.call_args.kwargs["rate"] == rate
+    verification().run.assert_called_once_with(skips_recent=True)
+
+
+def test_a_first_chunk_that_is_known_to_be_lost_is_not_taken_for_archived(
+    node: Node, known_faults: dict[str, str], verification: mock.Mock
+) -> None:
+    known_faults["chunk-000000.000000"] = "is missing"
+    make_machine().find_corruption(node.files, check=False)
+    assert verification.call_args.kwargs["has_archive"] is False
+
+
+@pytest.mark.parametrize("safe_start", [None, 0])
+def test_the_end_is_recorded_with_its_position_unless_the_log_shows_that(
+    tmp_path: Path, safe_start: int | None
+) -> None:
+    with mock.patch.multiple(
+        scavenge, Log=mock.DEFAULT, scavenge_safety=mock.DEFAULT, scavenge_note=mock.DEFAULT
+    ) as mocks:
+        mocks["scavenge_safety"].find_safe_start.return_value = safe_start
+        make_machine(data=str(tmp_path)).note_end()
+    assert (tmp_path / "last-scavenge").exists()
+    assert mocks["scavenge_note"].note_position.called == (safe_start is None)
+
+
+@pytest.mark.parametrize("check", [False, True])
+def test_the_module_verifies_by_default_and_passes_check_mode_on(node: Node, run_module: t.Any, check: bool) -> None:
+    task = {"name": "es1/database", "data": str(node.files.data), "cluster": {"name": "orders", "endpoints": []}}
+    with mock.patch.object(scavenge, "Machine", return_value=node.machine):
+        assert run_module("es_scavenge", task, check=check)["changed"]
+    assert node.started == ([] if check else [SYNC, SYNC, START])
+    assert node.machine.find_corruption.called
+    assert node.files.find_endangered.called

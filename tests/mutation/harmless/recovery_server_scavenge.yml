@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+It only saves a listing whose sum would be 0:
+  - "recovery/server_scavenge.NodeFiles.measure_shared: never `not sizes`"
+It changes only the wording of an explanation:
+  - "recovery/server_scavenge.Scavenge.run: never `sync_only`"
+  - "recovery/server_scavenge.Scavenge.run: always `sync_only`"
+It replaces False by False:
+  - "recovery/server_scavenge.Scavenge._request_start: never `False`"
