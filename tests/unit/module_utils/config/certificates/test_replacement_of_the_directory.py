@@ -3,10 +3,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 from pathlib import Path
+from unittest import mock
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, pkcs12
+from tests.doubles.certificates import leaf
 
 
 def install(directory: Path, key: str) -> None:
@@ -38,3 +44,77 @@ def test_what_a_killed_run_has_left_is_removed(tmp_path: Path) -> None:
     (tmp_path / ".certs-a1_b2c3d.link").symlink_to(".certs-a1_b2c3d")
     install(tmp_path / "certs", "new")
     assert sorted(os.listdir(tmp_path)) == [os.readlink(tmp_path / "certs"), "certs"]
+
+
+def test_a_directory_of_the_operator_is_replaced_only_if_it_has_nothing_else(tmp_path: Path) -> None:
+    directory = tmp_path / "etc/certs"
+    with pytest.raises(ConfigError, match="parent directory is missing"):
+        installed.require_replaceable(str(directory))
+    directory.parent.mkdir()
+    installed.require_replaceable(str(directory))
+    (directory / "ca").mkdir(parents=True)
+    for name in ("node.crt", "node.key", "admin.key"):
+        (directory / name).touch()
+    with pytest.raises(ConfigError, match=r"holds admin\.key, which would be removed"):
+        installed.require_replaceable(str(directory))
+    (directory / "admin.key").unlink()
+    installed.require_replaceable(str(directory))
+    install(directory, "new")
+    assert installed.read(str(directory)) == {"node.key": "new"}
+
+
+def test_nothing_is_replaced_behind_a_refused_link(tmp_path: Path) -> None:
+    with (
+        mock.patch.object(installed, "refuse_planted_links", side_effect=ConfigError("is a link")),
+        pytest.raises(ConfigError, match="is a link"),
+    ):
+        installed.require_replaceable(str(tmp_path / "certs"))
+
+
+def test_staged_files_are_public_but_for_the_key_and_are_removed_unless_used(tmp_path: Path) -> None:
+    with installed.stage_certificates(str(tmp_path), "certs", {"node.key": "", "ca/ca.crt": ""}, (-1, -1)) as fresh:
+        modes = [Path(fresh, name).stat().st_mode & 0o777 for name in (".", "ca", "ca/ca.crt", "node.key")]
+    assert (modes, os.listdir(tmp_path)) == ([0o755, 0o755, 0o644, 0o600], [])
+
+
+def test_the_old_certificates_stay_in_use_if_the_exchange_fails(tmp_path: Path) -> None:
+    install(tmp_path / "certs", "old")
+    with mock.patch(f"{installed.__name__}.atomic.rename", side_effect=PermissionError), pytest.raises(PermissionError):
+        install(tmp_path / "certs", "new")
+    assert (tmp_path / "certs/node.key").read_text() == "old"
+
+
+def test_a_leftover_that_cannot_be_removed_fails_nothing(tmp_path: Path) -> None:
+    with mock.patch("os.rmdir", side_effect=PermissionError):
+        with installed.stage_certificates(str(tmp_path), "certs", {}, (-1, -1)):
+            pass
+        install(tmp_path / "certs", "new")
+    assert (tmp_path / "certs/node.key").read_text() == "new"
+
+
+def test_a_key_is_private_only_with_the_right_owner_and_mode(tmp_path: Path) -> None:
+    (tmp_path / "node.key").touch(0o600)
+    assert installed.is_private(str(tmp_path), (os.geteuid(), -1))
+    assert not installed.is_private(str(tmp_path), (os.geteuid() + 1, -1))
+    (tmp_path / "node.key").chmod(0o640)
+    assert not installed.is_private(str(tmp_path), (os.geteuid(), -1))
+
+
+@pytest.mark.parametrize(("password", "name"), [(None, "plain"), ("", "converted")])
+def test_even_an_empty_password_means_pkcs12(tmp_path: Path, password: str | None, name: str) -> None:
+    (tmp_path / name).write_bytes(leaf(common_name=name).certificate_pem)
+    with mock.patch.object(pkcs12, "open_as_pem", return_value=contextlib.nullcontext(tmp_path / "converted")):
+        assert installed.read_common_name(str(tmp_path / "plain"), password) == name
+
+
+def test_the_new_set_is_on_the_disk_before_it_is_used_and_the_old_key_is_gone_for_good(tmp_path: Path) -> None:
+    key, synced = tmp_path / "certs/node.key", set()
+
+    def sync(descriptor: int) -> None:
+        synced.add((os.fstat(descriptor).st_ino, key.read_text(), len(list(tmp_path.glob(".*/node.key")))))
+
+    install(key.parent, "old")
+    with mock.patch("os.fsync", sync):
+        install(key.parent, "new")
+    assert {(path.stat().st_ino, "old", 2) for path in (key, key.parent, tmp_path)} <= synced
+    assert (tmp_path.stat().st_ino, "new", 1) in synced

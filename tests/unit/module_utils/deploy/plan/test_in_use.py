@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import in_use
 
 
@@ -31,3 +32,17 @@ def test_it_is_a_problem_only_where_servers_run():
 def test_changes_are_staged_only_for_a_whole_healthy_cluster(second, healthy, can):
     looks = {"a": {"staged_files": []}, **second}
     assert in_use.can_stage({"hosts": {"a": {}, "b": {}}}, looks, {"healthy": healthy}) is can
+
+
+def test_only_options_without_a_check_of_their_own_must_change_together() -> None:
+    names = set(in_use.list_cluster_wide_options(option_set("database", "3.4.0")))
+    assert names & {"IntHttpPort", "ClusterSize", "StatsPeriodSec"} == {"IntHttpPort"}
+
+
+@pytest.mark.parametrize(("given", "count"), [(None, 0), ({"reason": "ports"}, 2)])
+def test_the_advice_passes_variables_to_the_stop_and_the_start(given: dict[str, str] | None, count: int) -> None:
+    assert str(in_use.advise_to_stop_all("orders", given)).count("reason=ports") == count
+
+
+def test_the_cluster_size_is_read_from_a_file_that_only_newer_servers_accept() -> None:
+    assert in_use.read_file_cluster_size("GossipSeed: [es2:2113, es3:2113]\nClusterSize: 3\n") == 3

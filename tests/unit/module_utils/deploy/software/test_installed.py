@@ -1,14 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 from __future__ import annotations
 
+import fcntl
 import json
 import os
 import shutil
+import stat
 import subprocess
 import typing as t
 import zipfile
 from pathlib import Path
 from types import SimpleNamespace
+from unittest import mock
 
 import pytest
 
@@ -16,6 +19,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import installed, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import Archive, open_archive
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 
 CHECKSUM = "sha256:" + 64 * "a"
 
@@ -309,3 +314,101 @@ def test_removing_a_running_version_fails_unless_it_is_to_be_kept(
         assert not task.run(module)["changed"]
     assert home.exists()
     assert len(warnings) == 1
+
+
+def test_a_version_with_a_database_in_it_stays_in_its_place(tmp_path: Path) -> None:
+    old, new = make_version(tmp_path / "3.0.0", age=10), make_version(tmp_path / "3.4.0")
+    (old / "data").mkdir()
+    (old / "data/writer.chk").touch()
+    assert installed.find_superfluous(new, 1) == []
+    for act in (installed.is_removable, installed.remove):
+        with pytest.raises(DistributionError, match="expected no database"):
+            act(old)
+    assert (old / "data/writer.chk").exists()
+
+
+def test_a_mounted_version_is_neither_removed_nor_copied_again(tmp_path: Path) -> None:
+    home = make_version(tmp_path / "3.4.0")
+    (home / "eventstored").write_text("")
+    (home / ".es_distribution.json").write_text('{"checksum": "copied"}')
+    assert installed.is_emptied(home, "eventstored")
+    with mock.patch.object(locations, "read_mount_points", return_value={str(home)}):
+        assert not installed.is_emptied(home, "eventstored")
+        assert not installed.is_removable(home)
+
+
+def test_the_rest_of_an_interrupted_removal_is_no_version_and_no_obstacle(tmp_path: Path) -> None:
+    make_version(tmp_path / ".es_distribution-3.4.0")
+    assert installed.list_versions(tmp_path) == []
+    installed.remove(make_version(tmp_path / "3.4.0"))
+    assert os.listdir(tmp_path) == []
+
+
+@pytest.mark.parametrize("started_as", ["disk", "link"])
+def test_a_process_is_found_under_both_names_of_a_directory(tmp_path: Path, started_as: str) -> None:
+    (tmp_path / "link").symlink_to("disk")
+    with mock.patch.multiple(
+        procfs, all_pids=lambda: [os.getpid()], command_line=lambda _pid: [f"{tmp_path}/{started_as}/3.4.0/eventstored"]
+    ):
+        assert installed.find_users(tmp_path / "link/3.4.0") == [os.getpid()]
+
+
+def test_a_version_is_unpacked_in_private_and_under_a_lock(tmp_path: Path) -> None:
+    def fill(directory: Path) -> None:
+        assert directory.stat().st_mode & 0o777 == 0o700
+        (directory / "eventstored").touch(0o600)
+        descriptor = os.open(tmp_path, os.O_RDONLY)
+        with pytest.raises(BlockingIOError):
+            fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
+        os.close(descriptor)
+
+    unpack(mock.Mock(size=0, unpack=fill), tmp_path / "3.4.0")
+    assert (tmp_path / "3.4.0/eventstored").stat().st_mode & 0o777 == 0o755
+
+
+def test_a_half_unpacked_version_is_removed_at_once(tmp_path: Path) -> None:
+    with pytest.raises(KeyboardInterrupt):
+        unpack(mock.Mock(size=0, unpack=mock.Mock(side_effect=KeyboardInterrupt)), tmp_path / "3.4.0")
+    assert os.listdir(tmp_path) == []
+
+
+def test_a_file_in_the_place_of_a_version_is_refused(tmp_path: Path) -> None:
+    (tmp_path / "3.4.0").touch()
+    with pytest.raises(DistributionError, match="is no directory"):
+        installed.is_complete(tmp_path / "3.4.0", "eventstored", CHECKSUM)
+
+
+def test_without_a_checksum_only_the_program_counts(tmp_path: Path) -> None:
+    home = tmp_path / "3.4.0"
+    with pytest.raises(DistributionError, match="eventstored is missing"):
+        installed.is_complete(home, "eventstored", None)
+    (make_version(home) / ".es_distribution.json").write_text("corrupt")
+    assert installed.is_complete(home, "eventstored", None)
+    assert installed.is_whole(str(home), "eventstored", None, has_program=True, is_free=False, found=CHECKSUM)
+
+
+def test_an_archive_that_just_fits_is_accepted() -> None:
+    installed.require_room(10, 10, where="/opt")
+
+
+@pytest.mark.parametrize(
+    ("name", "copied"), [("server", {"eventstored", "web/js/app.js"}), ("bin", {"eventstored", "libjs1.so"})]
+)
+def test_a_copy_has_neither_data_nor_other_programs(tmp_path: Path, name: str, copied: set[str]) -> None:
+    source, home = tmp_path / name, tmp_path / "opt/5.0.11"
+    with pytest.raises(DistributionError, match="eventstored is not there"):
+        installed.list_files_to_copy(source, "eventstored")
+    for file in ("eventstored", "web/js/app.js", "db/writer.chk", "db/chunk-0", "db/index/table", "../lib/libjs1.so"):
+        (source / file).parent.mkdir(parents=True, exist_ok=True)
+        (source / file).touch()
+    os.mknod(source / "socket", stat.S_IFSOCK)
+    installed.copy(source, installed.list_files_to_copy(source, "eventstored"), home, "eventstored")
+    assert {str(path.relative_to(home)) for path in home.rglob("[!.]*") if path.is_file()} == copied
+    assert home.stat().st_mode & 0o777 == 0o755
+
+
+def test_a_program_replaces_what_a_killed_installation_has_left(tmp_path: Path) -> None:
+    for name in ("source", ".manager.0.new"):
+        (tmp_path / name).touch()
+    installed.install(tmp_path / "source", tmp_path / "manager")
+    assert sorted(os.listdir(tmp_path)) == ["manager", "source"]

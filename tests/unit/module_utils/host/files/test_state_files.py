@@ -6,6 +6,7 @@ from __future__ import annotations
 import errno
 import os
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -42,3 +43,17 @@ def test_a_note_that_cannot_be_written_is_a_storage_error_that_older_handlers_ca
     with pytest.raises(ServiceError, match="cannot be written") as caught:
         notes.write(tmp_path / "missing" / "note", "", 0o644)
     assert isinstance(caught.value, StorageError)
+
+
+@pytest.mark.parametrize("user", [0, 1000])
+def test_only_root_gives_a_job_note_to_the_owner_of_the_data(tmp_path: Path, user: int) -> None:
+    with mock.patch("os.geteuid", return_value=user), mock.patch("os.fchown") as chown:
+        state_files.write_job_note(tmp_path, "last-backup", "", 0)
+    status = tmp_path.stat()
+    assert chown.call_args.args[1:] == ((-1, -1) if user else (status.st_uid, status.st_gid))
+
+
+def test_an_unreadable_note_is_not_taken_for_a_missing_one(tmp_path: Path) -> None:
+    (tmp_path / "hold").symlink_to("hold")
+    with pytest.raises(StorageError, match="cannot be read"):
+        notes.read_if_exists(tmp_path / "hold")
