@@ -106,6 +106,8 @@ def require_replaceable(directory: str) -> None:
         raise ConfigError("its parent directory is missing", where=directory, hint="Create it first")
     known = {FOLDER, BUNDLE, KEY}
     others = sorted(set(os.listdir(directory)) - known) if os.path.isdir(directory) else []
+    # The vendor's generator writes a CA's key next to its certificate, and that may be the only copy.
+    others += sorted(f"{FOLDER}/{key.name}" for key in Path(directory, FOLDER).glob("*.key"))
     if others:
         raise ConfigError(
             f"holds {', '.join(others[:5])}, which would be removed",

@@ -12,6 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, pkcs12
+from tests.conftest import RunModule
 from tests.doubles.certificates import leaf
 
 
@@ -61,6 +62,23 @@ def test_a_directory_of_the_operator_is_replaced_only_if_it_has_nothing_else(tmp
     installed.require_replaceable(str(directory))
     install(directory, "new")
     assert installed.read(str(directory)) == {"node.key": "new"}
+
+
+def test_the_key_of_a_ca_is_not_removed(tmp_path: Path) -> None:
+    (tmp_path / "ca").mkdir()
+    for name in ("ca.crt", "ca.key"):
+        (tmp_path / "ca" / name).touch()
+    with pytest.raises(ConfigError, match=r"holds ca/ca\.key, which would be removed"):
+        installed.require_replaceable(str(tmp_path))
+
+
+def test_the_key_of_a_ca_is_not_part_of_a_result(tmp_path: Path, run_module: RunModule) -> None:
+    (tmp_path / "ca").mkdir()
+    pair = leaf("node1")
+    (tmp_path / "ca/ca.key").write_bytes(pair.key_pem())
+    (tmp_path / "ca/both.pem").write_bytes(pair.pem)
+    result = run_module("es_certificates", {"state": "tried", "directory": str(tmp_path)})
+    assert result["present"]["authorities"] == {"ca.key": "", "both.pem": pair.certificate_pem.decode()}
 
 
 def test_nothing_is_replaced_behind_a_refused_link(tmp_path: Path) -> None:
