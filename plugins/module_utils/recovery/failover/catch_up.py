@@ -26,7 +26,7 @@ def list_stragglers(cluster: ClusterView, roles: Roles, position: int) -> list[s
         return ["no leader has a majority"]
     lacks = []
     for node in cluster.asked:
-        lack = _describe_lack(cluster, node, roles[node.place], position)
+        lack = _explain_lack(cluster, node, roles[node.place], position)
         lacks += [f"{node.place} {lack}"] if lack else []
     return lacks or ([] if cluster.agreed else ["the nodes do not agree yet"])
 
@@ -69,7 +69,7 @@ def _may_be_receiving_chunk(cluster: ClusterView, position: int) -> bool:
     return cluster.has_quorum and any(end % _MIB == 0 and position - end >= _MIB for end in ends)
 
 
-def _describe_lack(cluster: ClusterView, node: ServerView, votes: bool, position: int) -> str:
+def _explain_lack(cluster: ClusterView, node: ServerView, votes: bool, position: int) -> str:
     """Say what a node still lacks: its role, the log up to ``position``, or the leader's epoch; empty if nothing."""
     leader = cluster.master.own if cluster.master else None
     if not (node in cluster.in_sync if votes else node.own and node.own.state == REPLICA):
