@@ -156,7 +156,7 @@ def _quote(node: ast.AST) -> str:
     return f"`{text if len(text) <= 70 else text[:67] + '...'}`"
 
 
-def _import_file(path: Path) -> types.ModuleType:
+def import_file(path: Path) -> types.ModuleType:
     if path.is_relative_to(ROOT / "plugins"):
         package = ".".join(("ansible_collections.eventstore.cluster", *path.parent.relative_to(ROOT).parts))
     else:  # such as es_manager
@@ -167,7 +167,7 @@ def _import_file(path: Path) -> types.ModuleType:
 @functools.cache
 def _find_functions(path: Path) -> list[types.FunctionType]:
     """Return the functions of a file, also those that are hidden behind decorators."""
-    names = vars(_import_file(path))
+    names = vars(import_file(path))
     gc.unfreeze()  # the action plugins freeze all objects, which hides them from the search
     return [each for each in gc.get_referrers(names) if type(each) is types.FunctionType]
 
@@ -226,14 +226,16 @@ def _recompile(mutant: Mutant, change: t.Callable[[ast.AST], ast.AST]) -> tuple[
         return (code.co_name, code.co_firstlineno) == (mutant.function.name, first_line)
 
     # The other functions are left out, which saves most of the time for a long file.
-    statement = t.cast("ast.stmt", Change().visit(copy.deepcopy(mutant.function)))
+    statement = t.cast("ast.FunctionDef | ast.ClassDef", Change().visit(copy.deepcopy(mutant.function)))
+    (function,) = [each for each in _find_functions(mutant.path) if is_wanted(each.__code__)]
+    # The new code must have the same closure, even if the change has removed the only super().
+    statement.body += [ast.Expr(ast.Name(name, ast.Load())) for name in function.__code__.co_freevars]
     if isinstance(mutant.statement, ast.ClassDef):  # which gives its methods super() and their private names
         method, statement = statement, copy.copy(mutant.statement)
         statement.body = [method]
     tree = ast.fix_missing_locations(ast.Module([*_FUTURE, statement], []))
-    (function,) = [each for each in _find_functions(mutant.path) if is_wanted(each.__code__)]
     (code,) = filter(is_wanted, _walk_code(compile(tree, function.__code__.co_filename, "exec", dont_inherit=True)))
-    return function, code.replace(co_freevars=function.__code__.co_freevars)
+    return function, code
 
 
 def _walk_code(code: types.CodeType) -> t.Iterator[types.CodeType]:

@@ -22,7 +22,7 @@ import coverage
 import pytest
 from _pytest.runner import runtestprotocol
 
-from tests.mutation.mutants import Mutant, compile_mutant, list_mutants, name_trigger, watch_triggers
+from tests.mutation.mutants import Mutant, compile_mutant, import_file, list_mutants, name_trigger, watch_triggers
 
 _SURVIVED, _KILLED, _BROKEN = 0, 1, 2
 
@@ -91,6 +91,8 @@ class MutationRun:
         if session.testsfailed:
             raise session.Interrupted("the tests cannot be collected")
         items = {item.nodeid: item for item in session.items}
+        for path in self.targets:  # a test may import a module only when it runs
+            import_file(path)
         self._imports.stop()
         self._imports.save()
         unmeasured = [item for name, item in items.items() if name not in self.state.seconds]
