@@ -12,15 +12,17 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import exchange, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import ASIDE, COPY
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LocalDisk, Space
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import put_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import full_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import node_restore as operation
 from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
-from tests.doubles.database import TABLE, Database, back_up
+from tests.doubles.database import TABLE, Database, back_up, sign
 from tests.kills import each_kill
 
 Content = dict[str, bytes]
@@ -320,3 +322,68 @@ def test_an_exchange_that_2_3_0_left_half_done_is_finished(tmp_path: Path, made:
         (data / name).rename(data / f"{ASIDE}{tag}" / name)
     assert restore(data, made)["previous"].endswith(tag)
     assert (restored(data), aside(data)) == (expected(made.path), before)
+
+
+class WindowsDisk(LocalDisk):
+    """Local files in place of those of a Windows host. ``free``: beyond the reserve, by the name of a directory."""
+
+    def __init__(self, **free: int) -> None:
+        self.free, self.fetched = {"data": 10**6, **free}, set[Path]()
+
+    def look(self, directory: Path) -> None:
+        self.fetched.add(directory)
+
+    look_at_log = look_at_index = look
+
+    def measure_space(self, directory: Path) -> Space:
+        assert directory.is_dir()
+        assert not list(directory.glob(f"{COPY}*")), "abandoned files still take space"
+        device = directory.name if directory.name in self.free else "data"
+        return Space(device, node_copy.RESERVE_BYTES + self.free[device])
+
+
+def stage_whole(data: Path, made: Backup, /, **free: int) -> exchange.Exchange:
+    data.mkdir(exist_ok=True)
+    return full_copy.stage_whole({"db": data, "index": data / "index"}, made, WindowsDisk(**free))
+
+
+def test_a_whole_copy_is_staged_beside_the_data_and_found_again(tmp_path: Path, made: Backup) -> None:
+    data, windows = tmp_path / "data", WindowsDisk()
+    old = old_data(data)
+    found = stage_whole(data, made)
+    assert old.items() < content(data).items()
+    full_copy.look(found.data_dirs, made, windows)
+    assert windows.fetched >= {made.path / "db", data, found.staging["db"]}
+    found.finish()
+    assert (restored(data), aside(data)) == (expected(made.path), old)
+
+
+def test_a_whole_copy_of_a_damaged_backup_is_never_marked_as_complete(tmp_path: Path, made: Backup) -> None:
+    data, table = tmp_path / "data", made.path / "index" / TABLE
+    intact = table.read_bytes()
+    for damage in (lambda: table.write_bytes(sign(intact[16:])), table.unlink):
+        damage()
+        with pytest.raises(ServiceError):
+            stage_whole(data, made)
+        assert not list(data.rglob("writer.chk"))
+
+
+def test_a_whole_copy_needs_space_for_all_files_on_their_disks(tmp_path: Path, made: Backup) -> None:
+    log, index = (sum(path.stat().st_size for path in (made.path / part).iterdir()) for part in ("db", "index"))
+    assert stage_whole(tmp_path / "data", made, data=log, index=index).is_sealed
+    for free in ({"data": log + index - 1}, {"index": index - 1}):
+        with pytest.raises(node_copy.NoSpace):
+            stage_whole(tmp_path / "data", made, **free)
+    made.files = {key: file for key, file in made.files.items() if key.startswith("db/")}
+    (made.path / "index/indexmap").unlink()
+    assert stage_whole(tmp_path / "data", made, index=-1).is_sealed
+
+
+def test_a_whole_copy_keeps_the_notes_of_backups_only_for_the_same_database(tmp_path: Path) -> None:
+    database = Database(tmp_path / "data")
+    database.write(500)
+    database.begin_epoch(TABLE)
+    made = back_up(database.path, tmp_path / "backups", "1")
+    for recorded, stays in (("", True), ("another", False)):  # release 2.0 recorded none
+        made.database = recorded
+        assert bool(stage_whole(database.path, made).journal.staying) == stays

@@ -11,7 +11,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.re
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import losses
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import describe_kept
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import Source
-from tests.doubles import logs
+from tests.doubles import corruption, logs
+from tests.unit.module_utils.recovery.restore.test_candidates import CHUNK, Node
 
 BEFORE, AFTER = (logs.unpack("26.1.0") / copy / "db" for copy in ("before", "after"))
 
@@ -52,3 +53,32 @@ def test_an_archived_beginning_does_not_make_it_another_database(tmp_path: Path)
     ]
     assert dropped
     assert dropped["events"] == 34
+
+
+def test_a_torn_end_is_counted_but_a_missing_chunk_makes_the_loss_unknown(tmp_path: Path) -> None:
+    node = Node(tmp_path)
+    node.write_until(10)
+    kept = describe_kept(Log(node.db), node.ends[1])
+    corruption.tear(node.db)
+    assert "Dropped: at least 8 events" in losses.format_loss(losses.measure(node.db, kept), kept)[1]
+    node.chunk(1).unlink()
+    assert losses.measure(node.db, kept)["shared"] is None
+
+
+def test_a_preview_counts_as_many_bytes_of_records_as_it_may_read(tmp_path: Path) -> None:
+    node = Node(tmp_path)
+    node.write_until(9)
+    kept, size = describe_kept(Log(node.db), node.ends[1]), node.ends[2] - node.ends[1]
+    for most, events in ((size, 1), (4 * size + 1, 5), (8 * size - 1, 8)):
+        dropped = losses.measure(node.db, kept, most=most)["dropped"]
+        assert dropped
+        assert (dropped["events"], bool(dropped["warnings"])) == (events, events < 8)
+
+
+def test_a_corrupt_chunk_next_to_the_affected_events_does_not_hide_them(tmp_path: Path) -> None:
+    node = Node(tmp_path)
+    node.write_until(9)
+    before, after = (describe_kept(Log(node.db), end) for end in (CHUNK, 2 * CHUNK))
+    corruption.flip(node.chunk(1), -128)
+    assert losses.measure(node.db, after, most=CHUNK)["dropped"]
+    assert losses.format_applied(node.ends[1], before, [node.as_source()]) == ["Deletions applied again: none"]

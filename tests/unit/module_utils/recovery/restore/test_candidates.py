@@ -1,0 +1,142 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a log offers for a point. The controller chooses from these facts alone."""
+
+from __future__ import annotations
+
+import shutil
+import struct
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY, History
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import candidates
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import Source
+from tests.doubles import corruption, logs
+from tests.doubles.database import complete
+from tests.doubles.logs import NOON, SECOND
+
+CHUNK = 4096
+
+
+class Node:
+    """A log with an epoch at noon, and event N at second N. Four fill a chunk. ``ends``: by second."""
+
+    def __init__(self, folder: Path) -> None:
+        self.db = folder / "data"
+        self.writer = logs.Writer(self.db, chunk_size=CHUNK)
+        self.writer.elect()
+        self.ends = [self.writer.position]
+
+    def write_until(self, second: int) -> None:
+        while len(self.ends) <= second:
+            self.writer.write(f"event-{len(self.ends)}".encode(), data=b"." * 850)
+            self.ends.append(self.writer.position)
+        self.writer.close()
+
+    def copy_at(self, second: int, kind: str = "backup") -> Source:
+        self.write_until(second)
+        name = f"{kind}-{second}"
+        return Source(kind, name, shutil.copytree(self.db, self.db.with_name(name)), ORIGINAL_HISTORY)
+
+    def chunk(self, number: int) -> Path:
+        return self.db / f"chunk-{number:06}.000000"
+
+    def scavenge(self, number: int, up_to: int = 0) -> None:
+        """Rewrite a complete chunk without its records before a position."""
+        content = bytearray(self.chunk(number).read_bytes())
+        content[14], used = 1, struct.unpack_from("<i", content, -127)[0]
+        records = content[128 + up_to % CHUNK : 128 + used]
+        self.chunk(number).with_suffix(".000001").write_bytes(complete(content[:128] + records))
+        self.chunk(number).unlink()
+
+    def as_source(self, history: str = "original") -> Source:
+        return Source("node", "node", self.db, History.parse(history))
+
+    def offer(self, point: Point | None, *others: Source) -> candidates.Offer:
+        (found,) = candidates.survey([*others, self.as_source()], point, "node")["offers"]
+        return found
+
+
+def time(second: int) -> Point:
+    return Point(NOON + second * SECOND, is_time=True)
+
+
+def position(value: int) -> Point:
+    return Point(value, is_time=False)
+
+
+@pytest.fixture
+def node(tmp_path: Path) -> Node:
+    return Node(tmp_path)
+
+
+def test_an_offer_describes_the_records_around_the_point(node: Node) -> None:
+    node.write_until(2)
+    election = node.writer.elect()
+    corruption.point(node.writer.close() / "proposal.chk", 7)
+    offer = node.offer(time(2))
+    assert (offer["position_before"], offer["time_before"]) == (node.ends[0], time(1).value)
+    assert (offer["last_time"], offer["proposal"], offer["election_after"]) == (time(3).value, 7, [])
+    assert offer["kept"]["last"]
+    assert (offer["kept"]["end"], offer["kept"]["last"]["stream"]) == (node.ends[1], "event-1")
+    offer = node.offer(time(3))
+    assert (offer["election_after"], offer["kept"]["epochs"]) == ([election, time(3).value], {offer["epoch"]: 0})
+
+
+def test_an_offer_is_identified_by_more_than_its_names(node: Node) -> None:
+    node.write_until(1)
+    offer = node.offer(None)
+    own = candidates.Candidate.parse("es1", {**offer, "name": "/before-restore-20261218T120000Z"})
+    other = candidates.Candidate.parse("es1", {**offer, "kept": {**offer["kept"], "database": "another"}})
+    assert own.replaced_at is None
+    assert not own.is_marked_like(other)
+
+
+def test_a_log_without_an_epoch_offers_nothing(node: Node) -> None:
+    logs.Writer(node.db).close()
+    assert candidates.survey([node.as_source()], time(1), "")["offers"] == []
+
+
+def test_the_base_is_the_longest_backup_that_ends_before_the_point(node: Node) -> None:
+    copies = [node.copy_at(1), node.copy_at(2), node.copy_at(3, "aside"), node.copy_at(4)]
+    for point in (time(3), time(4), position(node.ends[2])):
+        offer = node.offer(point, *copies)
+        assert (offer["base"], offer["base_end"]) == ("backup-2", node.ends[2])
+
+
+def test_half_a_batch_is_kept_in_a_whole_backup_but_makes_it_no_base(node: Node) -> None:
+    start = node.writer.write(b"half", flags=0x123)
+    backup = node.copy_at(0)
+    assert node.offer(None)["kept"]["end"] == node.writer.position
+    offer = node.offer(time(9), backup)
+    assert (offer["kept"]["end"], offer["base"]) == (start, "")
+
+
+def test_a_backup_with_an_event_of_the_point_is_no_base_although_a_scavenge_removed_it(node: Node) -> None:
+    backup = node.copy_at(5)
+    node.write_until(9)
+    node.scavenge(1, node.ends[5])
+    assert [node.offer(time(second), backup)["base"] for second in (5, 6)] == ["", backup.name]
+
+
+def test_a_base_makes_a_scavenged_log_whole_and_may_revive_its_events(node: Node) -> None:
+    backup = node.copy_at(5)
+    node.write_until(7)
+    node.scavenge(0)
+    offers = [node.offer(time(7)), node.offer(time(7), backup)]
+    assert [(offer["is_whole"], offer["may_revive"]) for offer in offers] == [(False, False), (True, True)]
+
+
+def test_a_corrupt_chunk_counts_if_it_is_cut_or_has_decided_the_cut(node: Node) -> None:
+    node.write_until(9)
+    corruption.flip(node.chunk(1), 500)
+    points = (position(node.ends[5]), time(5), position(CHUNK))
+    assert [len(node.offer(point)["faults"]) for point in points] == [1, 1, 0]
+
+
+def test_both_ends_of_the_unused_rest_of_a_chunk_are_valid_positions(node: Node) -> None:
+    node.write_until(5)
+    corruption.point(node.db / "writer.chk", CHUNK)
+    assert [bool(node.offer(position(at))["around"]) for at in (node.ends[4], CHUNK - 1, CHUNK)] == [False, True, False]
