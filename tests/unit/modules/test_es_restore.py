@@ -10,6 +10,7 @@ import typing as t
 from pathlib import Path
 
 import pytest
+from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup as operation
@@ -193,3 +194,13 @@ def test_an_encrypted_backup_notes_its_key_and_is_copied_only_to_a_node_that_has
     result = run_module("es_restore", {**task, "backup": backup.name, "state": "copied"})
     assert (result.get("codes"), result.get("warnings")) == (["backup-key"] if finding else None, None)
     assert finding in result.get("msg", "")
+
+
+def test_a_run_is_logged_without_its_list_of_files_and_needs_pyyaml(tmp_path: Path, run_module, monkeypatch) -> None:
+    logged: list[str] = []
+    monkeypatch.setattr(AnsibleModule, "log", lambda _module, line, **_more: logged.append(line))
+    monkeypatch.setitem(sys.modules, "yaml", None)
+    task = {"name": "es1", "backup": "b", "data": str(tmp_path), "version": "26.1.0", "delta": {"blueprint": "long"}}
+    task["cluster"] = {"name": "orders", "endpoints": ["127.0.0.1:9"]}
+    assert "PyYAML" in run_module("es_restore", task, check=True)["msg"]
+    assert ("backup=b" in logged[0], "blueprint" in logged[0]) == (True, False)

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What es_clone refuses, and which passwords it replaces. No server is started."""
+
+from __future__ import annotations
+
+import sys
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import clone
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.blueprint import Blueprint
+from ansible_collections.eventstore.cluster.plugins.modules import es_clone
+from tests.conftest import RunModule
+from tests.unit.module_utils.recovery.restore import test_clone_copy
+from tests.unit.module_utils.recovery.restore.test_clone_copy import Host, read_files
+
+host = test_clone_copy.host
+ENDPOINTS = [{"name": "a", "address": "127.0.0.1:9"}, {"name": "b", "address": "localhost:9", "server_name": "stage2"}]
+TASK: dict[str, t.Any] = {
+    "name": "a",
+    "source": "orders",
+    "backup": "1-es2-database",
+    "version": "3.4.0",
+    "executable": "/nonexistent",
+}
+TASK |= {
+    "user": "admin",
+    "password": "new-secret",
+    "users": [],
+    "cluster": {"name": "staging", "endpoints": ENDPOINTS, "tls": None},
+}
+
+
+def read_access(**given: object) -> t.Any:
+    return es_clone.read_access({**TASK, "backup_password": None, **given})
+
+
+def test_the_passwords_are_replaced_wherever_nodes_have_users(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(es_clone.tls, "build_context_from_pem", str.upper)
+    assert read_access(version="26.1.0") is None
+    assert read_access()[1:] == ("new-secret", [], None, "127.0.0.1")
+    given = {"backup_password": "old", "cluster": {**TASK["cluster"], "tls": {"ca": "pem"}}}
+    access = read_access(version="26.1.0", name="b", **given)
+    assert (access.admin.password, *access[1:]) == ("new-secret", "old", [], "PEM", "stage2")
+
+
+@pytest.mark.parametrize(("password", "reason"), [(None, "is missing"), ("pässword", "locked out")])
+def test_a_clone_needs_a_new_password_that_works(password: str | None, reason: str) -> None:
+    with pytest.raises(ConfigError, match=reason):
+        read_access(password=password, version="21.10.0", cluster={**TASK["cluster"], "tls": {"ca": ""}})
+
+
+@pytest.mark.parametrize("is_draft", [False, True])
+def test_only_a_real_run_writes(host: Host, run_module: RunModule, tmp_path: Path, is_draft: bool) -> None:
+    task = {**TASK, "path": str(tmp_path / "backups"), "options": host.software.options}
+    if is_draft:
+        task["draft"] = Blueprint(host.stage().journal.purpose, "orders", "3.4.0", "", {"writer.chk": 1500}).pack()
+    else:
+        host.back_up()
+    before = read_files(tmp_path)
+    assert (run_module("es_clone", task, check=True)["changed"], read_files(tmp_path)) == (True, before)
+    result = run_module("es_clone", task)
+    assert (result["changes"], "blueprint" in result) == (["admin: password"], is_draft)
+    assert (tmp_path / "backups/staging" / result["backup"]).exists() != is_draft
+
+
+def test_a_dry_run_reports_what_would_keep_the_node_from_starting(
+    host: Host, run_module: RunModule, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    task = {**TASK, "path": str(host.back_up().path.parents[1]), "options": {}}
+    assert "may not start" in run_module("es_clone", {**task, "version": "26.1.0"}, check=True)["msg"]
+    monkeypatch.setattr(clone, "require_keys", lambda *_any: ["unknown keys"])
+    assert run_module("es_clone", task, check=True)["warnings"] == ["unknown keys"]
+    monkeypatch.setitem(sys.modules, "yaml", None)
+    assert "PyYAML" in run_module("es_clone", task, check=True)["msg"]
