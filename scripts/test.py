@@ -26,9 +26,11 @@ ROLL = "tests/plays/test_rolling.py::test_a_changed_option_is_rolled_out_under_a
 LIFE_CYCLE = "tests/plays/test_life_cycle.py"
 # The unit tests of what only tests use.
 TOOLS = "tests/unit/lab tests/unit/doubles tests/unit/soak tests/unit/scripts"
-# The unit tests that start rclone, which costs a tenth of a second for each request.
+# The unit tests of the backup repository. Many start rclone, which costs a tenth of a second for each request.
 REPOSITORY = (
     "tests/unit/module_utils/recovery/repository tests/unit/module_utils/recovery/repair/test_stored_chunks.py "
+    "tests/unit/module_utils/recovery/restore/test_stored_files.py "
+    "tests/unit/module_utils/recovery/restore/test_stored_task.py "
     "tests/unit/action/test_restore_from_repository.py tests/unit/promises/test_stored_repository.py"
 )
 NOT_QUICK = f"{TOOLS} {REPOSITORY}".replace("tests/", "--ignore tests/")
