@@ -79,7 +79,8 @@ def is_whole(base: Log | None, donor: Log, cut: int) -> bool:
     if donor.start > seam:  # the rest is in an archive
         return False
     scavenged = find_first_scavenged(donor, seam)
-    if scavenged is None or cut <= scavenged or (cut == donor.end and not donor.lacks_chunks):
+    # Where corruption ends the log early, the unreadable records can be the deletions that a scavenge has carried out.
+    if scavenged is None or cut <= scavenged or cut == donor.end == donor.written:
         return True
     safe, last = find_safe_start(donor), donor.find_chunk(cut)
     return safe is not None and safe <= cut and not (last and last.is_scavenged and last.start < cut)
