@@ -4,13 +4,15 @@
 from __future__ import annotations
 
 import os
+import struct
 from pathlib import Path
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents
-from tests.doubles.database import header
+from tests.doubles.corruption import point
+from tests.doubles.database import TABLE, complete, header
 
 MIB = 2**20
 SIZE = 256 * MIB
@@ -145,3 +147,53 @@ def test_a_log_can_begin_in_the_archive() -> None:
     assert (
         contents.find_first_chunk(["chunk-000000.000001", "chunk-000001.000000"]) == contents.find_first_chunk([]) == 0
     )
+
+
+def test_a_foreign_file_is_no_checkpoint_and_a_missing_one_has_no_position(tmp_path: Path) -> None:
+    assert contents.order_checkpoints(["mine.chk", "tag.chk"]) == []
+    point(tmp_path / "writer.chk", 9)
+    assert contents.read_positions(tmp_path) == {"writer.chk": 9}
+
+
+def test_an_index_without_a_map_has_no_tables(tmp_path: Path) -> None:
+    assert contents.read_index_tables(tmp_path) == []
+    (tmp_path / "indexmap").write_text(f"0,0,{TABLE}\n")
+    assert contents.read_index_tables(tmp_path) == [TABLE]
+
+
+def test_with_an_archive_a_copy_skips_gaps_and_takes_no_chunk_beyond_its_log(tmp_path: Path) -> None:
+    for number in (0, 2):
+        (tmp_path / f"chunk-{number:06}.000000").write_bytes(header(number, number, SIZE))
+    assert [chunk.first for chunk in contents.list_chunks(tmp_path, 2 * SIZE + 5, skips_gaps=True)] == [0, 2]
+    (first,) = contents.list_chunks(tmp_path, SIZE, skips_gaps=True)
+    assert contents.count_bytes_to_copy(first._replace(size=SIZE + 256), SIZE) == SIZE + 256  # with its footer
+
+
+@pytest.mark.parametrize(
+    ("writer", "encryption", "has_footer", "expected"),
+    [
+        (SIZE + 1, 0, False, True),
+        (SIZE + 1, 1, True, True),
+        (SIZE, 0, False, False),
+        (SIZE, 0, True, True),
+        (SIZE, 1, True, False),
+        ("missing", 1, True, True),
+        ("empty", 0, False, False),
+    ],
+)
+def test_each_complete_chunk_must_match_a_checksum(
+    tmp_path: Path, writer: int | str, encryption: int, has_footer: bool, expected: bool
+) -> None:
+    path, content = tmp_path / "chunk-000000.000000", header(0, 0, SIZE, encryption) + bytes(200)
+    path.write_bytes(complete(content) if has_footer else content)
+    if writer != "missing":
+        (tmp_path / "writer.chk").write_bytes(b"" if writer == "empty" else struct.pack("<q", writer))
+    with path.open("rb") as stream:
+        assert contents.has_checksum(path, stream.fileno()) is expected
+
+
+def test_of_the_other_files_only_the_map_and_the_tables_have_a_checksum(tmp_path: Path) -> None:
+    names = ["indexmap", TABLE, f"{TABLE}.bloomfilter", "writer.chk"]
+    point(tmp_path / "writer.chk", 9)
+    with (tmp_path / "writer.chk").open("rb") as stream:
+        assert [name for name in names if contents.has_checksum(tmp_path / name, stream.fileno())] == names[:2]

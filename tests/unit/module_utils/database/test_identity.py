@@ -104,3 +104,28 @@ def test_half_a_restore_is_finished_or_abandoned_and_no_data_are_deleted():
     finish, abandon = report_two_databases(seen, PLAN).remedies
     assert finish.commands[0].variables["backup_name"] == "night"
     assert abandon.commands[0].variables["start_empty"] == "a"
+
+
+def test_a_log_of_three_times_its_first_epoch_is_the_longest_that_has_begun_no_database() -> None:
+    head = chunk(epoch())[: -len(b"what follows")]
+    limit = 3 * (len(head) - 128)
+    assert [identity.read_database_id(head + epoch(), end) for end in (limit, limit + 1)] == ["", ONE]
+
+
+@pytest.mark.parametrize(
+    ("node", "expected"),
+    [
+        ({}, (None, "", "unknown")),
+        ({"has_data": False}, (False, "", "unknown")),
+        ({"has_data": True}, (True, "", "unknown")),
+        ({"has_data": True, "database": ONE}, (True, ONE, "unknown")),
+        ({"database": ONE, "history": "original"}, (True, ONE, "original")),
+    ],
+)
+def test_a_node_that_was_not_seen_is_not_taken_for_empty(node: dict[str, object], expected: tuple[object, ...]) -> None:
+    assert identity.NodeData.parse(identity.describe(node)) == expected
+
+
+def test_only_what_is_known_of_both_nodes_can_differ() -> None:
+    others = ["b/original", "a/restored", "/restored", "a/original", "a/unknown", "a", "/original"]
+    assert [other for other in others if identity.are_different("a/original", other)] == others[:3]

@@ -85,3 +85,9 @@ def test_data_and_logs_may_lie_below_the_index(tmp_path: Path) -> None:
     for path in others:
         Path(path).mkdir()
     assert check(tmp_path / "db", tmp_path, others) == ""
+
+
+def test_the_advice_is_never_to_move_the_files_of_a_database() -> None:
+    for name, advice in (("writer.chk", "Set Index"), ("notes.txt", "Move these files")):
+        (problem,) = index_directory.check_file_names("index", [name])
+        assert problem.hint.startswith(advice)

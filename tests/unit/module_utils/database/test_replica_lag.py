@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import time
 from datetime import datetime, timezone
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.replica_lag import date_replicas
@@ -45,3 +46,12 @@ def test_each_replica_is_dated_by_the_first_event_that_it_lacks(tmp_path):
 
 def test_a_log_that_cannot_be_read_dates_nothing(tmp_path):
     assert date_replicas(tmp_path, {"es4": {"epoch_id": "", "writer_checkpoint": 0}}) == {}
+
+
+def test_a_replica_that_ends_in_the_archived_part_is_not_dated(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path, chunk_size=1000)
+    while writer.position < 1000:
+        writer.elect()
+    (writer.close() / "chunk-000000.000000").unlink()
+    (epoch,) = Log(tmp_path).epochs
+    assert date_replicas(tmp_path, {"es4": {"epoch_id": epoch.id, "writer_checkpoint": 999}}) == {}

@@ -3,12 +3,22 @@
 
 from __future__ import annotations
 
+import errno
 import json
 from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Evidence, Finding, Kind
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import (
+    Evidence,
+    Finding,
+    Kind,
+    classify_error,
+    decode_text,
+    encode_text,
+    index_by_file,
+    suppress_faults,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 
 STORED_BY_2_4 = {
@@ -51,3 +61,22 @@ def test_no_sentence_is_taken_for_that_of_another_kind(kind: Kind) -> None:
     finding = Finding("file", kind, Evidence(7, 9, "a/db, b/db", "c/db", "why"))
     loaded = Finding.load("file", finding.text)
     assert (loaded.kind, loaded.text) == (kind, finding.text)
+
+
+def test_positions_are_loaded_as_numbers_and_survive_a_module_result() -> None:
+    finding = Finding.load("file", "points to position 7, but the log ends at 9")
+    assert finding.evidence == Evidence(7, 9)
+    assert decode_text(encode_text(index_by_file([None, finding]))) == {"file": finding}
+    assert Finding.load("file", "points to position x, outside the log").kind is Kind.OTHER
+
+
+def test_a_sentence_begins_with_the_file_if_there_is_one() -> None:
+    assert [Finding(file, Kind.MISSING).sentence for file in ("file", "")] == ["file is missing", "is missing"]
+
+
+def test_only_an_error_that_is_about_the_file_condemns_it() -> None:
+    found = [classify_error("file", OSError(number, "")) for number in (errno.ENOENT, errno.ELOOP, errno.EBADMSG)]
+    assert [finding.kind for finding in found] == [Kind.MISSING, Kind.NOT_A_FILE, Kind.UNREADABLE]
+    assert found[-1].text == "cannot be read: bad message"
+    with pytest.raises(PermissionError), suppress_faults():
+        raise OSError(errno.EACCES, "")
