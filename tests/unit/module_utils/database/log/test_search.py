@@ -5,15 +5,24 @@ from __future__ import annotations
 
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import search
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import chunks, search
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, parse_point
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log, open_log
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
+    COMMITTED,
+    DATA,
+    ENDS,
+    parse_record,
+)
 from tests.doubles import logs
+from tests.doubles.corruption import flip
 from tests.doubles.logs import NOON, SECOND
+from tests.unit.module_utils.database.test_index_rewind import RecordWriter
 
 
 @pytest.mark.parametrize(
@@ -121,3 +130,140 @@ def test_only_reading_accepts_a_duration_or_no_zone(monkeypatch: pytest.MonkeyPa
 
 def test_a_clients_position_means_its_commit() -> None:
     assert parse_point("C:4156/P:4000", where="x") == Point(4156, is_time=False)
+
+
+DELETED, FROM_3 = b'{"$tb": 9223372036854775807}', b'{"$tb": 3}'
+WHOLE = COMMITTED | ENDS | DATA
+# Stream, event number, data and flags.
+RECORDS = {
+    "delete": (b"$$a", 0, DELETED, WHOLE),
+    "delete-again": (b"$$a", 1, DELETED, WHOLE),
+    "metadata": (b"$$a", 1, b"{}", WHOLE),
+    "reopen": (b"$$a", 1, FROM_3, WHOLE),
+    "first-metadata": (b"$$a", 0, FROM_3, WHOLE),
+    "reopen-in-batch": (b"$$a", 1, FROM_3, COMMITTED | DATA),
+    "reopen-other": (b"$$b", 1, FROM_3, WHOLE),
+    "write": (b"a", 3, b"{}", WHOLE),
+    "write-4": (b"a", 4, b"{}", WHOLE),
+    "uncommitted": (b"a", 3, b"{}", DATA),
+    "other": (b"ab", 3, b"{}", WHOLE),
+    "uncommitted-other": (b"b", 3, b"{}", DATA),
+    "large": (b"c", 0, bytes(900), WHOLE),
+    "information": (b"$epoch-information", 0, b"{}", WHOLE),
+}
+
+
+@pytest.mark.parametrize(
+    ("records", "scavenged"),
+    [
+        ("|reopen", []),
+        ("|information", []),
+        ("write |information", []),
+        ("delete |write reopen-other reopen", []),
+        ("delete other uncommitted |write reopen", []),
+        ("delete |metadata reopen", []),
+        ("delete uncommitted |commit reopen", []),
+        ("delete write |delete-again", [0]),
+        ("delete write |metadata", []),
+        ("delete write |first-metadata", []),
+        ("delete write |reopen-in-batch", []),
+        ("delete uncommitted |reopen", []),
+        ("delete other |reopen", []),
+        ("delete uncommitted-other write commit |reopen", [0]),
+        ("delete write reopen |reopen", [0]),
+        ("delete write-4 |reopen", []),
+        ("delete |write-4 reopen", [0]),
+        ("metadata write |reopen", []),
+        ("|write reopen", []),
+        ("metadata |reopen", []),
+        ("write write |reopen", []),
+        ("write |write reopen", [0]),
+        ("write large write |reopen", [2]),
+        ("large write write |reopen", [0]),
+        ("large write large |write reopen", [0, 2]),
+    ],
+)
+def test_a_cut_parts_metadata_from_the_write_before_them_only_if_a_client_wrote_them(
+    tmp_path: Path, records: str, scavenged: list[int]
+) -> None:
+    """The point is the last record, and a bar marks the cut. A large record fills a chunk.
+
+    A commit belongs to the second record.
+    """
+    writer, at = RecordWriter(tmp_path, chunk_size=1000), list[int]()
+    for name in [*records.replace("|", "").split(), "large"]:
+        if name == "commit":
+            at.append(writer.commit(at[1]))
+        else:
+            stream, number, data, flags = RECORDS[name]
+            at.append(writer.write(stream, number, data, flags=flags))
+    for number in scavenged:
+        flip(tmp_path / f"chunk-{number:06}.000000", 14)
+    expected = at[len(records.partition("|")[0].split())]
+    assert search.find_cut(Log(writer.close()), Point(at[-2], is_time=False)) == expected
+
+
+def test_a_log_may_end_empty_or_inside_an_explicit_transaction(tmp_path: Path) -> None:
+    writer = RecordWriter(tmp_path)
+    assert search.find_cut(Log(writer.close()), Point(NOON, is_time=True)) == 0
+    second = writer.prepare(0, writer.prepare(0, writer.elect()))
+    log = Log(writer.close())
+    assert [search.find_cut(log, Point(at, is_time=False)) for at in (second, log.end)] == [second, log.end]
+
+
+@pytest.mark.parametrize(
+    "seconds",
+    [
+        [0, 2, 4, 8, 8, "E", 1, 1, "E", 2, 2, "E", 9, 9, "E", 3, 4, 5, 5, 5, 6, "E", 9, 9, "E", 5, 9],
+        [0, 5, 5, 5, "E", 5, 1],
+        [0, 1, "E", 7, 8, "E", 2, 3, "E", 6, 7],
+    ],
+)
+def test_the_first_and_the_last_crossing_are_found_across_elections(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, seconds: list[int | str]
+) -> None:
+    monkeypatch.setattr(search, "MARGIN_BYTES", 0)
+    writer, times = logs.Writer(tmp_path), {}
+    for before, second in zip(["E", *seconds], seconds):
+        if isinstance(second, int):
+            writer.time = NOON + second * SECOND
+            times[writer.elect() if before == "E" else writer.write(b"a")] = second
+    log = Log(writer.close())
+    for wanted in range(11):
+        first, last = search.find_crossing(log, NOON + wanted * SECOND)
+        assert first == next((at for at in times if times[at] >= wanted), log.end)
+        assert last == next(
+            (at for at in times if all(times[later] >= wanted for later in times if later >= at)), log.end
+        )
+
+
+def test_metadata_at_the_end_of_a_batch_are_cut_with_it(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path)
+    writer.write(b"b", flags=COMMITTED | DATA)
+    last = writer.write(b"$$a", 1, FROM_3)
+    with (writer.close() / "chunk-000000.000000").open("r+b") as chunk:
+        chunk.seek(128 + last + 16)
+        chunk.write(bytes(8))  # where its batch begins
+    assert search.find_cut(Log(tmp_path), Point(last, is_time=False)) == 0
+
+
+def test_a_search_reads_a_small_part_of_the_log(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path, chunk_size=512)
+    positions = [writer.write(b"a") for _count in range(300)]
+    writer.elect()
+    log = Log(writer.close())
+    with (
+        mock.patch.multiple(search, STEP_BYTES=512, MARGIN_BYTES=0, SAMPLES=4),
+        mock.patch.object(chunks, "parse_record", wraps=parse_record) as parse,
+    ):
+        assert search.find_position(log, Point(NOON + 160 * SECOND, is_time=True)) == positions[160]
+    assert parse.call_count < 90
+
+
+def test_the_samples_show_a_step_of_the_clock_that_a_bisection_would_miss(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path)
+    first = [writer.write(b"a") for _count in range(20)]
+    writer.time = NOON
+    second = [writer.write(b"a") for _count in range(80)]
+    with mock.patch.multiple(search, STEP_BYTES=512, MARGIN_BYTES=0):
+        assert search.find_crossing(Log(writer.close()), NOON + 10 * SECOND) == (first[10], second[10])
