@@ -5,7 +5,10 @@ from __future__ import annotations
 
 import random
 import shutil
+import struct
+import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -13,8 +16,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import format_all, load_all
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.scanner import scan
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import Survey, survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.structure import (
+    IndexFile,
+    Survey,
+    must_be_equal,
+    survey,
+)
 from tests.doubles import corruption, logs
+from tests.doubles.database import TABLE
+from tests.unit.module_utils.database.log.test_reader import locate, write_log
+from tests.unit.module_utils.recovery.restore.test_kept_files import write_index
 
 INTACT = [(server, f"{copy}/db") for server in logs.SERVERS for copy in logs.COPIES]
 INTACT += [(cluster, f"node{number}") for cluster in corruption.CLUSTERS for number in (1, 2, 3)]
@@ -131,3 +142,69 @@ def test_a_chaser_may_lag_by_chunks_but_not_point_into_a_record(db: Path) -> Non
     assert examine(db).faults == {}
     corruption.shift(db / "chaser.chk", 1)
     assert list(examine(db).faults) == ["chaser.chk"]
+
+
+def test_filters_must_be_equal_only_with_the_same_untrimmed_table_and_size() -> None:
+    file = IndexFile(f"{TABLE}.bloomfilter", size=9, md5="sum", bits=7)
+    assert must_be_equal(file, file)
+    changes: list[dict[str, t.Any]] = [
+        {"name": TABLE},
+        {"name": file.name.replace("-4", "-5")},
+        {"md5": "other"},
+        {"bits": 8},
+        {"size": 8},
+    ]
+    for other in (file._replace(**change) for change in changes):
+        assert not must_be_equal(file, other)
+        assert not must_be_equal(other, file)
+    assert not must_be_equal(file._replace(md5=""), file._replace(md5=""))
+
+
+def test_a_fault_counts_once_two_looks_agree(tmp_path: Path) -> None:
+    write_log(tmp_path, "E  w")
+    first, second, away = locate(tmp_path, 0), locate(tmp_path, 1), tmp_path / "away"
+    with mock.patch("time.sleep", side_effect=AssertionError):
+        assert survey(tmp_path, tmp_path / "index").faults == {}
+    first.rename(away)
+    steps = iter([[(away, first), (second, away)], [(away, second)], []])
+
+    def rename_meanwhile(_seconds: float) -> None:
+        for source, target in next(steps):
+            source.rename(target)
+
+    with mock.patch("time.sleep", rename_meanwhile):
+        assert survey(tmp_path, tmp_path / "index").faults == {}
+        second.unlink()
+        assert format_all(survey(tmp_path, tmp_path / "index").faults) == {second.name: "is missing"}
+
+
+@pytest.mark.parametrize(("records", "end", "complete"), [("E ", 1000, 0), ("E w", 1000, 1), ("E w", 0, 0)])
+def test_the_last_chunk_is_complete_if_it_has_a_footer_and_the_log_fills_it(
+    tmp_path: Path, records: str, end: int, complete: int
+) -> None:
+    at = write_log(tmp_path, records)
+    locate(tmp_path, 1).unlink(missing_ok=True)
+    for name in ("writer.chk", "chaser.chk"):
+        corruption.point(tmp_path / name, end or at[1])
+    with mock.patch("time.sleep"):
+        found = survey(tmp_path, tmp_path / "index")
+    assert (len(found.chunks), bool(found.active)) == (complete, not complete)
+    assert Survey.decode(found.encode()) == found
+
+
+def test_an_index_is_listed_without_a_log_and_an_unreadable_file_is_not_taken_for_a_missing_one(tmp_path: Path) -> None:
+    def list_index() -> list[tuple[str, bool, int]]:
+        with mock.patch("time.sleep"):
+            return [(file.md5, bool(file.fault), file.bits) for file in survey(tmp_path, tmp_path).index_files]
+
+    write_index(tmp_path, 0)
+    md5 = (tmp_path / TABLE).read_bytes()[-16:].hex()
+    (tmp_path / f"{TABLE}.bloomfilter").write_bytes(struct.pack("<8xq", 7))
+    assert list_index() == [(md5, False, 0), (md5, False, 7)]
+    (tmp_path / "indexmap").unlink()
+    assert list_index() == []
+    (tmp_path / "indexmap").mkdir()
+    assert list_index() == [("", True, 0)]
+    (tmp_path / "indexmap").rmdir()
+    (tmp_path / TABLE.replace("e", "f")).touch()
+    assert list_index() == [("", True, 0)]

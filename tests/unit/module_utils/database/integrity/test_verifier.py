@@ -15,6 +15,7 @@ from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File
@@ -34,6 +35,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.verifi
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.verification import find_faults
 from es_manager import jobs, verification
 from tests.doubles import corruption, logs
+from tests.unit.module_utils.database.log.test_reader import locate, write_log
+from tests.unit.module_utils.recovery.restore.test_kept_files import report, write_index
 
 BAD = {corruption.CHUNK: "does not match its checksum"}
 
@@ -228,3 +231,109 @@ def test_the_timer_fails_on_corruption_and_is_not_retried(db: Path) -> None:
     assert jobs.main(["verify", "--config", str(config)]) == 2
     assert not results.read_results(str(db))["verify"]["code"]  # or the next boot would repeat it
     assert "\nRestartPreventExitStatus=2\n" in units.render_units("es", ["job"], {"verify": "Sat"})["es-verify.service"]
+
+
+@pytest.fixture
+def small(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A log of two complete chunks and an active one."""
+    monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
+    write_log(tmp_path, "E  w")
+    return tmp_path
+
+
+def test_a_directory_without_a_database_is_not_intact(tmp_path: Path) -> None:
+    for path in (tmp_path, tmp_path / "missing"):
+        with pytest.raises(ServiceError, match="expected a database"):
+            Verification(path)
+    corruption.point(tmp_path / "writer.chk", 9)
+    assert Verification(tmp_path, keeps_notes=False).run()
+
+
+@pytest.mark.parametrize(("age", "reads"), [(-1, [0, 1]), (0, [1]), (7 * 86400 - 1, [1]), (7 * 86400, [0, 1])])
+def test_a_run_is_resumed_for_a_week_and_is_as_old_as_its_first_file(small: Path, age: int, reads: list[int]) -> None:
+    with mock.patch("time.time", return_value=10**9), pytest.raises(KeyboardInterrupt):
+        list_reads(small, 1)
+    with mock.patch("time.time", return_value=10**9 + age):
+        assert list_reads(small) == reads
+    assert last_verification.read(small).time == 10**9 + (age if 0 in reads else 0)
+
+
+def test_an_interrupted_run_clears_nothing_and_a_finished_one_keeps_differences(small: Path) -> None:
+    name = locate(small, 1).name
+    report(small, name)
+    with pytest.raises(KeyboardInterrupt):
+        list_reads(small, 1)
+    assert (last_verification.read(small).time, list(last_verification.read_faults(small))) == (1, [name])
+    resumed = Verification(small)
+    assert (resumed.run(), resumed.notes) == ({}, ["resumed an interrupted run, which had verified 1 of 2 files"])
+    report(small, name, is_difference=True)
+    assert list_reads(small, skips_recent=True) == []
+    again = Verification(small)
+    assert (list(again.run(skips_recent=True)), again.notes) == ([name], [])
+
+
+def test_progress_is_stored_during_a_run_and_does_not_keep_a_cleared_fault(
+    small: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(verifier, "SAVE_S", 0)
+    report(small, locate(small, 1).name)
+    with mock.patch.object(last_verification, "write", wraps=last_verification.write) as write:
+        assert Verification(small).run() == {}
+    assert [len(call.args[1].faults) for call in write.call_args_list] == [1, 1, 0]
+
+
+def test_an_archive_is_remembered_for_a_caller_that_does_not_know(small: Path) -> None:
+    missing = {corruption.remove(locate(small, 1)): "is missing"}
+    assert Verification(small, has_archive=None).run() == missing
+    assert Verification(small, has_archive=True).run() == {}
+    work = Verification(small, has_archive=None)
+    assert (work.run(), work.notes) == ({}, ["not verified: 1 chunk that only the archive is expected to have"])
+    assert Verification(small, has_archive=None, keeps_notes=False).run() == missing
+    assert Verification(small, has_archive=False).run() == missing
+
+
+def test_a_recently_verified_file_is_read_again_only_by_a_run_without_notes(small: Path) -> None:
+    write_index(small / "index", 0)
+    Verification(small).run()
+    with mock.patch.object(background.Reader, "read", side_effect=OSError(errno.EIO, "failed")):
+        assert Verification(small).run(skips_recent=True) == {}
+        assert len(Verification(small, keeps_notes=False).run(skips_recent=True)) == 3
+    assert last_verification.read_faults(small) == {}
+
+
+def test_a_header_that_is_damaged_during_the_run_is_no_replacement(small: Path) -> None:
+    work = Verification(small)
+    name = corruption.flip(locate(small, 1), 0)
+    assert list(work.run()) == [name]
+
+
+def test_a_pending_truncation_and_encryption_are_mentioned(small: Path) -> None:
+    for position, count in ((0, 0), (1000, 1), (corruption.read_position(small / "writer.chk"), 0)):
+        corruption.point(small / "truncate.chk", position)
+        assert len(Verification(small).notes) == count
+    for number in (0, 1):
+        corruption.flip(locate(small, number), 34, 2)
+        corruption.flip(locate(small, number), 35)
+    assert "encrypted chunks (2 of 3)" in Verification(small).notes[0]
+
+
+def test_a_separate_index_is_verified(small: Path) -> None:
+    write_index(small / "fast", 0)
+    corruption.flip(small / "fast/indexmap", 40)
+    assert list(Verification(small, small / "fast").run()) == ["index/indexmap"]
+
+
+def test_a_file_that_is_put_back_during_the_run_does_not_inherit_the_fault(small: Path) -> None:
+    away = locate(small, 1).rename(small / "away")
+    work = Verification(small)
+    away.rename(locate(small, 1))
+    work.run()
+    assert last_verification.read_faults(small) == {}
+
+
+def test_the_progress_counts_only_what_will_be_read(small: Path) -> None:
+    corruption.shorten(locate(small, 1), 500)
+    with mock.patch.object(meter, "step", wraps=meter.step) as step:
+        for _run in range(2):
+            Verification(small).run(skips_recent=True)
+    assert step.call_args_list == [mock.call(mock.ANY, total, read_only=True) for total in (4096, 0)]
