@@ -3,11 +3,17 @@
 
 from __future__ import annotations
 
+import os
+from pathlib import Path
+from types import SimpleNamespace
+
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from es_manager import conditions
 from es_manager.process import Node
+from tests.doubles.logs import Writer
 
 
 @pytest.mark.parametrize(
@@ -60,3 +66,85 @@ def test_no_node_is_started_whose_index_has_become_its_data_or_whose_emptied_not
     assert conditions.obstacle(node, conditions.End()) == ""
     (db / "index").symlink_to(db)
     assert "[unsafe-index]" in conditions.obstacle(node, conditions.End())
+
+
+@pytest.fixture
+def node(tmp_path: Path) -> Node:
+    """A node with events in ``db``, of which no playbook has recorded anything."""
+    config, log = tmp_path / "database.yaml", Writer(tmp_path / "db")
+    log.elect()
+    config.write_text(f"Db: {log.close()}\n")
+    return Node(
+        "database", ("eventstored", "--config", str(config)), tmp_path / "out", data=(tmp_path / "new", log.directory)
+    )
+
+
+@pytest.mark.parametrize("arguments", [(), ("--mem-db",)])
+def test_a_node_without_a_configuration_file_starts(tmp_path: Path, arguments: tuple[str, ...]) -> None:
+    assert conditions.obstacle(Node("database", ("eventstored", *arguments), tmp_path), conditions.End()) == ""
+
+
+def test_no_node_starts_that_would_truncate_its_whole_log(node: Node) -> None:
+    assert conditions.obstacle(node, conditions.End()) == ""
+    (node.data[1] / "truncate.chk").write_bytes(b"")
+    assert "truncate.chk" in conditions.obstacle(node, conditions.End())
+
+
+@pytest.mark.parametrize("change", ["emptied", "elsewhere", "exchanged"])
+def test_no_node_starts_without_the_data_that_it_had(node: Node, change: str) -> None:
+    config, (new, db) = node.command[-1], node.data
+    data.note(config, str(db))
+    history_marker.record(config, str(db), history_marker.make_mark("original", "24.10.14"))
+    assert conditions.obstacle(node, conditions.End()) == ""
+    if change == "emptied":
+        db.rename(new)
+        db.mkdir()
+    elif change == "elsewhere":
+        Path(config).write_text(f"Db: {new}\n")
+    else:
+        history_marker.record("", str(db), history_marker.make_mark("original", "24.10.14"))
+    assert str(db) in conditions.obstacle(node, conditions.End())
+
+
+@pytest.mark.parametrize(("name", "flags", "words"), [("db", os.ST_RDONLY, "read-only"), ("writer.chk", 0, "account")])
+def test_no_node_starts_on_data_that_it_cannot_write(
+    node: Node, monkeypatch, name: str, flags: int, words: str
+) -> None:
+    node.data[0].mkdir()
+    monkeypatch.setattr(os, "access", lambda path, _mode: path.exists() and path.name != name)
+    monkeypatch.setattr(os, "statvfs", lambda _path: SimpleNamespace(f_flag=flags))
+    reason = conditions.obstacle(node, conditions.End())
+    assert (reason.startswith(str(node.data[1])), words in reason) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("last", "lacking_bytes", "is_held"),
+    [
+        (conditions.End(disk_full=True), 1, True),
+        (conditions.End(disk_full=True), 0, False),
+        (conditions.End(max_files=1024), 0, True),
+        (conditions.End(max_files=1023), 1, False),
+    ],
+)
+def test_a_node_waits_until_it_has_what_it_lacked(
+    node: Node, monkeypatch, last, lacking_bytes: int, is_held: bool
+) -> None:
+    usage = SimpleNamespace(free=conditions.CHUNK_BYTES - lacking_bytes)
+    monkeypatch.setattr(conditions.shutil, "disk_usage", {node.data[1]: usage}.get)
+    monkeypatch.setattr(conditions.resource, "getrlimit", lambda _kind: (1024, 4096))
+    assert bool(conditions.obstacle(node, last)) == is_held
+
+
+def test_the_index_of_a_node_in_memory_does_not_matter(node: Node) -> None:
+    config, db = node.command[-1], node.data[1]
+    data.note(config, str(db))
+    (db / "index").symlink_to(db)
+    Path(config).write_text(f"Db: {db}\nMemDb: true\n")
+    assert "MemDb is true" in conditions.obstacle(node, conditions.End())
+
+
+def test_a_stray_file_in_the_index_does_not_keep_a_node_down(node: Node) -> None:
+    data.note(node.command[-1], str(node.data[1]))
+    (node.data[1] / "index").mkdir()
+    (node.data[1] / "index/notes.txt").touch()
+    assert conditions.obstacle(node, conditions.End()) == ""
