@@ -3,17 +3,20 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import threading
 import typing as t
+from types import SimpleNamespace
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segments, shipper
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
 from tests.doubles import certificates, logs
@@ -34,7 +37,7 @@ class Cluster:
         self.backup = Manifest(Backup("orders", "node", "", "", self.log.position, database=epoch), {}, epoch)
         self.state, self.is_down, self.rclone = "leader", False, None
         self.stored: list[segments.Segment] = []
-        self.may_list = threading.Event()
+        self.may_list, self.has_listed = threading.Event(), threading.Event()
         self.may_list.set()
 
     def make_uploader(self, *, is_behind: bool = False) -> continuous.Uploader:
@@ -57,6 +60,7 @@ class Cluster:
     def list_holdings(self, _repository: object, _database: str) -> shipper.Holdings:
         self._require_up()
         holdings = shipper.Holdings(["backup"], [self.backup], list(self.stored))
+        self.has_listed.set()
         assert self.may_list.wait(60)
         return holdings
 
@@ -127,6 +131,9 @@ def test_uploads_go_on_while_a_large_repository_is_read(cluster: Cluster, monkey
     uploader, threads = cluster.make_uploader(), set(threading.enumerate())
     uploader.run_round()
     cluster.may_list.clear()
+    cluster.has_listed.clear()
+    uploader.run_round()
+    assert cluster.has_listed.wait(60)  # so that the listing lacks the next segments
     for count in (2, 3):
         cluster.write()
         uploader.run_round()
@@ -172,3 +179,245 @@ def test_a_node_is_asked_again_after_it_has_got_another_ca(tmp_path: Path) -> No
         assert reader.ask()
     (line,) = said
     assert line.startswith(f"uploading nothing: node does not answer at {address}")
+
+
+class Service:
+    """An uploader with a clock that stands still. ``steps``: what it has asked of the storage and of systemd.
+
+    ``answers``: what the node says or raises next, before it gives its true role again.
+    """
+
+    def __init__(self, cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.now, self.names = 0.0, ["backup"]
+        self.steps: list[str] = []
+        self.answers: list[t.Any] = []
+        self._cluster = cluster
+        monkeypatch.setattr(continuous, "time", SimpleNamespace(monotonic=lambda: self.now, time=lambda: self.now))
+        monkeypatch.setattr(continuous, "REVIEW_WAIT_S", 60.0)
+        monkeypatch.setattr(cluster, "close", lambda: self.steps.append("close"))
+        self.restart()
+
+    def restart(self, *, is_behind: bool = False) -> None:
+        self.uploader = continuous.Uploader(
+            self._cluster.log.directory, self._ask, self._open, lambda: self.steps.append("backup"), is_behind=is_behind
+        )
+
+    def _ask(self) -> continuous.Role | None:
+        answer = self.answers.pop(0) if self.answers else self._cluster.ask()
+        if isinstance(answer, Exception):
+            raise answer
+        return answer
+
+    def _open(self) -> t.Any:
+        assert threading.current_thread().daemon, "a storage that hangs would keep the service from ending"
+        self.steps.append("read")
+        return SimpleNamespace(rclone=None, list_names=self._list_names)
+
+    def _list_names(self) -> list[str]:
+        self.steps.append("look")
+        return self.names
+
+    def run_at(self, now: float) -> tuple[str | None, list[str]]:
+        """Return the code of a round, and its steps."""
+        self.now, self.steps = now, []
+        outcome = self.uploader.run_round()
+        return outcome.code if outcome else None, self.steps
+
+
+@pytest.fixture
+def service(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> Service:
+    return Service(cluster, monkeypatch)
+
+
+def make_role(last_commit: int | None, term: str = "leader", *, is_leader: bool = True) -> continuous.Role:
+    return continuous.Role(is_leader, continuous.Term("", term), last_commit)
+
+
+@pytest.mark.parametrize(
+    ("own", "size", "count", "expected"),
+    [
+        ({}, 1, 1, (True, None)),
+        ({}, 3, 1, (True, 7)),
+        ({}, 1, 2, (True, 7)),
+        ({"is_master": False, "is_in_sync": False, "state": members.REPLICA}, 3, 4, (False, 7)),
+        ({"is_in_sync": False}, 3, 3, None),
+        ({"is_alive": False}, 3, 3, None),
+        (None, 3, 2, None),
+    ],
+)
+def test_only_a_single_node_has_committed_all_that_it_has_written(own, size: int, count: int, expected) -> None:
+    leader = {"is_alive": True, "is_in_sync": True, "is_master": True, "state": "", "last_commit_position": 7}
+    member = None if own is None else SimpleNamespace(**leader | own, instance_id="process", epoch_id="epoch")
+    gossip: t.Any = SimpleNamespace(own=member, members=[member] * count)
+    assert continuous.read_role(gossip, size) == (expected and (expected[0], ("process", "epoch"), expected[1]))
+
+
+@pytest.mark.parametrize("trust", [None, {"ca": "file"}])
+def test_the_own_node_is_asked_and_the_journal_says_once_that_it_is_not_in_sync(monkeypatch, trust) -> None:
+    ip, states, loaded, said = "192.0.2.2", ["CatchingUp", "CatchingUp", "Leader"], list[str](), list[str]()
+
+    def answer(requests: t.Any, **_how: object) -> list[SimpleNamespace]:
+        assert ip in str(requests)
+        return [SimpleNamespace(error="", body=modern_body(ip, {ip: states.pop(0)}))]
+
+    monkeypatch.setattr(
+        continuous.sweep, "Sweeper", lambda _access: contextlib.nullcontext(SimpleNamespace(sweep=answer))
+    )
+    monkeypatch.setattr(continuous.tls, "build_context_from_path", loaded.append)
+    endpoints = [{"name": "other", "address": "es1.test:2113"}, {"name": "node", "address": f"{ip}:2113"}]
+    reader = continuous.RoleReader({"endpoints": endpoints, "cluster_size": 3, "tls": trust}, "node")
+    with explanations.report_to(said.append):
+        assert [bool(reader.ask()) for _time in range(3)] == [False, False, True]
+    assert (said, loaded) == (["uploading nothing: node is neither a leader nor a follower"], ["file"] * bool(trust))
+
+
+def test_nothing_is_written_into_a_directory_without_a_database(cluster: Cluster, service: Service) -> None:
+    (cluster.log.directory / "writer.chk").unlink()
+    cluster.state = ""
+    assert (service.run_at(0), cluster.note.exists()) == ((None, []), False)
+
+
+def test_a_write_is_uploaded_only_when_it_is_committed(cluster: Cluster, service: Service) -> None:
+    service.answers, end = [cluster.ask()], cluster.log.position
+    cluster.write()
+    assert (service.run_at(5)[0], cluster.stored[-1].end, cluster.note.stat().st_mtime) == ("", end, 5)
+    service.answers = [make_role(None)]
+    assert (service.run_at(6)[0], cluster.stored[-1].end) == ("", cluster.log.position)
+
+
+def test_a_single_node_may_be_in_the_middle_of_a_write_or_of_a_restore(cluster: Cluster, service: Service) -> None:
+    end = cluster.log.write(b"orders", flags=0x123)
+    cluster.log.close()
+    service.answers = [make_role(None)]
+    assert (service.run_at(0)[0], cluster.stored[-1].end) == ("", end)
+    (cluster.log.directory / "writer.chk").unlink()
+    service.answers = [make_role(None)]
+    service.run_at(1)
+    assert len(cluster.stored) == 1
+
+
+@pytest.mark.parametrize("later", [None, make_role(0, "next"), make_role(0, is_leader=False)])
+@pytest.mark.parametrize("answers_before", [1, 2])
+def test_a_leader_that_is_deposed_during_a_round_uploads_nothing(cluster, service, later, answers_before: int) -> None:
+    service.answers = [*[cluster.ask()] * answers_before, later]
+    assert (service.run_at(0)[0], cluster.stored, service.uploader.compute_pause(600)) == (None, [], 2)
+
+
+def test_the_repository_is_read_again_after_an_hour_an_election_or_an_unreadable_log(cluster, service) -> None:
+    assert [service.run_at(now)[1] for now in (0, 3600)] == [["read"], []]
+    assert service.run_at(3601) == ("", ["read", "close"])
+    service.answers = [FileNotFoundError(), FileNotFoundError()]
+    assert [service.run_at(3602) for _round in range(3)] == [(None, []), ("failed", ["close"]), ("", ["read"])]
+    service.answers = [PermissionError(), *[make_role(cluster.last_commit, "next")] * 2]
+    assert [service.run_at(3603) for _round in range(2)] == [("failed", []), ("", ["close", "read"])]
+    cluster.state = "follower"
+    assert service.run_at(3604) == ("", ["close"])
+
+
+def test_only_one_round_waits_for_a_slow_reading(service: Service, monkeypatch: pytest.MonkeyPatch) -> None:
+    waits: list[float] = []
+    service.run_at(0)
+    only_reading = [SimpleNamespace(ends_within=waits.append)]
+    monkeypatch.setattr(continuous, "_Review", lambda *_repository: only_reading.pop())
+    assert ([service.run_at(4000)[0] for _round in range(2)], waits) == (["", ""], [continuous.REVIEW_WAIT_S, 0])
+
+
+def test_a_missing_backup_is_started_once_an_hour_and_looked_for_each_minute(
+    cluster: Cluster, service: Service
+) -> None:
+    backup, cluster.backup = cluster.backup, Manifest(cluster.backup.backup, {}, "another epoch")
+    rounds = {
+        0: ["read", "backup", "look"],
+        59: [],
+        60: ["look"],
+        3600: ["backup", "look"],
+        3601: ["read", "close", "look"],
+    }
+    for now, steps in rounds.items():
+        assert service.run_at(now) == ("failed", steps)
+    cluster.backup, service.names = backup, ["backup", "new"]
+    assert [service.run_at(now)[0] for now in (3700, 3701)] == ["failed", ""]
+
+
+def test_a_new_database_starts_no_backup_and_is_at_risk_from_its_first_event(
+    cluster: Cluster, service: Service
+) -> None:
+    cluster.log = logs.Writer(cluster.log.directory, chunk_size=4096)
+    cluster.last_commit, cluster.state = cluster.log.elect(), "follower"
+    cluster.log.close()
+    service.restart(is_behind=True)
+    assert service.run_at(0) == ("", ["read"])
+    cluster.state = "leader"
+    assert service.run_at(1) == ("", ["read"])
+    cluster.write()
+    assert service.run_at(2) == ("failed", ["look"])
+
+
+def test_a_former_leader_is_current_only_if_a_restore_would_get_its_log(cluster: Cluster, service: Service) -> None:
+    service.run_at(0)
+    service.restart(is_behind=True)
+    cluster.state = "follower"
+    service.answers = [cluster.ask(), None, cluster.ask(), cluster.ask(), make_role(0, "next")]
+    assert [service.run_at(now) for now in (0, 59, 60)] == [(None, ["read"]), (None, []), (None, ["read"])]
+    backup, cluster.backup = cluster.backup, Manifest(cluster.backup.backup, {}, "another epoch")
+    assert service.run_at(120)[0] is None
+    cluster.backup = backup
+    assert service.run_at(180)[0] == ""
+    service.restart(is_behind=True)
+    service.answers = [make_role(None, is_leader=False)]
+    assert service.run_at(181) == ("", [])
+
+
+def test_the_hurry_for_a_completed_chunk_ends(cluster: Cluster, service: Service) -> None:
+    service.run_at(0)
+    cluster.write(3950)
+    for service.now, pause_s in ((0, 0.5), (9, 0), (10, 590)):
+        assert service.uploader.compute_pause(600) == pause_s
+
+
+@pytest.mark.parametrize(("interval", "last_code"), [("1m", ""), ("60s", "failed")])
+def test_the_service_records_each_new_outcome_until_its_settings_change(
+    tmp_path, monkeypatch, interval, last_code
+) -> None:
+    good, bad = continuous.Outcome("", "stored"), continuous.Outcome("failed", "down")
+    outcomes, steps, due = [good, good, None, bad], list[object](), [True]
+
+    def make_uploader(*_node: object, is_behind: bool) -> SimpleNamespace:
+        assert is_behind == bool(last_code)
+        return SimpleNamespace(
+            compute_pause=lambda interval_s: 0 if due else {60: 60}[interval_s],
+            run_round=lambda: due.pop() and outcomes.pop(0),
+            close=lambda: steps.append("close"),
+        )
+
+    def sleep(seconds: float) -> None:
+        steps.append(seconds)
+        assert len(steps) < 10
+        due.extend([True] * (steps.count(seconds) > 1))
+        if not outcomes:
+            (tmp_path / "repository.json").touch()
+
+    results.note(str(tmp_path), "continuous", last_code, "")
+    monkeypatch.setattr(results, "note", lambda _data, _job, *outcome: steps.append(outcome))
+    monkeypatch.setattr(continuous, "Uploader", make_uploader)
+    monkeypatch.setattr(continuous, "time", SimpleNamespace(sleep=sleep))
+    node = {"name": "node", "address": "192.0.2.1:2113"}
+    settings = {
+        "cluster": {"name": "orders", "endpoints": [node]},
+        "nodes": [{**node, "data": str(tmp_path)}],
+        "repository": str(tmp_path / "repository.json"),
+        "schedules": {"continuous": interval},
+        "units": "es",
+    }
+    continuous.run(settings, [])
+    assert steps == [good, 0.5, 0.5, 0.5, 0.5, bad, 0.5, "close"]
+
+
+def test_a_database_that_has_had_events_is_not_taken_for_a_new_one(
+    cluster: Cluster, service: Service, monkeypatch
+) -> None:
+    cluster.backup = Manifest(cluster.backup.backup, {}, "another epoch")
+    service.run_at(0)
+    monkeypatch.setattr(continuous.emptiness, "is_empty", lambda _db: True)
+    cluster.write()
+    assert service.run_at(1)[0] == "failed"
