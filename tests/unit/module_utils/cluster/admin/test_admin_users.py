@@ -3,10 +3,15 @@
 
 from __future__ import annotations
 
+import contextlib
+import copy
 import typing as t
+from types import SimpleNamespace
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import users
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.users import (
     GONE,
     State,
@@ -15,7 +20,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.u
     read,
     require_readable,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, GossipError
+from tests.doubles.waited_time import WaitedTime
 
 IS: State = {"full_name": "Orders", "groups": ["writers"], "state": "present"}
 OFF: State = {**IS, "state": "disabled"}
@@ -90,6 +96,9 @@ def entry(**given: t.Any) -> dict[str, t.Any]:
         ([entry(name="a:b")], "a name without a colon"),
         ([entry(name="")], "a name without a colon"),
         ([entry(password="")], "the password is empty"),
+        ([entry(name="a\tb")], "a name without a colon"),
+        ([entry(name="a%2Fb")], "another name"),
+        ([entry() | {"password": "new\n"}], "line break"),
         ([entry(), entry()], "listed twice"),
         ([entry(name="admin", state="absent")], "it would be locked out"),
         ([entry(name="admin", state="disabled")], "it would be locked out"),
@@ -126,3 +135,135 @@ def test_a_password_that_nodes_cannot_read_is_refused(version: str, password: st
     with pytest.raises(ConfigError, match="ops would be locked out") as caught:
         require_readable(users, ["23.10.6", version])
     assert password not in str(caught.value)
+    assert ("without a colon" in str(caught.value)) == (":" in password)
+
+
+class Cluster:
+    """Two nodes with the users of a new database. ``sent``: the changes. ``tried``: the passwords of logins."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.users: dict[str, State] = {name: {"password": "changeit"} for name in ("admin", "ops")}
+        self.nodes: list[t.Any] = [SimpleNamespace(label=name, users=self.users) for name in ("es1", "es2")]
+        self.sent: list[str] = []
+        self.tried: list[str] = []
+        WaitedTime(monkeypatch)
+        monkeypatch.setattr(users, "Admin", self.connect)
+        monkeypatch.setattr(
+            users.default_password,
+            "accepts_default_password",
+            lambda node, tls, name, _timeout_s: self.connect(tls, name, "changeit").knows_password(node),
+        )
+
+    def connect(self, _tls: object, user: str, password: str) -> SimpleNamespace:
+        def knows_password(node: t.Any) -> bool:
+            self.tried.append(password)
+            return (
+                user in node.users and node.users[user]["password"] == password and not node.users[user].get("disabled")
+            )
+
+        def ask(node: t.Any, path: str, **_how: object) -> object:
+            if user and not knows_password(node):
+                raise GossipError("wrong password")
+            found = node.users.get(path.removeprefix("/users/"))
+            return found and {"data": found}
+
+        def change(node: t.Any, made: Change, *_hint: str) -> None:
+            assert (node.label, user, knows_password(node)) == ("es1", "admin", True)
+            self.sent.append(f"{made.method} {made.path}")
+            if made.path.startswith("/users/"):
+                self._apply(made.path.split("/")[2], made.text, made.body)
+
+        return SimpleNamespace(
+            user=user,
+            version="21.6.0",
+            knows_password=knows_password,
+            ask=ask,
+            change=change,
+            refusal=lambda _node: GossipError("wrong password"),
+        )
+
+    def _apply(self, name: str, text: str, body: t.Any) -> None:
+        if text == "removed":
+            del self.users[name]
+        elif text == "password":
+            self.users[name]["password"] = body["newPassword"]
+        else:
+            self.users.setdefault(name or body["loginName"], {}).update(body or {"disabled": text == "disabled"})
+
+    def bring(self, *wanted: Wanted, check: bool = False) -> dict[str, t.Any]:
+        return users.Users(self.nodes, None, "admin", "changeit").bring(wanted, check=check)
+
+
+@pytest.fixture
+def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
+    return Cluster(monkeypatch)
+
+
+def test_another_user_may_be_removed_while_the_administrator_keeps_its_groups() -> None:
+    assert len(read([entry(name="admin"), entry(state="absent")], "admin")) == 2
+
+
+@pytest.mark.parametrize(
+    ("user", "stored", "listed", "tried", "outcome"),
+    [
+        ("admin", "old", "new", "old", True),
+        ("admin", "new", "new", "old new", True),
+        ("admin", "changeit", "new", "old new changeit", False),
+        ("admin", "other", None, "old changeit", None),
+        ("ann", "changeit", None, "old", None),
+    ],
+)
+def test_a_login_tries_only_the_own_passwords_and_the_default(
+    cluster: Cluster, user, stored, listed, tried, outcome
+) -> None:
+    cluster.users[user] = {"password": stored}
+    with contextlib.nullcontext() if outcome is not None else pytest.raises(GossipError, match="wrong password"):
+        assert (
+            users.Users(cluster.nodes, None, user, "old").log_in([Wanted("ops", "other"), Wanted(user, listed)])
+            is outcome
+        )
+    assert cluster.tried == tried.split()
+
+
+@pytest.mark.parametrize(
+    ("wanted", "line", "defaults"),
+    [
+        (Wanted("ops", state="absent"), "ops: removed", ["admin"]),
+        (Wanted("ops", "new", state="disabled"), "ops: disabled", ["admin"]),
+        (Wanted("ops", "new"), "ops: password", ["admin"]),
+        (Wanted("admin", groups=["$admins"]), "admin: name and groups", ["admin", "ops"]),
+    ],
+)
+def test_a_dry_run_predicts_the_change_and_a_second_run_makes_none(cluster: Cluster, wanted, line, defaults) -> None:
+    dry = cluster.bring(wanted, check=True)
+    assert (dry["changes"], dry["default_passwords"], cluster.sent) == ([line], defaults, [])
+    assert cluster.bring(wanted) == dry
+    assert (cluster.bring(wanted)["changed"], len(cluster.sent)) == (False, 1)
+
+
+def test_the_administrator_goes_on_with_the_password_that_is_listed_last(cluster: Cluster) -> None:
+    cluster.bring(Wanted("admin", "first"), Wanted("admin", "last"), Wanted("admin"), Wanted("ops", state="absent"))
+    assert (cluster.users, len(cluster.sent)) == ({"admin": {"password": "last"}}, 2)
+
+
+def test_a_password_that_is_set_back_to_the_default_is_reported(cluster: Cluster) -> None:
+    cluster.users["ops"] |= {"password": "other"}
+    assert "ops" in cluster.bring(Wanted("ops", "changeit"))["default_passwords"]
+
+
+def test_no_user_is_removed_if_a_later_entry_is_refused(cluster: Cluster) -> None:
+    with pytest.raises(ConfigError, match="line break"):
+        cluster.bring(Wanted("ops", state="absent"), Wanted("admin", "new\n"))
+    assert cluster.sent == []
+
+
+@pytest.mark.parametrize("wanted", [Wanted("ops", state="absent"), Wanted("admin", "new")])
+def test_a_node_that_misses_a_change_is_named(cluster: Cluster, wanted: Wanted) -> None:
+    cluster.nodes[1].users = copy.deepcopy(cluster.users)
+    with pytest.raises(GossipError, match="not applied the change: es2"):
+        cluster.bring(wanted)
+
+
+def test_the_administrator_does_not_become_the_user_whose_password_it_has_set(cluster: Cluster) -> None:
+    cluster.bring(Wanted("ops", "other"), Wanted("admin", "new"))
+    assert cluster.users == {"admin": {"password": "new"}, "ops": {"password": "other"}}

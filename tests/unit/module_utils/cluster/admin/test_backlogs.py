@@ -3,19 +3,28 @@
 
 from __future__ import annotations
 
+import typing as t
+from types import SimpleNamespace
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.backlogs import Backlog, Risk
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Group
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Group, Name
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, ServiceError
+from tests.doubles.waited_time import WaitedTime
 from tests.unit.module_utils.cluster.admin.test_consumers import CAPTURES, load, load_groups, read_group, serve
 
 LOSSES = sorted(path.stem for path in CAPTURES.glob("guard-*"))
 CAUSES = {"from-end": "would start at the end again", "in-flight": "no acknowledgements", "late": "has no consumer"}
 
 
-def judge(*samples: Group) -> Risk:
+@pytest.fixture(autouse=True)
+def clock(monkeypatch: pytest.MonkeyPatch) -> WaitedTime:
+    return WaitedTime(monkeypatch)
+
+
+def judge(*samples: Group | None) -> Risk:
     backlog = Backlog()
     for sample in samples:
         backlog.add(sample)
@@ -108,3 +117,75 @@ def test_a_server_that_shows_no_positions_is_not_taken_to_have_no_checkpoint() -
     info = {key: value for key, value in info.items() if not key.endswith("Position")} | {"config": {"startFrom": -1}}
     assert judge(read_group(info)) is Risk.UNCERTAIN
     assert judge(read_group({**info, "lastProcessedEventNumber": 9})) is Risk.NONE
+
+
+# Has a consumer, 5 messages in flight, and its checkpoint before them.
+BUSY = Group(Name("$all", "billing"), "Live", 1, 0, 0, 5, 100, 0, (10,), (20,), 10, 10, 30.0)
+changed = BUSY._replace
+IDLE, AHEAD, LEFT = changed(outstanding=0), changed(checkpoint=(20,)), changed(connections=0)
+NEW = changed(name=Name("orders", "new"), checkpoint=(), starts_at_end=True)
+SERIES = {
+    "never read": (Risk.UNCERTAIN, None),
+    "drained a moment ago": (Risk.NONE, IDLE, BUSY, BUSY, BUSY),
+    "drained too long ago": (Risk.UNCERTAIN, IDLE, BUSY, BUSY, BUSY, BUSY),
+    "drained, then unreadable": (Risk.UNCERTAIN, IDLE, None, None, None, None),
+    "drained, then left by its consumer": (Risk.SKIPS, IDLE, LEFT),
+    "drained before a reload": (Risk.UNCERTAIN, IDLE, changed(delivered=5)),
+    "reloaded": (Risk.UNCERTAIN, BUSY, changed(delivered=5)),
+    "still reading the log": (Risk.UNCERTAIN, IDLE._replace(status="Behind", connections=0)),
+    "checkpoint ahead": (Risk.SKIPS, AHEAD),
+    "checkpoint ahead of an earlier sample": (Risk.SKIPS, BUSY, AHEAD._replace(delivered=104, last_known=(30,))),
+    "checkpoint ahead, but drained since": (Risk.UNCERTAIN, AHEAD, IDLE, *[changed(delivered=200)] * 4),
+    "checkpoint ahead on a stream": (Risk.NONE, AHEAD._replace(name=NEW.name)),
+    "buffer dropped": (Risk.NONE, changed(buffered=9), AHEAD._replace(outstanding=0)),
+    "unknown end": (Risk.UNCERTAIN, changed(last_known=())),
+    "just keeps up": (Risk.NONE, BUSY, AHEAD._replace(delivered=105, last_known=(30,), buffered=5)),
+    "falls behind": (Risk.UNCERTAIN, BUSY, AHEAD._replace(delivered=105, last_known=(30,), buffered=6)),
+    "checkpoint within the first backlog": (Risk.UNCERTAIN, BUSY, changed(delivered=105, checkpoint=(19,))),
+    "checkpoint has not moved": (Risk.SKIPS, AHEAD, AHEAD._replace(delivered=105, last_known=(30,))),
+    "first backlog not settled": (Risk.UNCERTAIN, changed(last_known=()), changed(delivered=104, checkpoint=(11,))),
+    "acknowledges one": (Risk.UNCERTAIN, BUSY, changed(outstanding=4)),
+    "acknowledges none while events arrive": (Risk.SKIPS, BUSY, changed(last_known=(30,))),
+    "buffer shrinks": (Risk.UNCERTAIN, changed(buffered=9), changed(buffered=8, delivered=101)),
+    "buffer stays small": (Risk.UNCERTAIN, BUSY, changed(delivered=105, last_known=(30,), buffered=5)),
+    "buffer grows": (Risk.SKIPS, BUSY, changed(delivered=105, last_known=(30,), buffered=6)),
+    "new and busy": (Risk.UNCERTAIN, NEW._replace(buffered=5)),
+    "new and behind": (Risk.SKIPS, NEW._replace(buffered=6)),
+    "new without a consumer": (Risk.SKIPS, NEW._replace(connections=0)),
+    "new and stuck": (Risk.SKIPS, NEW, NEW),
+}
+
+
+@pytest.mark.parametrize("name", SERIES)
+def test_a_group_stops_an_election_only_if_its_samples_show_a_loss(name: str) -> None:
+    risk, *samples = t.cast("t.Any", SERIES[name])
+    assert judge(*samples) is risk
+
+
+def serve_together(*groups: Group) -> t.Any:
+    by_name, asked = {group.name: group for group in groups}, list[Name]()
+    return SimpleNamespace(
+        count_connections=lambda: by_name, sample=lambda names: asked.extend(names) or by_name, asked=asked
+    )
+
+
+def test_neither_a_safe_nor_a_permitted_group_speaks_for_another(clock: WaitedTime) -> None:
+    safe = changed(name=Name("orders", "safe"))
+    leader = serve_together(safe, NEW, LEFT, LEFT._replace(name=Name("$all", "{{ x }}")))
+    with pytest.raises(ServiceError, match=r"does not show filters.*allow_skipped_events=billing,new,GROUP"):
+        backlogs.await_backlogs(leader, ["billing"], 3)
+    assert (clock.now, leader.asked.count(safe.name)) == (3, 1)
+    with pytest.raises(ServiceError) as refused:
+        backlogs.await_backlogs(serve_together(NEW, LEFT), ["$all::billing", "other::new"], 3)
+    assert "filters" not in str(refused.value)
+
+
+def test_an_uncertain_loss_is_a_warning() -> None:
+    def fail() -> t.NoReturn:
+        raise GossipError("no answer")
+
+    leader = serve_together(BUSY, NEW, IDLE._replace(name=Name("$all", "idle")))
+    first, second = backlogs.await_backlogs(leader, [], 0)
+    assert ("has a filter" in first, "starts at the end" in second) == (True, True)
+    leader.count_connections = fail
+    assert "were not checked" in backlogs.await_backlogs(leader, [], 0)[0]
