@@ -380,3 +380,10 @@ def test_only_a_node_with_a_certificate_file_is_reloaded(host: Host, tls: bool, 
     host.patch(jobs.certificates, "load", lambda _name, _file, _endpoints, reload, fence: reload() or fence)
     assert (host.run("certificates"), host.steps) == (status, ["systemctl reload es.service"] * bool(certificate))
     assert (host.read_result("certificates")[1] == "es2/database: fenced") == bool(certificate)
+
+
+def test_a_backup_that_has_only_begun_does_not_renew_the_one_before_the_last_scavenge(host: Host) -> None:
+    host.store_result("backup", text="before the scavenge: made yesterday", time=time.time() - 86400)
+    results.note_start(str(host.folder), "backup")
+    host.run("scavenge", scavenge_backup=True)
+    assert host.steps == [*BACKUP, "scavenge"]

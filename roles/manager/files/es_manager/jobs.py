@@ -314,7 +314,7 @@ def _back_up_first(settings: Settings) -> None:
     is_due = any(scavenge.hours_since(Path(node["data"], LAST_SCAVENGE)) >= EVERY_H for node in settings["nodes"])
     if not is_due:
         explanations.explain("no backup before the scavenge: no node of this host is due for a scavenge")
-    elif has_backup:
+    elif has_backup and not last.get("running"):  # the start of a backup keeps the old text, with a new time
         explanations.explain("no backup before the scavenge: an earlier attempt of this job has made one")
     else:
         try:
