@@ -46,7 +46,8 @@ def enter_sandbox() -> None:
     if not bwrap:
         sys.exit("The mutation tests need bwrap, which is not installed. On Debian: apt-get install bubblewrap")
     mounts = ["--ro-bind", "/", "/", "--dev", "/dev", "--proc", "/proc", "--bind", str(CACHE), str(CACHE)]
-    mounts += [] if ROOT.is_relative_to(_SPOOL) else ["--tmpfs", _SPOOL]
+    for hidden in (_SPOOL, "/run"):  # systemd's sockets would work on a read-only file system too
+        mounts += [] if ROOT.is_relative_to(hidden) else ["--tmpfs", hidden]
     command = [bwrap, *mounts, "--unshare-pid", "--unshare-net", "--unshare-ipc", "--die-with-parent"]
     environment = {**os.environ, _IN_SANDBOX: "1", "TMPDIR": _SCRATCH, "HOME": _SCRATCH}
     environment["HYPOTHESIS_STORAGE_DIRECTORY"] = f"{_SCRATCH}/hypothesis"

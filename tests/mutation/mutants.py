@@ -38,6 +38,7 @@ _OPPOSITES = {"min": "max", "max": "min", "any": "all", "all": "any"}
 _FUTURE = ast.parse("from __future__ import annotations").body
 
 Node = t.Union[ast.expr, ast.stmt]
+Function = t.Union[ast.FunctionDef, ast.AsyncFunctionDef]
 
 
 class Trigger(t.NamedTuple):
@@ -61,7 +62,7 @@ class Mutant:
     name: str
     path: Path
     statement: ast.stmt  # at the top level of the file: the function, or its class
-    function: ast.FunctionDef
+    function: Function
     original: Node
     replacement: Node
     lines: range  # of its statement; a test can notice the mutant only if it runs one of them
@@ -86,15 +87,15 @@ def name_file(path: Path) -> str:
     return f"{path.parent.name}/{path.stem}"
 
 
-def _list_functions(body: list[ast.stmt], prefix: str = "") -> t.Iterator[tuple[str, ast.FunctionDef]]:
+def _list_functions(body: list[ast.stmt], prefix: str = "") -> t.Iterator[tuple[str, Function]]:
     for node in body:
         if isinstance(node, ast.ClassDef):
             yield from _list_functions(node.body, f"{prefix}{node.name}.")
-        elif isinstance(node, ast.FunctionDef) and not _is_wording(node):
+        elif isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)) and not _is_wording(node):
             yield prefix + node.name, node
 
 
-def _is_wording(function: ast.FunctionDef) -> bool:
+def _is_wording(function: Function) -> bool:
     """The name is not enough: a function such as ``describe_cut`` decides which files a restore keeps.
 
     A function that explains an objection decides too, if it can return that there is none.
@@ -134,7 +135,7 @@ def _mutate(node: ast.AST) -> t.Iterator[_Change]:
                 operators = [*node.ops[:at], _BOUNDARIES[type(operator)], *node.ops[at + 1 :]]
                 changed = ast.Compare(node.left, operators, node.comparators)
                 yield _Change(node, changed, f"becomes {_quote(changed)}")
-    elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
+    elif isinstance(node, ast.Expr) and isinstance(node.value, (ast.Call, ast.Await)):
         yield _Change(node, ast.Pass(), f"skips {_quote(node)}")
     elif isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id in _OPPOSITES:
         opposite = ast.Call(ast.Name(_OPPOSITES[node.func.id], ast.Load()), node.args, node.keywords)
@@ -226,7 +227,7 @@ def _recompile(mutant: Mutant, change: t.Callable[[ast.AST], ast.AST]) -> tuple[
         return (code.co_name, code.co_firstlineno) == (mutant.function.name, first_line)
 
     # The other functions are left out, which saves most of the time for a long file.
-    statement = t.cast("ast.FunctionDef | ast.ClassDef", Change().visit(copy.deepcopy(mutant.function)))
+    statement = t.cast("Function | ast.ClassDef", Change().visit(copy.deepcopy(mutant.function)))
     (function,) = [each for each in _find_functions(mutant.path) if is_wanted(each.__code__)]
     # The new code must have the same closure, even if the change has removed the only super().
     statement.body += [ast.Expr(ast.Name(name, ast.Load())) for name in function.__code__.co_freevars]

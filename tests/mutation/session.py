@@ -22,7 +22,15 @@ import coverage
 import pytest
 from _pytest.runner import runtestprotocol
 
-from tests.mutation.mutants import Mutant, compile_mutant, import_file, list_mutants, name_trigger, watch_triggers
+from tests.mutation.mutants import (
+    Function,
+    Mutant,
+    compile_mutant,
+    import_file,
+    list_mutants,
+    name_trigger,
+    watch_triggers,
+)
 
 _SURVIVED, _KILLED, _BROKEN = 0, 1, 2
 
@@ -70,7 +78,7 @@ class MutationRun:
     budget_s: float
     survivors: list[Mutant] = field(default_factory=list)
     _imports: coverage.Coverage = field(init=False)
-    _killers: dict[ast.FunctionDef, list[str]] = field(default_factory=dict)  # the tests that have killed, latest last
+    _killers: dict[Function, list[str]] = field(default_factory=dict)  # the tests that have killed, latest last
 
     def open_coverage(self) -> coverage.Coverage:
         data_file = str(self.state.directory / "coverage")

@@ -109,6 +109,12 @@ def test_only_what_words_a_message_is_not_mutated(tmp_path: Path) -> None:
     assert mutated == ["describe_cut"] * 2 + ["_explain_distrust"] * 2
 
 
+def test_a_coroutine_is_mutated(tmp_path: Path) -> None:
+    (tmp_path / "node.py").write_text("async def restart(node):\n    await node.stop()\n")
+    (mutant,) = list_mutants(tmp_path / "node.py")
+    assert mutant.name.endswith("node.restart: skips `await node.stop()`")
+
+
 def test_nothing_is_mutated_without_a_sandbox(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.delenv("MUTATION_SANDBOX", raising=False)
