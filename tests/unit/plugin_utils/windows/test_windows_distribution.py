@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import io
 import json
 import ntpath
 import pathlib
@@ -15,8 +16,10 @@ import zipfile
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError, HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network, script
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network, nssm, script
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import Ran
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import distribution
+from tests.unit.plugin_utils.windows.in_memory import MemoryHost
 from tests.unit.plugin_utils.windows.scripted import Scripted, Step, content, copied, done, kind, ran, refused, said
 
 ROOT = "c:\\EventStore"
@@ -327,3 +330,159 @@ def test_absent_removes_what_was_unpacked_here_and_nothing_uses() -> None:
         assert not bring(there, "absent")["changed"]
     with Scripted(kind(HOME, "ABSENT")) as there:
         assert not bring(there, "absent")["changed"]
+
+
+# -- whole tasks, on a host that keeps its files -----------------------------------------------------------------------
+
+SOURCE, WRITABLE = "d:\\old", "0x1301bf;;;LS"
+
+
+class Host(MemoryHost):
+    """``codes``: program -> its exit code, if it is not to do its work."""
+
+    def __init__(self, *paths: str) -> None:
+        super().__init__(dict.fromkeys(paths, b""))
+        self.codes = {"robocopy.exe": 0, "whoami.exe": 0}
+
+    def run_program(self, program: str, *arguments: str) -> Ran:
+        if program in self.codes:
+            return Ran(self.codes[program], '"Label","S-1-16-12288"')
+        return super().run_program(program, *arguments)
+
+    def _es_hash(self, path: str) -> str:
+        return f"HASH:{hashlib.sha256(self.files[path]).hexdigest()}" if path in self.files else "ABSENT"
+
+    def _es_unpack(self, path: str, _checksum: str, directory: str) -> None:
+        with zipfile.ZipFile(io.BytesIO(self.files[path])) as opened:
+            self.add({ntpath.normpath(f"{directory}/{name}"): opened.read(name) for name in opened.namelist()})
+
+    def _es_install(self, unpacked: str, home: str, marker: str, text: str) -> None:
+        self.transfer_data(marker, text.encode())
+        self._es_move(unpacked, home)
+
+
+def pack(path: pathlib.Path, *names: str | zipfile.ZipInfo) -> pathlib.Path:
+    with zipfile.ZipFile(path, "w") as made:
+        for name in names:
+            made.writestr(name, EXE)
+    return path
+
+
+def plan_wrapper(folder: pathlib.Path) -> list[dict[str, t.Any]]:
+    (folder / "nssm.exe").write_bytes(b"MZ")
+    return [{"src": str(folder / "nssm.exe"), "checksum": None, "dest": f"{ROOT}\\nssm.exe"}]
+
+
+def test_only_new_directories_get_permissions() -> None:
+    host = Host(PROGRAM, "d:\\db\\writer.chk")
+    given = {
+        "config_dir": "c:\\config",
+        "directories": ["d:\\db", "d:\\log"],
+        "owner": "LocalService",
+        "programs": None,
+    }
+    host.check_mode = True
+    assert (bring(host, "present", None, **given)["changed"], host.permissions) == (True, {})
+    host.check_mode = False
+    assert [bring(host, "present", None, **given)["changed"] for _run in range(2)] == [True, False]
+    assert {path: WRITABLE in sddl for path, sddl in host.permissions.items()} == {"c:\\config": False, "d:\\log": True}
+    assert len(host.commands) == 2
+
+
+def test_a_directory_that_cannot_be_protected_does_not_stay() -> None:
+    host = Host(PROGRAM)
+    host.codes["icacls.exe"] = 5
+    with pytest.raises(HostError, match="exited with 5"):
+        bring(host, directories=["d:\\db", "d:\\db\\index"])
+    assert host.list_names("d:\\") == []
+
+
+def test_a_checksum_without_an_archive_is_not_compared() -> None:
+    assert not bring(Host(PROGRAM), checksum=f"sha256:{'a' * 64}")["changed"]
+
+
+def test_a_wrapper_is_installed_once(tmp_path: pathlib.Path) -> None:
+    host, programs = Host(PROGRAM), plan_wrapper(tmp_path)
+    results = [bring(host, programs=programs) for _run in range(2)]
+    seen = [(result["changed"], result["diff"]["after"].get("programs")) for result in results]
+    assert seen == [(True, [f"{ROOT}\\nssm.exe"]), (False, None)]
+
+
+@pytest.mark.parametrize(
+    ("version", "has_root", "has_logs"), [("3.4.0", False, True), ("26.1.0", True, False), ("x", True, False)]
+)
+def test_software_is_copied_once_and_without_its_data(version: str, has_root: bool, has_logs: bool) -> None:
+    host = Host(*(f"{SOURCE}\\{name}" for name in (EXE, "writer.chk", "db\\writer.chk", "ix\\indexmap", "web\\a")))
+    home, before = f"{ROOT}\\{version}", dict(host.files)
+    host.add_directories(ROOT if has_root else SOURCE)
+    for host.check_mode in (True, False):
+        assert (host.files, host.permissions) == (before, {})
+        assert bring(host, home=home, copy_of=SOURCE)["changed"]
+    assert f"/XF *.chk chunk-* /XD {SOURCE}\\db {SOURCE}\\ix {SOURCE}\\logs " in host.commands[-1]
+    assert host.files.keys() == {*before, f"{home}\\.es_distribution.json"}
+    assert (home in host.permissions, ROOT in host.permissions) == (True, not has_root)
+    assert (WRITABLE in host.permissions.get(f"{home}\\logs", "")) is has_logs
+    host.add({f"{home}\\{EXE}": b""})
+    assert not bring(host, home=home, copy_of=SOURCE)["changed"]
+
+
+def test_a_failed_copy_leaves_no_version() -> None:
+    host = Host(f"{SOURCE}\\{EXE}")
+    with pytest.raises(DistributionError, match="is not there"):
+        bring(host, copy_of="d:\\other")
+    host.codes["robocopy.exe"] = 8
+    with pytest.raises(HostError, match="exited with 8"):
+        bring(host, copy_of=SOURCE)
+    assert host.list_names(ROOT) == []
+
+
+@pytest.mark.parametrize(
+    ("version", "has_manager", "has_logs"), [("3.4.0", True, True), ("3.4.0", False, True), ("23.10.0", False, False)]
+)
+def test_only_old_nodes_may_write_beside_their_program(
+    tmp_path: pathlib.Path, version: str, has_manager: bool, has_logs: bool
+) -> None:
+    host, home = Host(f"{ROOT}\\readme"), f"{ROOT}\\{version}"
+    src = pack(tmp_path / "a.zip", EXE, network.MANAGER_PROGRAM if has_manager else "readme")
+    bring(host, src=src, home=home, directories=["d:\\db"], programs=[] if has_manager else plan_wrapper(tmp_path))
+    assert (WRITABLE in host.permissions.get(f"{home}\\logs", "")) is has_logs
+    assert (f"{home}\\{EXE}" in host.files, len(host.commands)) == (True, 1)
+
+
+def test_a_version_whose_node_could_not_log_is_not_installed(tmp_path: pathlib.Path) -> None:
+    host = Host(f"{ROOT}\\readme")
+    host.codes["icacls.exe"] = 5
+    with pytest.raises(HostError, match="exited with 5"):
+        bring(host, src=pack(tmp_path / "a.zip", EXE, network.MANAGER_PROGRAM))
+    assert host.list_names(ROOT) == ["readme"]
+
+
+def test_an_archive_of_another_version_or_with_a_link_is_refused(archive: pathlib.Path) -> None:
+    with pytest.raises(DistributionError, match="the archive of another version"):
+        bring(Host(), src=archive, home=f"{ROOT}\\4.1.4")
+    link = zipfile.ZipInfo("link")
+    link.external_attr = 0o120777 << 16
+    with pytest.raises(DistributionError, match="or is a link"):
+        bring(Host(), src=pack(archive, EXE, link))
+
+
+def test_a_download_is_installed_as_it_came(archive: pathlib.Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def download(_url: str, **options: t.Any) -> io.BytesIO:
+        return io.BytesIO(b"" if options["decompress"] else archive.read_bytes())
+
+    monkeypatch.setattr(distribution, "open_url", download)
+    host, checksum = Host(), f"sha256:{digest(archive)}"
+    with pytest.raises(DistributionError, match="not an http or https address"):
+        bring(host, url="ftp://example.invalid/a.zip", checksum=checksum)
+    bring(host, url="https://example.invalid/a.zip", checksum=checksum)
+    assert host.files[PROGRAM] == b"program"
+
+
+def test_a_version_that_a_stopped_wrapper_would_start_stays(archive: pathlib.Path) -> None:
+    host = Host(PROGRAM, f"{ROOT}\\no valid name.\\a")
+    host.add({f"{ROOT}\\3.{minor}.0\\.es_distribution.json": marked(digest(archive)) for minor in (2, 3, 4)})
+    host.answers["EsPrograms"] = "PROGRAMS:" + texts("c:\\nssm.exe")
+    host.answers["EsServices"] = "ROWS:" + texts("0\tDisabled\tes\tc:\\nssm.exe")
+    host.registry[nssm.locate_parameters("es")] = {"Application": f"{ROOT}\\3.2.0\\{EXE}"}
+    bring(host, src=archive, keep_versions=1)
+    assert host.list_names(ROOT) == ["3.2.0", "3.4.0", "no valid name."]

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import base64
+import dataclasses
 import struct
 import typing as t
 from unittest.mock import MagicMock
@@ -31,6 +32,17 @@ from tests.unit.plugin_utils.windows.scripted import (
     registry,
     said,
     state,
+)
+from tests.unit.plugin_utils.windows.with_services import (
+    FILE,
+    NEW,
+    NSSM,
+    OLD,
+    OPTIONS,
+    PROGRAMS,
+    TASK,
+    Service,
+    ServiceHost,
 )
 
 PROGRAM = "c:\\EventStore\\3.4.0\\EventStore.WindowsManager.exe"
@@ -567,3 +579,352 @@ def test_a_state_that_cannot_be_told_ends_it_before_anything_is_done() -> None:
     for answer in (ran(*services.query("es"), code=5), ran(*services.query("es"), out="STATE : 9 GONE")):
         with Scripted(answer) as there, pytest.raises(HostError, match="expected the state of a service"):
             bring(there, "absent")
+
+
+# -- whole tasks, on a host that keeps its state -----------------------------------------------------------------------
+
+STOPS, STARTS = ["claim", "disable es", "stop es"], ["enable es", "start es"]
+STAGED = OPTIONS + b"ClusterSize: 1\n"
+AS_MANAGER: dict[str, t.Any] = {"kind": "manager", "version": "3.4.0", "executable": PROGRAM, "config": CONFIG}
+
+
+@pytest.fixture
+def host(monkeypatch: pytest.MonkeyPatch) -> ServiceHost:
+    made = ServiceHost(monkeypatch)
+    made.add({PROGRAM: b"", CONFIG: b"EnableWatchdog: false\n", f"{FILE}.{NEW}": STAGED})
+    return made
+
+
+def run_task(host: ServiceHost, wanted: str, **params: t.Any) -> dict[str, t.Any]:
+    given = {**TASK, "state": wanted, **params}
+    service.refuse_unsupported(given)
+    return bring(host, wanted, **given)
+
+
+def upgrade(host: ServiceHost, *, revive: bool = True, **params: t.Any) -> dict[str, t.Any]:
+    given = {"from": OLD, "executable": PROGRAMS[OLD], "files": [FILE], "revive": revive}
+    return run_task(host, "restarted", **{"version": NEW, "executable": PROGRAMS[NEW], "upgrade": given, **params})
+
+
+def test_a_node_can_reload_and_with_a_wrapper_be_of_any_version() -> None:
+    service.refuse_unsupported({**TASK, "state": "reloaded", "version": "5.0.11", "wrapper": NSSM})
+
+
+@pytest.mark.parametrize(
+    ("before", "wanted", "events", "notes"),
+    [
+        ("RUNNING", "restarted", ["grant", *STOPS, *STARTS, "back"], ["let in", "running"]),
+        ("STOPPED", "started", ["grant", "start es"], ["let in", "running"]),
+        ("PAUSED", "started", ["grant", "continue es"], ["let in", "running"]),
+        ("RUNNING", "started", ["grant"], ["stays in"]),
+        ("RUNNING", "stopped", STOPS, []),
+        ("RUNNING", "absent", [*STOPS, "delete es"], ["forgotten"]),
+    ],
+)
+def test_the_steps_to_each_state(
+    host: ServiceHost, before: str, wanted: str, events: list[str], notes: list[str]
+) -> None:
+    host.services["es"].state, host.permissions = before, {}
+    result = run_task(host, wanted)
+    assert (host.events, host.admission.notes, host.has_task) == (events, notes, wanted != "absent")
+    assert ("seen" in result) is ("back" in events)
+    assert result["status"] == {"stopped": "STOPPED", "absent": "not installed"}.get(wanted, "RUNNING")
+
+
+def test_an_orphan_is_reported_and_its_notes_stay(host: ServiceHost) -> None:
+    host.services, host.has_task = {}, False
+    assert run_task(host, "absent")["warnings"] == run_task(host, "absent", config=None)["warnings"] == []
+    host.listeners = {"10.0.0.1:2113": 9}
+    assert "10.0.0.1:2113 (process 9)" in run_task(host, "absent")["warnings"][0]
+    assert host.admission.notes == []
+
+
+def test_no_second_node_is_started_beside_one_that_has_outlived_the_stop(host: ServiceHost) -> None:
+    host.listeners, host.check_mode = {"10.0.0.1:2113": 800}, True
+    assert run_task(host, "started")["warnings"] == run_task(host, "restarted")["warnings"] == []
+    assert "running" not in host.admission.notes
+    host.check_mode = False
+    with pytest.raises(ServiceError, match="two nodes corrupt the same data"):
+        run_task(host, "restarted")
+    assert host.events == STOPS
+
+
+def test_what_remains_of_a_node_is_found_by_its_process_or_its_address(
+    host: ServiceHost, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def listen() -> list[str]:
+        host.listeners = {"10.0.0.1:2113": 9, "10.0.0.1:5000": 800, "10.0.0.1:80": 7}
+        return []
+
+    host.admission.has_operation = True
+    monkeypatch.setattr(host.admission, "hold", listen)  # which comes between the first look and the stop
+    (warning,) = run_task(host, "stopped")["warnings"]
+    assert [address in warning for address in host.listeners] == [True, True, False]
+
+
+@pytest.mark.parametrize(
+    ("before", "check_mode", "events"),
+    [
+        ("RUNNING", False, ["disable es", "stop es", "aside", *STARTS]),
+        ("STOPPED", False, ["aside", "start es"]),
+        ("RUNNING", True, ["aside"]),
+    ],
+)
+def test_data_go_aside_only_when_their_node_has_stopped(
+    host: ServiceHost, before: str, check_mode: bool, events: list[str]
+) -> None:
+    host.services["es"].state, host.check_mode, host.admission.unfit = before, check_mode, ["d:\\db"]
+    host.admission.may_discard = before == "STOPPED"
+    run_task(host, "started")
+    assert (host.events, "joined" in host.admission.notes) == (events, host.admission.may_discard)
+    assert ("net.exe stop es" in host.commands) is ("stop es" in events)
+
+
+@pytest.mark.parametrize(
+    ("options", "params", "refusal"),
+    [
+        (OPTIONS + b"NodePort: 0\n", {}, "NodePort is 0"),
+        (OPTIONS, {"config": "c:\\absent.yaml"}, "the configuration file is missing"),
+        (OPTIONS, {"wrapper": "c:\\nssm.exe"}, "the wrapper .* does not exist"),
+    ],
+)
+def test_a_node_that_could_not_start_again_is_not_stopped(
+    host: ServiceHost, options: bytes, params: dict[str, str], refusal: str
+) -> None:
+    host.files[FILE] = options
+    with pytest.raises(EventStoreError, match=refusal):
+        run_task(host, "restarted", **params)
+    assert host.events == []
+
+
+def test_a_dry_run_does_not_miss_what_earlier_tasks_would_bring(host: ServiceHost) -> None:
+    host.files, host.check_mode = {}, True
+    assert run_task(host, "started", wrapper=NSSM)["answer"] == {}
+    host.services = {}
+    after = run_task(host, "started", wrapper=NSSM)["diff"]["after"]
+    assert f"sc.exe create es start= disabled binpath= {NSSM}" in host.commands
+    assert ["account of es" in after, "start mode of es" in after] == [True, True]
+
+
+def test_a_missing_program_is_an_obstacle_to_a_hold_also_in_a_dry_run(host: ServiceHost) -> None:
+    host.check_mode = host.admission.has_operation = True
+    result = run_task(host, "stopped", executable="c:\\absent\\KurrentDB.exe")
+    assert (len(host.admission.obstacles), result["restart_needed"]) == (1, [])
+    run_task(host, "stopped", executable=None)
+    assert host.admission.obstacles == []
+
+
+def test_a_node_without_its_file_can_be_stopped(host: ServiceHost) -> None:
+    del host.files[FILE]
+    host.services["es"].account = "CONTOSO\\events"
+    (warning,) = run_task(host, "stopped")["warnings"]
+    assert (host.events, "not known from its files" in warning) == (STOPS, True)
+
+
+@pytest.mark.parametrize(
+    ("before", "enabled", "had_task", "mode", "has_task"),
+    [
+        (None, None, True, "delayed-auto", False),
+        ("STOPPED", True, True, "delayed-auto", False),
+        ("STOPPED", None, True, "disabled", True),
+        ("RUNNING", None, False, "delayed-auto", True),
+        ("RUNNING", True, True, "delayed-auto", True),
+    ],
+)
+def test_an_installation_starts_nothing_and_leaves_a_stopped_node_disabled(
+    host: ServiceHost, before: str | None, enabled: bool | None, had_task: bool, mode: str, has_task: bool
+) -> None:
+    host.services, host.has_task = {"es": Service(before, "disabled")} if before else {}, had_task
+    result = run_task(host, "installed", executable=PROGRAMS[NEW], enabled=enabled)
+    line = f"{PROGRAMS[OLD if before == 'RUNNING' else NEW]} --config={FILE}"
+    assert (host.services["es"], host.has_task) == (Service(before or "STOPPED", mode, line), has_task)
+    assert (result["answer"], bool(result["restart_needed"])) == ({}, before == "RUNNING")
+    assert ("task es-restart" in str(result["diff"])) is (has_task != had_task)
+
+
+@pytest.mark.parametrize(
+    ("params", "events"),
+    [
+        ({}, ["create es", "config es", *STARTS]),
+        (AS_MANAGER, ["install es", "start es"]),
+        ({**AS_MANAGER, "writable": ["c:\\config"]}, ["install es", "grant", "start es"]),
+        ({**AS_MANAGER, "user": "LocalSystem"}, ["install es", "config es", "start es"]),
+        ({**AS_MANAGER, "enabled": False}, ["install es", *STARTS]),
+    ],
+)
+def test_a_new_service_has_its_settings_before_it_starts(
+    host: ServiceHost, params: dict[str, t.Any], events: list[str]
+) -> None:
+    host.services = {}
+    run_task(host, "started", **params)
+    assert host.events == events
+
+
+def test_a_new_manager_does_not_start_before_its_data_and_its_files_are_ready(host: ServiceHost) -> None:
+    host.services, host.admission.is_mirrored, host.admission.unfit = {}, True, ["d:\\db"]
+    run_task(host, "started", **AS_MANAGER)
+    host.services, host.admission.is_mirrored, host.admission.unfit = {}, False, []
+    upgrade(host, **AS_MANAGER)
+    assert host.events == ["install es", "aside", "start es", "install es", "disable es", *STARTS]
+
+
+def test_a_manager_that_is_only_installed_does_not_start(host: ServiceHost) -> None:
+    host.services = {}
+    assert run_task(host, "installed", **AS_MANAGER)["status"] == "STOPPED"
+
+
+def test_only_an_upgrade_requires_the_version_of_the_task(host: ServiceHost) -> None:
+    assert run_task(host, "restarted", executable=PROGRAMS[NEW])["answer"]["version"] == NEW
+
+
+def test_a_new_manager_gets_its_time_to_start(host: ServiceHost, clock: list[float]) -> None:
+    host.services, host.starts = {}, ["START_PENDING"]
+    with pytest.raises(ServiceError, match=r"(?s)it is START_PENDING.*Read its log and .*es_urlacl"):
+        run_task(host, "started", **AS_MANAGER)
+    assert clock[0] >= TASK["timeout"]
+
+
+def test_a_service_that_windows_keeps_or_does_not_create_fails_the_task(
+    host: ServiceHost, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host.services = {"es": Service("STOPPED", is_deleted=True)}
+    with pytest.raises(ServiceError, match="marked for deletion"):
+        run_task(host, "absent")
+    monkeypatch.setattr(service, "SEEN_TIMEOUT_S", 0)
+    host.services, host.refused = {}, ["create es"]
+    with pytest.raises(ServiceError, match=r"sc\.exe exited with 5"):
+        run_task(host, "installed")
+
+
+def test_a_slow_node_is_not_started_twice(host: ServiceHost) -> None:
+    host.services["es"].state, host.silences = "STOPPED", 1
+    run_task(host, "started")
+    assert host.events == ["start es"]
+
+
+@pytest.mark.parametrize(("wrapper", "failure"), [(NSSM, "again and again"), (None, "it is PAUSED and not RUNNING")])
+def test_a_new_node_in_a_crash_loop_has_no_rollback(host: ServiceHost, wrapper: str | None, failure: str) -> None:
+    host.services, host.starts = {}, ["PAUSED"] * 3
+    with pytest.raises(ServiceError, match=failure):
+        run_task(host, "started", wrapper=wrapper)
+    assert "stop es" not in host.events
+
+
+def test_a_node_that_needs_a_restart_need_not_answer_where_its_file_says(host: ServiceHost, clock: list[float]) -> None:
+    host.silences = 99
+    (warning,) = run_task(host, "started", executable=PROGRAMS[NEW])["warnings"]
+    assert ("it must be restarted" in warning, clock, host.events) == (True, [0], [])
+
+
+@pytest.mark.parametrize(
+    ("options", "asked"),
+    [
+        (b"NodeIp: 10.0.0.2\nNodeHostAdvertiseAs: 10.0.0.1", "10.0.0.2:2113"),
+        (b"NodeIp: 0.0.0.0\nNodeHostAdvertiseAs: 10.0.0.1\nAdvertiseHostToClientAs: public", "10.0.0.1:2113"),
+        (b"NodeIp: 0.0.0.0\nNodeHostAdvertiseAs: 10.0.0.1\nNodePortAdvertiseAs: 443", "10.0.0.99:2113"),
+    ],
+)
+def test_a_node_is_asked_at_an_address_of_its_host(host: ServiceHost, options: bytes, asked: str) -> None:
+    host.files[FILE] = b"Insecure: true\n" + options
+    assert run_task(host, "started")["answer"]["url"] == asked
+
+
+def test_an_upgrade_exchanges_the_files_and_keeps_the_old_one(host: ServiceHost) -> None:
+    host.check_mode = True
+    assert upgrade(host)["changed"]
+    assert host.changed == host.events == []
+    host.check_mode, host.times[f"{FILE}.{NEW}"] = False, 2**31
+    assert upgrade(host)["restart_needed"] == []
+    assert host.events == [*STOPS, *STARTS, "back"]
+    assert (host.files[FILE], host.files[f"{FILE}.{OLD}"], f"{FILE}.{NEW}" in host.files) == (STAGED, OPTIONS, False)
+
+
+def test_an_upgrade_needs_only_the_staged_file_and_disables_a_node_that_has_exited(host: ServiceHost) -> None:
+    del host.files[FILE]
+    host.services["es"].state, host.check_mode = "STOPPED", True
+    assert upgrade(host)["changed"]
+    host.check_mode = False
+    upgrade(host, upgrade={"from": NEW, "executable": None, "files": [FILE], "revive": True})
+    assert (host.events, host.files[FILE]) == (["disable es", *STARTS], STAGED)
+
+
+def test_no_file_is_exchanged_if_the_node_does_not_stop(host: ServiceHost) -> None:
+    host.refused = ["stop es"]
+    with pytest.raises(ServiceError, match="it is RUNNING and not STOPPED"):
+        upgrade(host)
+    assert host.changed == []
+
+
+def test_an_upgrade_without_a_way_there_and_back_stops_nothing(host: ServiceHost) -> None:
+    for version, refusal in ((OLD, "a rollback would be impossible"), (NEW, "does not exist")):
+        del host.files[PROGRAMS[version]]
+        with pytest.raises(ServiceError, match=refusal):
+            upgrade(host)
+    host.services["es"].line = "c:\\winsw.exe"
+    with pytest.raises(ServiceError, match="it runs another program"):
+        upgrade(host)
+    assert host.events == []
+
+
+def test_a_failed_upgrade_is_rolled_back_and_the_old_node_may_truncate_its_log(host: ServiceHost) -> None:
+    host.starts = ["STOPPED"] * 5
+    with pytest.raises(ServiceError, match=f"{OLD} runs again"):
+        upgrade(host)
+    assert (host.services["es"], host.files[FILE], host.files[f"{FILE}.{NEW}"]) == (Service(), OPTIONS, STAGED)
+    assert host.events[-1] == "back"
+
+
+def test_the_old_version_is_not_started_where_it_may_not_open_the_data(host: ServiceHost) -> None:
+    del host.files[PROGRAMS[OLD]]
+    host.add({"c:\\mislabelled\\KurrentDB.exe": b""})
+    with pytest.raises(ServiceError, match=f"(?s)it answers as {OLD}.*It is stopped"):
+        upgrade(host, revive=False, executable="c:\\mislabelled\\KurrentDB.exe")
+    assert (host.events, host.files[FILE]) == ([*STOPS, *STARTS, "disable es", "stop es"], STAGED)
+
+
+@pytest.mark.parametrize("failure", ["two nodes corrupt the same data", "the configuration file is missing"])
+def test_a_rollback_stops_the_failed_node_and_starts_none_that_is_unsafe(
+    host: ServiceHost, monkeypatch: pytest.MonkeyPatch, clock: list[float], failure: str
+) -> None:
+    def ask(_contact: object) -> None:
+        host.listeners = {"10.0.0.1:2113": 800}
+        if failure.endswith("missing"):
+            host.listeners = {"10.0.0.1:5000": 800}
+            del host.files[FILE]
+        raise ServiceError("broken")
+
+    monkeypatch.setattr(readiness, "ask", ask)
+    with pytest.raises(EventStoreError, match=failure):
+        run_task(host, "restarted", user="LocalSystem")
+    assert host.events[-1] == "stop es"
+    assert clock[0] > 0  # the end of the process was waited for
+
+
+@pytest.mark.parametrize(
+    ("params", "told"),
+    [
+        ({"user": "LocalSystem"}, "LocalSystem failed.*LocalService runs"),
+        ({"wrapper": NSSM}, "exe failed.*plain service runs"),
+    ],
+)
+def test_another_account_or_wrapper_that_fails_is_rolled_back(
+    host: ServiceHost, params: dict[str, str], told: str
+) -> None:
+    host.starts = ["STOPPED"] * 3
+    with pytest.raises(ServiceError, match=f"(?s){told} again"):
+        run_task(host, "restarted", **params)
+    assert dataclasses.replace(host.services["es"], line=host.services["es"].line.replace('"', "")) == Service()
+
+
+def test_a_manager_that_exits_is_not_started_again(host: ServiceHost) -> None:
+    host.services, host.starts = {"es": Service("STOPPED", line=PROGRAM)}, ["STOPPED"] * 2
+    with pytest.raises(ServiceError, match="does not come back"):
+        run_task(host, "started", **AS_MANAGER, user="LocalSystem")
+
+
+def test_an_upgraded_node_has_the_clusters_time_to_tell_its_version(
+    host: ServiceHost, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    answer = {"version": NEW}
+    monkeypatch.setattr(readiness, "ask", MagicMock(side_effect=[answer, *[GossipError("slow")] * 5, answer]))
+    assert upgrade(host, cluster={"name": "c", "owner": "me", "stall": 60})["changed"]

@@ -1,0 +1,10 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+More is mirrored than the store reads, which only takes longer:
+  - "windows/backups.WindowsStore._look: always `store.NOTES in folders`"
+  - "windows/backups.WindowsStore._look: always `entry.name.endswith(store.FAILED)`"
+  - "windows/backups.WindowsStore._look: always `not entry.database`"
+The value is that constant already:
+  - "windows/backups.WindowsMachine.find_activity: always `True`"
+An empty answer decodes to no bytes:
+  - "windows/backups.WindowsSource._read_piece: always `said`"

@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A Windows host has a whole set of certificates at all times, and no other account can read its key."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import certificates
+from tests.unit.plugin_utils.windows.in_memory import MemoryHost
+
+CERTS, FRESH, OLD = "c:\\es\\certs", "c:\\es\\.certs-new", "c:\\es\\.certs-old"
+NAMES = ("ca/ca.crt", "node.crt", "node.key")
+PRIVATE = "O:BAD:PAI(A;OICI;FA;;;BA)(A;OICI;FA;;;SY)(A;OICI;0x1200a9;;;LS)"
+
+
+def make_set(directory: str, content: bytes) -> dict[str, bytes]:
+    return {f"{directory}/{name}".replace("/", "\\"): content for name in NAMES}
+
+
+def install_new(task: certificates.Task) -> dict[str, t.Any]:
+    """Stand in for es_certificates, which is to install the set "new"."""
+    directory = task.params["directory"]
+    result = {
+        "changed": installed.read(directory) != dict.fromkeys(NAMES, "new"),
+        "is_private": installed.is_private(directory, (-1, -1)),
+    }
+    if task.params["state"] != "present":
+        return {**result, "fault": f"{directory}/node.key"}
+    Path(directory, "ca").mkdir(parents=True, exist_ok=True)
+    for name in NAMES:
+        Path(directory, name).write_text("new")
+    return result
+
+
+def manage(host: MemoryHost, state: str = "present") -> dict[str, t.Any]:
+    return certificates.manage(host, {"directory": CERTS, "state": state}, install_new)
+
+
+@pytest.mark.parametrize(
+    "before",
+    [
+        {f"{FRESH}\\half": b""},
+        {**make_set(CERTS, b"old"), f"{FRESH}\\half": b"", f"{OLD}\\node.key": b""},
+        {f"{CERTS}\\node.crt": b"old"},
+        {**make_set(FRESH, b"new"), **make_set(OLD, b"old")},
+    ],
+    ids=["first", "leftovers", "no key", "killed between the renames"],
+)
+def test_only_the_new_set_remains_and_a_dry_run_changes_nothing(before: dict[str, bytes]) -> None:
+    host = MemoryHost(before, check_mode=True)
+    assert manage(host)["changed"]
+    assert host.files == before
+    host.check_mode = False
+    assert manage(host)["changed"]
+    assert (host.files, host.list_names("c:\\es")) == (make_set(CERTS, b"new"), ["certs"])
+    assert any(path.startswith(FRESH) for path in host.changed) is (f"{FRESH}\\node.key" not in before)
+
+
+@pytest.mark.parametrize("directory", [CERTS, FRESH])
+def test_a_query_reads_the_set_that_a_node_would_get_and_changes_nothing(directory: str) -> None:
+    before = {**make_set(directory, b"new"), **make_set(OLD, b"old")}
+    host = MemoryHost(before)
+    assert manage(host, "checked") == {"changed": False, "is_private": False, "fault": f"{CERTS}\\node.key"}
+    assert host.files == before
+
+
+@pytest.mark.parametrize(
+    ("sddl", "is_private"),
+    [
+        (f"{PRIVATE}(D;;FA;;;BG)", True),
+        (f"{PRIVATE}(A;;FR;;;BU)", False),
+        ("O:BAD:PAI(A;;FA;;;BA)", False),
+        ("O:BA", False),
+        ("O:BAD:NO_ACCESS_CONTROL", False),
+    ],
+)
+def test_a_key_is_private_if_only_the_service_and_administrators_can_read_it(sddl: str, is_private: bool) -> None:
+    host = MemoryHost({**make_set(CERTS, b"new"), **make_set(OLD, b"old")})
+    host.permissions[CERTS] = sddl
+    assert (manage(host), host.changed) == ({"changed": False, "is_private": is_private}, [])
+
+
+def test_the_service_cannot_change_its_certificates_and_their_parent_is_not_created() -> None:
+    host = MemoryHost()
+    with pytest.raises(ConfigError, match="its parent directory is missing"):
+        manage(host)
+    host.add_directories("c:\\es")
+    manage(host)
+    assert host.permissions == {CERTS: PRIVATE}
+
+
+def test_no_key_is_sent_to_a_drive_without_permissions() -> None:
+    host = MemoryHost(make_set(CERTS, b"old"))
+    host.answers["EsAcl"] = "SDDL:O:WDD:(A;;FA;;;WD)"
+    with pytest.raises(ConfigError, match="the key was not sent"):
+        manage(host)
+    assert (host.changed, host.list_names("c:\\es")) == ([], ["certs"])
+
+
+def test_the_old_set_is_kept_if_the_new_one_cannot_take_its_place() -> None:
+    host = MemoryHost(make_set(CERTS, b"old"))
+    host.errors["EsMove", FRESH] = 112
+    with pytest.raises(HostError):
+        manage(host)
+    assert host.files == {**make_set(OLD, b"old"), **make_set(FRESH, b"new")}
+
+
+def test_without_a_directory_the_host_is_not_asked() -> None:
+    assert certificates.manage(MemoryHost(), {"directory": None}, lambda task: task.params) == {"directory": None}
+
+
+def test_keys_stay_in_memory_where_the_controller_allows_it(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    for memory, mirrors in ((tmp_path, 1), (tmp_path / "absent", 0)):
+        monkeypatch.setattr(certificates, "_MEMORY", str(memory))
+        with certificates.open_private_mirror(MemoryHost()):
+            assert len(os.listdir(tmp_path)) == mirrors
