@@ -199,7 +199,7 @@ class WindowsService:
             self._refuse_taken(self._files.planned)
         stall_s = self._peers.stall_s if self._peers else self._timeout_s
         with self.admission.let_in(result):
-            self._start_or_roll_back(self._files.planned, self._files.in_use, permitted, self._staged, stall_s)
+            self._start_or_roll_back(self._files.planned, permitted, self._staged, stall_s)
         if not self._host.check_mode:
             self._node_files.note_running()
 
@@ -478,7 +478,6 @@ class WindowsService:
     def _start_or_roll_back(
         self,
         files: servers.Files,
-        in_use: servers.Files,
         permitted: permission.Permission,
         staged: upgrade.StagedFiles | None,
         stall_s: float,
@@ -499,7 +498,7 @@ class WindowsService:
         except (ServiceError, HostError) as failure:
             if not staged and (self._is_new or (before.account, before.wrapper) == (wanted.account, wanted.wrapper)):
                 raise
-            self._make_rollback(in_use, permitted, staged, before).take(permitted, failure)
+            self._make_rollback(permitted, staged, before).take(permitted, failure)
 
     def _stop_failed(self) -> None:
         """Stop the service after a failed start, under the permission of the stop before it."""
@@ -510,15 +509,18 @@ class WindowsService:
         self._stop(running, permission.Permission())
 
     def _make_rollback(
-        self, in_use: servers.Files, permitted: permission.Permission, staged: upgrade.StagedFiles | None, old: Launch
+        self, permitted: permission.Permission, staged: upgrade.StagedFiles | None, old: Launch
     ) -> upgrade.Rollback:
         def revive() -> None:
             if staged:
                 staged.back()
-            self._refuse_taken(in_use)
+            # The new version may refuse the old file, or not know the names of its addresses.
+            version = staged.start if staged else self._params["version"]
+            files = servers.Server(self._host, {**self._params, "version": version}).files(required=True)
+            self._refuse_taken(files)
             line = self._registration.planned(self._previous_program if staged else self._program).line
             self._restarts_left = server_traits.traits(self._params["version"]).truncations if self._is_node else 0
-            self._start(self._server.files(required=True), old._replace(line=line))
+            self._start(files, old._replace(line=line))
             permitted.wait_until_back(self._explain_exit, self._watch_work())
 
         if staged:

@@ -928,3 +928,18 @@ def test_an_upgraded_node_has_the_clusters_time_to_tell_its_version(
     answer = {"version": NEW}
     monkeypatch.setattr(readiness, "ask", MagicMock(side_effect=[answer, *[GossipError("slow")] * 5, answer]))
     assert upgrade(host, cluster={"name": "c", "owner": "me", "stall": 60})["changed"]
+
+
+@pytest.mark.parametrize(
+    "options",
+    [OPTIONS + b"MaxAppendSize: 500000\n", OPTIONS.replace(b"NodeIp", b"ExtIp")],
+    ids=["refused by the new version", "unknown to the new version"],
+)
+def test_a_rollback_reads_the_old_file_as_the_old_version_does(
+    host: ServiceHost, monkeypatch: pytest.MonkeyPatch, options: bytes
+) -> None:
+    host.files[FILE], host.starts = options, ["STOPPED"] * 3
+    monkeypatch.setattr(readiness, "ask", ask := MagicMock())
+    with pytest.raises(ServiceError, match=r"24\.10\.6 runs again"):
+        upgrade(host, upgrade={"from": "24.10.6", "executable": PROGRAMS[OLD], "files": [FILE], "revive": True})
+    assert (host.services["es"], str(ask.call_args.args[0].endpoint)) == (Service(), "10.0.0.1:2113")
