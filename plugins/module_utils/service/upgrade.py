@@ -203,6 +203,7 @@ class StagedFiles:
                 if self.disk.read(kept) is not None:
                     self.disk.copy(path, _add_suffix(path, self.end))
                     self.disk.copy(kept, path)
+                    self.disk.remove(kept)  # else a later upgrade that leaves this file alone would roll back to it
 
 
 class Upgrade(Change):

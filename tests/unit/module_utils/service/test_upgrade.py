@@ -255,7 +255,7 @@ def test_forward_and_back(file, staged):
     assert names(file) == {"database.yaml": "new", "database.yaml.4.0.3": "old"}
     assert staged.current(file) == file
     staged.back()
-    assert names(file) == {"database.yaml": "old", "database.yaml.4.0.3": "old", "database.yaml.4.1.4": "new"}
+    assert names(file) == {"database.yaml": "old", "database.yaml.4.1.4": "new"}
     staged.forward()
     assert names(file) == {"database.yaml": "new", "database.yaml.4.0.3": "old"}
 
@@ -266,6 +266,33 @@ def test_what_is_staged_again_after_the_switch_does_not_take_the_way_back(file, 
     stage(file)
     staged.forward()
     assert names(file) == {"database.yaml": "new", "database.yaml.4.0.3": "old"}
+
+
+def test_a_second_rollback_does_not_undo_what_was_deployed_since_the_first(file: Path, staged: StagedFiles) -> None:
+    stage(file)
+    staged.forward()
+    staged.back()
+    file.write_text("new")  # playbook site deploys the changed options with the old version
+    stage(file)
+    staged.forward()
+    staged.back()
+    assert file.read_text() == "new"
+
+
+@pytest.mark.parametrize(
+    "left",
+    [
+        pytest.param({"": "old", ".4.0.3": "old"}, id="between the copies, or late in a rollback"),
+        pytest.param({"": "new", ".4.0.3": "old"}, id="after the switch, or early in a rollback"),
+    ],
+)
+def test_the_run_after_a_killed_one_can_roll_back(file: Path, staged: StagedFiles, left: dict[str, str]) -> None:
+    for suffix, text in left.items():
+        Path(f"{file}{suffix}").write_text(text)
+    stage(file)
+    staged.forward()
+    staged.back()
+    assert (file.read_text(), staged.current(file).read_text()) == ("old", "new")
 
 
 def test_nothing_staged_nothing_done(file, staged):
