@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, RunState
 
 
 def test_a_later_task_gets_the_value_and_a_missing_one_only_if_it_is_optional(tmp_path: Path) -> None:
@@ -28,3 +28,15 @@ def test_a_value_that_cannot_be_written_or_read_is_an_error(tmp_path: Path) -> N
         state.load("refusal")
     with pytest.raises(ServiceError, match="cannot be written"):
         RunState(str(path)).store("refusal", "no space")
+
+
+def test_a_section_is_locked_only_while_a_task_is_in_it(tmp_path: Path) -> None:
+    state = RunState(str(tmp_path))
+    state.store("es1", "kept")
+    with state.lock("es1"):
+        assert (state.is_locked("es1"), state.is_locked("es2")) == (True, False)
+    assert (state.is_locked("es1"), state.load("es1")) == (False, "kept")
+
+
+def test_a_failure_shows_the_message_and_not_the_whole_result() -> None:
+    assert str(ModuleFailed({"msg": "no space", "invocation": {}})) == "no space"

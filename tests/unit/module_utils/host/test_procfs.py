@@ -3,11 +3,15 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import socket
 import subprocess
 import sys
 import time
+import typing as t
+from pathlib import Path
+from unittest.mock import MagicMock
 
 import psutil
 import pytest
@@ -230,3 +234,62 @@ def test_a_file_is_later_only_beyond_a_tick_of_the_clock(tmp_path):
     assert not procfs.is_later(path, 99.995)
     assert procfs.is_later(path, 99.9)
     assert not procfs.is_later(tmp_path / "absent", 0)
+
+
+def test_ancestors_groups_and_searches_have_only_running_processes(proc: t.Callable[..., None]) -> None:
+    for pid, fields in ((7, "S 1 7"), (8, "S 7 7"), (9, "S 8 9"), (10, "Z 7 7")):
+        proc(pid, stat=f"{pid} (x) {STAT.format(start=1)}".replace("S 1 7", fields), cmdline="/absent\0")
+    proc(11, stat="", environ="A=1\0overwritten by the program\0", status="Name: x\nSigIgn: 0001\n")
+    assert (procfs.list_ancestors(9), procfs.list_process_group(7)) == ([8, 7], [7, 8])
+    assert procfs.find(["/absent"]) == [7, 8, 9]
+    assert (procfs.environment(11), procfs.ignores(11, 1), procfs.ignores(11, 15)) == ({"A": "1"}, True, False)
+
+
+@pytest.mark.parametrize(("first_line", "shown"), [("# sudo\n", "sudo"), ("#!\n", "sh")])
+def test_a_file_without_an_interpreter_is_no_script(
+    proc: t.Callable[..., None], tmp_path: Path, first_line: str, shown: str
+) -> None:
+    (tmp_path / "node").write_text(first_line)
+    proc(7, stat=f"7 (x) {STAT.format(start=1)}", cmdline=f"{shown}\0{tmp_path}/node\0")
+    assert procfs.find([f"{tmp_path}/node"]) == []
+
+
+@pytest.mark.parametrize(("flags", "writes"), [("0100000", False), ("0100001", True), ("02100002", True)])
+def test_a_writer_is_known_by_the_flags_of_its_descriptor(
+    proc: t.Callable[..., None], tmp_path: Path, flags: str, writes: bool
+) -> None:
+    proc(7, chunk="")
+    (tmp_path / "7/fdinfo").mkdir()
+    (tmp_path / "7/fdinfo/3").write_text(f"pos: 1\nflags: {flags}\n")
+    (tmp_path / "7/fd/3").symlink_to(tmp_path / "7/chunk")
+    assert list(procfs.find_writers(str(tmp_path / "7"), [7])) == ([7] if writes else [])
+
+
+def test_the_holder_of_a_port_is_the_first_process_with_an_overlapping_address(monkeypatch: pytest.MonkeyPatch) -> None:
+    at = Endpoint("10.0.0.1", 2113)
+    monkeypatch.setattr(procfs, "listening", lambda _pids: [(8, at), (7, at)])
+    asked = [at, Endpoint("0.0.0.0", 2113), Endpoint("10.0.0.2", 2113), Endpoint("10.0.0.1", 2112)]
+    assert procfs.find_holders(asked) == [7, 7, None, None]
+
+
+def test_a_file_of_the_very_next_tick_is_not_later(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(os, "sysconf", lambda _name: 1)
+    os.utime(tmp_path, (101, 101))
+    assert not procfs.is_later(tmp_path, 100)
+
+
+@pytest.mark.parametrize(
+    ("host", "family", "error", "number"),
+    [
+        ("::1", socket.AF_INET6, OSError(errno.EADDRINUSE, ""), errno.EADDRINUSE),
+        ("127.0.0.1", socket.AF_INET, OSError(), errno.EIO),
+    ],
+)
+def test_a_port_is_tried_as_a_server_would(
+    monkeypatch: pytest.MonkeyPatch, host: str, family: int, error: OSError, number: int
+) -> None:
+    probe = MagicMock(**{"bind.side_effect": error})
+    probe.__enter__.return_value = probe
+    monkeypatch.setattr(socket, "socket", {family: probe}.get)
+    assert procfs.refusal(Endpoint(host, 2113)) == number
+    probe.setsockopt.assert_called_once_with(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -104,3 +105,8 @@ def test_a_node_does_not_start_with_an_incomplete_truncate_checkpoint(config: st
     for chunk in tmp_path.glob("data/chunk-*"):
         chunk.unlink()
     assert starts(config), "a first start that was killed has no log to lose"
+
+
+def test_absent_data_are_left_to_the_check_for_lost_data(config: str, tmp_path: Path) -> None:
+    shutil.rmtree(tmp_path / "data")
+    assert boot.find_obstacle(config) == boot.find_obstacle(str(tmp_path / "new.yaml")) == ""

@@ -8,7 +8,9 @@ import shutil
 import subprocess
 import sys
 import time
+import typing as t
 import zipfile
+from pathlib import Path
 
 import pytest
 
@@ -146,10 +148,9 @@ def node(tmp_path):
     children = []
 
     def start(environment=None, words=("--config", "database.yaml"), cwd=tmp_path, name=None):
-        code = "print('up', flush=True); input()"
         # A program of one word: a node has no options before its own.
         program = tmp_path / (name or f"node{len(children)}")
-        program.write_text(f"#!{sys.executable}\n{code}\n")
+        program.write_text("#!/bin/sh\necho up; read x\n")
         program.chmod(0o755)
         command = [str(program), *words]
         child = subprocess.Popen(
@@ -285,6 +286,7 @@ def test_addresses_are_those_of_the_options_and_defaults_are_nobody_s(node):
         ("/usr/share/eventstore/eventstored", "NodeIp: 10.0.0.1\nInsecure: true\n", "/var/lib/eventstore"),
         ("/usr/bin/eventstored", "IntIp: 10.0.0.1\n", "/var/lib/eventstore"),
         ("/usr/share/kurrentdb/kurrentd", "Insecure: true\n", "/var/lib/kurrentdb"),
+        ("/usr/share/kurrentdb/kurrentd", "CertificateFile: /a.p12\n", "/var/lib/kurrentdb"),
     ],
 )
 def test_a_program_has_the_defaults_of_its_versions(tmp_path, program, text, db):
@@ -300,3 +302,103 @@ def test_a_child_that_has_just_ended_is_no_node():
         os.waitid(os.P_PID, child.pid, os.WEXITED | os.WNOWAIT)
         assert process_tree.select_nodes(process_tree.inspect([child.pid])) == []
     assert process_tree.select_nodes(process_tree.inspect([child.pid])) == []
+
+
+class Processes:
+    """Processes that exist only as answers of procfs. All started at the time 100."""
+
+    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.all: dict[int, dict[str, t.Any]] = {}
+        of_none = {
+            "command_line": [],
+            "environment": {},
+            "program": "",
+            "directory": "",
+            "unit": "",
+            "is_visible": True,
+            "is_of_container": False,
+        }
+        for name in (*of_none, "parent", "start_time", "started_at"):
+            monkeypatch.setattr(procfs, name, lambda pid, name=name: self.all.get(pid, {}).get(name, of_none.get(name)))
+        monkeypatch.setattr(procfs, "all_pids", self.all.keys)
+        monkeypatch.setattr(
+            procfs, "listening", lambda pids: [(pid, at) for pid in pids for at in self.all[pid]["listens"]]
+        )
+        monkeypatch.setattr(os, "getpid", lambda: 99)
+        monkeypatch.setattr(process_tree, "DEFAULT_FILES", {"eventstored": [], "kurrentd": []})
+
+    def add(self, pid: int, *command: object, **facts: t.Any) -> None:
+        self.all[pid] = {
+            "command_line": list(map(str, command)),
+            "parent": 1,
+            "start_time": 1,
+            "started_at": 100.0,
+            "listens": [],
+            **facts,
+        }
+
+
+@pytest.fixture
+def processes(monkeypatch: pytest.MonkeyPatch) -> Processes:
+    return Processes(monkeypatch)
+
+
+def test_the_program_tells_a_manager_and_if_it_is_hidden_the_first_word(processes: Processes, archive: Path) -> None:
+    processes.add(2, "python3", archive, "--config", "/a.yaml", listens=[HTTP])
+    processes.add(3, "python3", archive, program="/bin/node")
+    processes.add(4)
+    assert [(each.is_manager, each.held) for each in process_tree.inspect([2, 3, 4])] == [
+        (True, {HTTP}),
+        (False, set()),
+        (False, set()),
+    ]
+    assert process_tree.find_with_config(["/a.yaml"]) == [2]
+
+
+def test_neither_the_task_nor_a_shell_with_a_variable_is_found_as_a_node(processes: Processes) -> None:
+    processes.add(2, "sudo", "--config", "/a.yaml")
+    processes.add(os.getpid(), "python", "--config", "/a.yaml", parent=2)
+    for pid, program in ((3, "bash"), (4, "kurrentd")):
+        processes.add(pid, program, environment={"EVENTSTORE_CONFIG": "/a.yaml"})
+    assert process_tree.find_with_config(["/a.yaml"]) == [4]
+
+
+def test_a_node_without_a_file_has_a_size_and_one_that_has_exited_has_none(processes: Processes) -> None:
+    processes.add(2, "node", "--cluster-size=5")
+    assert (size(2), size(3)) == (5, None)
+
+
+def test_the_newest_backup_from_before_the_start_is_what_a_node_has_read(tmp_path: Path) -> None:
+    for written in (10, 20, 2**32):
+        (tmp_path / f"a.{written}~").touch()
+        os.utime(tmp_path / f"a.{written}~", (written, written))
+    read = tmp_path / "a.20~"
+    for started in (100, read.stat().st_ctime):
+        assert process_tree.find_backup_before(tmp_path / "a", started) == read
+
+
+@pytest.mark.parametrize(
+    ("text", "arguments", "environment"),
+    [
+        ("NodePort: 7\nUnknown: 1\n", [], {}),
+        ("NodePort: 7\nClusterSize: 3\nGossipSeed: [10.0.0.2:2113]\n", [], {}),
+        ("ClusterSize: 3\n", ["--node-port=7"], {}),
+        ("", [], {"EVENTSTORE_NODE_PORT": "7"}),
+    ],
+)
+def test_an_option_of_later_versions_is_read_from_any_source(
+    tmp_path: Path, text: str, arguments: list[str], environment: dict[str, str]
+) -> None:
+    (tmp_path / "a").write_text(text)
+    arguments = [*arguments, "--certificate-file=/a.p12"]
+    assert process_tree.read_effective(arguments, str(tmp_path / "a"), environment).value("NodePort") == 7
+
+
+def test_a_value_is_not_taken_for_an_option_nor_a_manager_for_a_later_node() -> None:
+    assert "NodePort" not in process_tree.read_effective(["--db", "insecure"], None, {})
+    assert "WatchdogConfig" in process_tree.read_effective([], None, {}, "manager", program="kurrentd")
+
+
+def test_the_options_name_the_file_that_was_read(tmp_path: Path) -> None:
+    (tmp_path / "a").write_text("ClusterSize: 3\n")
+    assert process_tree.read_effective([], str(tmp_path / "a"), {}).value("Config") == str(tmp_path / "a")

@@ -1,0 +1,192 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When the stop of a host needs a switchover, and when the backlog of a subscription prevents it."""
+
+from __future__ import annotations
+
+import typing as t
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs, nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import switchover
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Batch, HandedOver, Operator
+from tests.doubles.gossip.answers import FROZEN, HEALTHY, REFUSED, node
+
+ALL_UP = ClusterView([node(number, HEALTHY) for number in (1, 2, 3)], 3)
+LEADER_GONE = ClusterView([node(1, REFUSED)], 3)
+BACKLOG = ServiceError("a group would skip events", codes=[backlogs.CODE])
+
+
+class Cluster:
+    """A cluster that host1 leads, and its operator. ``verdicts``: those of the next checks of the backlogs."""
+
+    user, password = "admin", ""
+
+    def __init__(self) -> None:
+        self.view, self.successors, self.refusal, self.failure = ALL_UP, [], "", None
+        self.verdicts: list[str | ServiceError] = ["first", "second", "third"]
+        self.asked: dict[str, object] = {}
+
+    def look(self, _endpoints: object, size: int | None, _trust: object) -> t.Callable[[], ClusterView]:
+        self.asked["size"] = size
+        return lambda: self.view
+
+    def await_switchover(self, *_where: object, **how: object) -> handover.Switchover:
+        self.asked |= how
+        return handover.Switchover(self.view, self.successors, self.refusal)
+
+    def switch(self, _look: object, _post: object, _successors: object, protect: t.Any) -> SimpleNamespace:
+        if self.failure:
+            raise self.failure
+        return SimpleNamespace(before="n1", after="n2", warnings=protect(self.view), elections=1)
+
+    def protect_subscriptions(self, *_asked: object) -> list[str]:
+        verdict = self.verdicts.pop(0)
+        if isinstance(verdict, ServiceError):
+            raise verdict
+        return [verdict] if verdict else []
+
+    def stop(self, host: int, *others: int, check: bool = False, removes: bool = False, **given: object) -> HandedOver:
+        batch = Batch([f"host{number}" for number in (host, *others)], "es")
+        return switchover.hand_over(
+            {"endpoints": [], **given}, f"host{host}", self, (), batch, check=check, removes=removes
+        )
+
+
+@pytest.fixture
+def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Cluster:
+    made = Cluster()
+    monkeypatch.setattr(notes, "open_run_state", lambda: RunState(str(tmp_path)))
+    monkeypatch.setattr(nodes, "Look", made.look)
+    monkeypatch.setattr(nodes, "make_command_sender", lambda *_access: None)
+    monkeypatch.setattr(handover, "await_switchover", made.await_switchover)
+    monkeypatch.setattr(handover, "hand_over", made.switch)
+    monkeypatch.setattr(switchover, "show", print)
+    return made
+
+
+@pytest.mark.parametrize(
+    ("hosts", "given", "is_checked"),
+    [
+        ([1], {}, True),
+        ([1], {"removes": True}, True),
+        ([2, 1], {}, False),
+        ([2], {"override": "c"}, False),
+        ([2, 3], {"override": "c"}, True),
+        ([1], {"override": "c", "hold": "patch"}, True),
+        ([1], {"override": "c", "hold": "restore"}, False),
+        ([1], {"override": "c", "removes": True}, False),
+    ],
+)
+def test_backlogs_are_checked_if_the_stop_ends_the_leadership(
+    cluster: Cluster, hosts: list[int], given: dict[str, t.Any], is_checked: bool
+) -> None:
+    assert cluster.stop(*hosts, **given) == HandedOver(["first"] if is_checked else [])
+
+
+def test_a_stop_that_causes_no_election_checks_no_backlogs(cluster: Cluster) -> None:
+    cluster.view = ClusterView([node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED)], 3)
+    assert not cluster.stop(2).warnings, "the module refuses this stop"
+    cluster.view = LEADER_GONE
+    assert not cluster.stop(1).warnings
+
+
+def test_all_hosts_of_a_full_stop_get_one_verdict(cluster: Cluster) -> None:
+    cluster.verdicts.insert(0, BACKLOG)
+    assert not cluster.stop(2, 4, override="c").warnings
+    for hosts in ((4, 1), (1, 4)):
+        with pytest.raises(ServiceError, match="would skip"):
+            cluster.stop(*hosts, override="c")
+    assert [cluster.stop(*hosts, override="c").warnings for hosts in ((1, 2), (2, 1), (3, 1))] == [
+        ["first"],
+        ["first"],
+        ["second"],
+    ]
+
+
+@pytest.mark.parametrize(
+    ("given", "differs"),
+    [
+        ({}, {}),
+        ({"check": True}, {"wait_s": 0}),
+        ({"override": "c"}, {"wait_s": 0}),
+        ({"whole": "perhaps"}, {}),
+        ({"whole": "true", "wait": "60", "cluster_size": "5"}, {"whole": True, "wait_s": 60, "size": 5}),
+    ],
+)
+def test_the_switchover_waits_for_what_the_stop_requires(
+    cluster: Cluster, given: dict[str, t.Any], differs: dict[str, object]
+) -> None:
+    cluster.stop(2, **given)
+    assert cluster.asked == {"size": None, "wait_s": 15, "whole": False, **differs}
+
+
+def test_a_switchover_is_never_exempt_from_the_check_nor_made_in_a_dry_run(cluster: Cluster) -> None:
+    cluster.successors = ["n2"]
+    assert cluster.stop(1, check=True) == HandedOver(["first"])
+    done = cluster.stop(1, override="c", removes=True)
+    assert (done.elections, done.after({"changed": True})) == (1, ["second", "third"])
+
+
+def test_after_a_failed_switchover_only_a_backlog_prevents_the_stop(cluster: Cluster) -> None:
+    cluster.successors, cluster.failure = ["n2"], ServiceError("no answer")
+    done = cluster.stop(1)
+    assert (done.warnings, "no answer" in done.cost) == (["first", "second"], True)
+    assert cluster.stop(2).warnings == [], "it is no longer the leader"
+    cluster.failure, cluster.verdicts = BACKLOG, ["", ""]
+    with pytest.raises(ServiceError, match="would skip"):
+        cluster.stop(1)
+
+
+def test_the_cost_of_a_refused_switchover_is_told_once_the_leader_is_stopped(cluster: Cluster) -> None:
+    cluster.refusal, cluster.verdicts = "no password", [""]
+    done = cluster.stop(1)
+    assert (done.after({"failed": True}), done.after({"changed": True})) == ([], [done.cost])
+    cluster.view = LEADER_GONE
+    assert "no password" in done.after({"failed": True})[0]
+
+
+def make_operator(**variables: object) -> Operator:
+    return Operator(variables, SimpleNamespace(template=lambda value: value))
+
+
+def test_only_the_named_groups_may_skip_events() -> None:
+    plain = make_operator()
+    assert (plain.user, plain.password, plain.has_canary, plain.may_skip) == ("admin", "", False, [])
+    assert make_operator(eventstore_turn={"canary": True}).has_canary
+    for names in ("a, b", ["a", "b"]):
+        assert make_operator(**{backlogs.OVERRIDE: names}).may_skip == ["a", "b"]
+
+
+@pytest.mark.usefixtures("cluster")
+def test_a_leader_from_20_6_on_is_asked_and_gets_the_password_only_over_tls(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr(switchover, "Admin", lambda _trust, *account: account)
+    monkeypatch.setattr(switchover, "Groups", lambda target, account: [target, *account])
+    monkeypatch.setattr(backlogs, "await_backlogs", lambda groups, *_limits, show, **_more: show("checked") or groups)
+    operator, leader = (
+        make_operator(**{"eventstore_admin_user": "ann", "eventstore_admin_password": "word"}),
+        SimpleNamespace(target="n1"),
+    )
+    for is_modern, master, trust, asked in (
+        (True, leader, "tls", ["n1", "ann", "word"]),
+        (True, leader, None, ["n1", "ann", ""]),
+        (False, leader, None, []),
+        (True, None, None, []),
+        (True, SimpleNamespace(target=None), None, []),
+    ):
+        assert operator.protect_subscriptions(SimpleNamespace(is_modern=is_modern, master=master), trust, 0) == asked
+    assert capsys.readouterr().out == "checked\n"
+
+
+def test_a_leader_without_gossip_counts_as_stopped_after_a_failure(cluster: Cluster) -> None:
+    cluster.view, cluster.refusal = ClusterView([node(1, FROZEN, "Master")], 1), "no successor"
+    assert "no successor" in cluster.stop(1).after({"failed": True})[-1]
