@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.ser
 from es_manager import logs, trust
 from es_manager.server import GossipServer
 from es_manager.trust import Trust
+from tests.doubles.gossip import picture
 
 NOW = "2026-11-28T12:00:00Z"
 INTERNAL, EXTERNAL = Endpoint("192.0.2.1", 30777), Endpoint("192.0.2.1", 30778)
@@ -102,3 +103,40 @@ def test_what_strangers_cause_fills_no_log_and_what_happens_to_nodes_is_always_s
 def test_a_log_line_is_one_line_without_escapes() -> None:
     line = logs.Plain().format(record("x", "fe80::1%\r\n2026-01-01 forged\x1b[31m"))
     assert line.endswith("fe80::1%??2026-01-01 forged?[31m")
+
+
+@pytest.mark.parametrize(
+    ("method", "path", "status"),
+    [("GET", "/lease", 200), ("OPTIONS", "/lease", 200), ("DELETE", "/lease", 405), ("GET", "/other", 404)],
+)
+def test_no_other_request_changes_a_lease(server: GossipServer, method: str, path: str, status: int) -> None:
+    ask(server, SEED, owner="alice", seconds=600, **LENT)
+    request = Request(method, path, {}, {}, b"", Endpoint(SEED, 50000), INTERNAL)
+    assert asyncio.run(server._answer(request)).status == status
+    assert json.loads(ask(server, SEED, "GET").body)["owner"] == "alice"
+
+
+def test_the_log_has_each_change_of_the_lease(server: GossipServer, caplog: pytest.LogCaptureFixture) -> None:
+    caplog.set_level(logging.INFO, "es-manager")
+    for seconds, more in ((9, LENT), (0, GUESSED), (0, LENT), (9, LENT), (0, {"break": True})):
+        ask(server, SEED, owner="alice", seconds=seconds, **more)
+    assert [line.split()[1] for line in caplog.messages] == ["has", "gave", "has", "lost"]
+
+
+def test_posted_gossip_is_judged_by_the_address_of_its_sender(server: GossipServer) -> None:
+    posted = []
+    body = picture.body(picture.picture(f"{SEED}:30777", {f"{SEED}/manager": "Manager"}))
+    request = Request("POST", "/gossip", {}, {"content-type": "application/json"}, body, Endpoint(SEED, 5), INTERNAL)
+    server._trust.posted = lambda info, peer: posted.append((info.server, peer))
+    assert (asyncio.run(server._answer(request)).status, posted) == (200, [(Endpoint(SEED, 30777), SEED)])
+
+
+def test_an_exporter_has_no_port_that_grants_a_lease(server: GossipServer) -> None:
+    for internal, endpoints in ((INTERNAL, [INTERNAL, EXTERNAL]), (None, [EXTERNAL])):
+        assert [
+            each.endpoint for each in GossipServer(server._trust, internal, EXTERNAL)._servers.values()
+        ] == endpoints
+
+
+def test_a_refused_method_is_answered_with_the_allowed_ones(server: GossipServer) -> None:
+    assert ask(server, SEED, "DELETE").headers["Allow"] == "GET, POST, OPTIONS"

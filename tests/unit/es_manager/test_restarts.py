@@ -5,7 +5,7 @@ import pytest
 
 from es_manager.supervisor import PAUSES_S, RAN_WELL_S, Restarts
 
-NO_BUDGET = [(-1, -1), (-1, 60), (3, -1)]
+NO_BUDGET = [(-1, -1), (-1, 60), (3, -1), (1, -1)]
 
 
 @pytest.mark.parametrize(("count", "window"), NO_BUDGET)
@@ -39,3 +39,15 @@ def test_failures_before_the_window_do_not_count():
     ends = [restarts.ended(started=now, now=now) for now in (0, 30, 61, 92, 123)]
     assert None not in ends
     assert restarts.ended(started=130, now=130) is None
+
+
+def test_a_limit_of_zero_is_a_limit_and_a_failure_at_the_edge_of_the_window_counts() -> None:
+    assert Restarts(failure_count=0, time_window_s=0).ended(started=0, now=1) is None
+    restarts = Restarts(failure_count=2, time_window_s=60)
+    assert [restarts.ended(started=0, now=now) for now in (1, 61)] == [0, None]
+
+
+def test_a_start_that_was_impossible_is_tried_again_soon_and_is_no_failure() -> None:
+    restarts = Restarts(failure_count=2, time_window_s=60)
+    assert [restarts.not_started() for _try in range(6)] == [0, 0.5, 1, 2, 4, 4]
+    assert restarts.ended(started=0, now=1) is not None

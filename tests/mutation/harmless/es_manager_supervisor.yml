@@ -1,0 +1,16 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+The search for a running node before an immediate restart only takes longer:
+  - "es_manager/supervisor.Supervisor._adopt_or_start: always `look`"
+It only changes a line of the log:
+  - "es_manager/supervisor.Supervisor._adopt_or_start: skips `log.info('node %s %s, pid %d: %s', node.name, 'was running and is a...`"
+  - "es_manager/supervisor.Supervisor._adopt_or_start: never `running` (2)"
+  - "es_manager/supervisor.Supervisor._adopt_or_start: always `running` (2)"
+  - "es_manager/supervisor.Supervisor._report_exit: never `pause_s`"
+  - "es_manager/supervisor.Supervisor._report_exit: never `process.gave_up and how.startswith('signal')`"
+  - "es_manager/supervisor.Supervisor._report_exit: without `process.gave_up`"
+  - "es_manager/supervisor.Supervisor._report_exit: without `how.startswith('signal')`"
+  - "es_manager/supervisor.Supervisor._report_exit: always `not how.startswith('signal')`"
+  - "es_manager/supervisor.Supervisor._report_exit: never `truncates`"
+  - "es_manager/supervisor.Supervisor._report_exit: never `output.says([SAYS_IT_EXITS], {node.output: since})`"
+  - "es_manager/supervisor.Supervisor._report_exit: always `output.says([SAYS_IT_EXITS], {node.output: since})`"
