@@ -3,11 +3,13 @@
 
 from __future__ import annotations
 
+import typing as t
+
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts, query, replica_lag
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts, query, replica_lag, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import report
-from tests.doubles.gossip.answers import AWAY, HEALTHY, codes, judge, node, problem
+from tests.doubles.gossip.answers import AWAY, FROZEN, HEALTHY, codes, judge, node, problem
 from tests.doubles.gossip.two_sites import FENCED, FIRST, LEADERLESS, PROMOTED, SECOND, VOTERS, ask, place, sweep
 
 
@@ -96,7 +98,7 @@ def test_replicas_are_not_counted_for_an_election():
 
 
 def test_restarted_replicas_that_know_only_their_seeds_are_no_cluster_that_never_formed():
-    alone = [view for number in SECOND for view in ask([number], {number: "ReadOnlyLeaderless"})]
+    alone = [each for number in SECOND for each in ask([number], {number: "ReadOnlyLeaderless"})]
     assert "never-formed" not in codes(judge(*ask(FIRST, AWAY), *alone))
 
 
@@ -104,3 +106,50 @@ def test_voters_that_only_their_replicas_reach_have_not_lost_their_quorum():
     found = codes(judge(*sweep(place(9, 9, 9, 9), silent=FIRST).views))
     assert "quorum-unknown" in found
     assert found.isdisjoint({"no-quorum", "no-master"})
+
+
+def watch(*sweeps: view.ClusterView) -> replica_lag.Meter:
+    meter = replica_lag.Meter()
+    for count, cluster in enumerate(sweeps):
+        meter.add(cluster, 10.0 * count)
+    return meter
+
+
+def ask_leader_and_replica(said: dict[int, str]) -> view.ClusterView:
+    return view.ClusterView(ask([1, 4], said), 3)
+
+
+def test_only_a_replica_with_all_of_the_log_lacks_nothing_and_the_other_is_waited_for() -> None:
+    cluster = view.ClusterView(ask([1, 4, 5], place(100, 100, 99)), 3)
+    meter = watch(cluster)
+    assert [meter.measure_lag(each) for each in cluster.asked] == [None, 0, None]
+    assert meter.is_open(cluster)
+
+
+@pytest.mark.parametrize("answering", [[1, 4], [4]])
+def test_nothing_is_measured_or_waited_for_while_a_node_leads_by_its_info_alone(answering: list[int]) -> None:
+    cluster = view.ClusterView([*ask(answering, place(100, 100)), node(2, FROZEN, "Leader")], 3)
+    meter = watch(cluster)
+    assert {meter.measure_lag(each) for each in cluster.nodes} == {None}
+    assert not meter.is_open(cluster)
+
+
+def test_idle_sweeps_do_not_make_the_figure_coarser(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(replica_lag, "MAX_SAMPLES", 4)
+    *earlier, idle = (ask_leader_and_replica(place(end, min(end, 200))) for end in (100, 200, 300, 400))
+    assert watch(*earlier, idle, idle, idle).measure_lag(idle.asked[1]) == 40
+    # One more position thins out the samples, which raises the bound from 30 s and never lowers it.
+    assert watch(*earlier, idle, ask_leader_and_replica(place(500, 200))).measure_lag(idle.asked[1]) == 40
+
+
+def describe_member(name: str, lag_s: float | None = None, **more: bool) -> t.Any:
+    return {"name": name, "lag_s": lag_s, "is_replica": True, "answers": True, "asked": True, "is_alive": True, **more}
+
+
+def test_the_summary_counts_neither_voters_nor_replicas_that_have_left() -> None:
+    voter = describe_member("voter", is_replica=False)
+    left = describe_member("left", answers=False, asked=False, is_alive=False)
+    unasked = describe_member("unasked", answers=False, asked=False)
+    found = replica_lag.summarise_replicas([voter, left, unasked, describe_member("a", 9), describe_member("b", 2)])
+    assert found == {"replicas": 3, "answering": 2, "best": "b", "loss_s": 2}
+    assert replica_lag.summarise_replicas([voter, left]) is None

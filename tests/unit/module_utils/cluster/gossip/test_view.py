@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import json
 import re
+import typing as t
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -13,7 +15,7 @@ from hypothesis import strategies as st
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from tests.doubles.gossip import picture
+from tests.doubles.gossip import picture, two_sites
 from tests.doubles.gossip.answers import (
     AWAY,
     FROZEN,
@@ -418,3 +420,213 @@ def test_a_dead_node_that_is_asked_at_the_address_of_its_name_is_listed_once():
         answers = (REFUSED, REFUSED) if "dead" in words[ip] else (ok(gossip), info(words[ip].lower()))
         views.append(view.read(target, *answers))
     assert [str(found.key) for found in view.ClusterView(views, 3).nodes] == [f"es{n}.test:2113" for n in (1, 2, 3)]
+
+
+def target_at(address: str, internal: str = "", **more: t.Any) -> view.Target:
+    return view.Target(Endpoint.parse(address), internal=Endpoint.parse(internal) if internal else None, **more)
+
+
+def change_entry(answer: view.View, number: int, **changes: t.Any) -> view.View:
+    """Return the answer with other values in its entry for one node."""
+    listed = [replace(each, **changes) if at == number else each for at, each in enumerate(answer.listed, start=1)]
+    return replace(answer, gossip=replace(answer.gossip, members=tuple(listed)))
+
+
+def advertise(answer: view.View, number: int, host: str) -> view.View:
+    """Return the answer in which a node has this host for HTTP, and its former address only for TCP."""
+    entry = answer.listed[number - 1]
+    internal, external = Endpoint(host, entry.internal_http.port), Endpoint(host, entry.external_http.port)
+    changed = change_entry(answer, number, internal_http=internal, external_http=external)
+    return replace(changed, gossip=replace(changed.gossip, server=internal)) if entry is answer.own else changed
+
+
+N1, N2, N3 = (node(number, HEALTHY) for number in (1, 2, 3))
+(MODERN,) = two_sites.ask([1], two_sites.VOTERS)
+SILENT3 = node(3, REFUSED)
+MANAGED = {**HEALTHY, "10.0.0.1/manager": "Manager"}
+
+
+def test_a_server_is_named_by_what_is_known_of_it() -> None:
+    bare = target_at("10.0.0.1:2113")
+    assert (bare.title, bare.place, bare.label) == ("10.0.0.1:2113", "10.0.0.1", "10.0.0.1:2113")
+    assert replace(bare, host="es1").label == "es1 (10.0.0.1:2113)"
+    assert replace(bare, host="es1", name="es1/database").label == "es1/database (10.0.0.1:2113)"
+    cluster = view.ClusterView([N3, N1])
+    assert [server.place for server in cluster.nodes] == ["host3", "host1", "10.0.0.2"]
+    assert cluster.name_at(N1.target.internal) == "n1"
+
+
+@pytest.mark.parametrize(
+    ("answer", "state", "version"),
+    [
+        (info("Leader", "26.1.0"), "Leader", "26.1.0"),
+        (None, "", "24.10.4"),
+        (ok({"state": 1, "esVersion": 26}), "", "24.10.4"),
+        (ok(b"<html>"), "", "24.10.4"),
+        (status(503)._replace(body=info("Leader").body), "", "24.10.4"),
+    ],
+)
+def test_only_a_valid_info_adds_to_the_gossip(answer: t.Any, state: str, version: str) -> None:
+    found = view.read(MODERN.target, MODERN.answer, answer)
+    assert (found.state, found.es_version) == (state, version)
+    assert found.clock_offset_s is not None
+
+
+def test_a_placeholder_is_no_version() -> None:
+    answer = ok(MODERN.answer.body.replace(b"24.10.4", b"unknown_version"))
+    assert view.read(MODERN.target, answer, None).es_version == ""
+
+
+@pytest.mark.parametrize(
+    ("third", "state", "answers"),
+    [
+        (replace(N3, state="Clone"), "Slave", True),
+        (replace(N3, state=""), "Slave", True),
+        (node(3, FROZEN, "Clone"), "Clone", True),
+        (SILENT3, "Shutdown", False),
+    ],
+)
+def test_the_word_of_a_node_counts_before_the_latest_word_of_the_others(
+    third: view.View, state: str, answers: bool
+) -> None:
+    earlier = change_entry(N1, 3, is_alive=False, state="Unknown", time_stamp="2026-01-01T00:00:00Z")
+    later = change_entry(N2, 3, is_alive=False, state="Shutdown", time_stamp="2026-01-01T00:00:01Z")
+    found = view.ClusterView([earlier, later, third]).nodes[2]
+    assert (found.state, found.answers, found.is_alive) == (state, answers, answers)
+    assert found.member is (third.own or later.listed[2])
+
+
+def test_a_silent_node_is_alive_while_one_server_says_so() -> None:
+    assert view.ClusterView([change_entry(N1, 3, is_alive=False), N2, SILENT3]).nodes[2].is_alive
+
+
+@pytest.mark.parametrize(
+    ("first", "third", "in_sync", "can_lose"),
+    [
+        pytest.param(N1, N3, 3, 1, id="all"),
+        pytest.param(replace(N1, state=""), N3, 3, 1, id="the leader answers no info"),
+        pytest.param(N1, node(3, FROZEN, "Slave"), 2, 0, id="a follower answers only info"),
+        pytest.param(N1, node(3, cluster_of("Master", "Slave", "CatchingUp")), 2, 0, id="copies by its own word"),
+        pytest.param(change_entry(N1, 3, state="CatchingUp"), N3, 2, 0, id="copies by the word of the leader"),
+        pytest.param(node(1, cluster_of("Master", "Slave")), N3, 2, 0, id="unknown to the leader"),
+        pytest.param(N1, change_entry(N3, 3, is_read_only_replica=True), 2, 0, id="has no vote"),
+        pytest.param(replace(N1, state="Unknown"), N3, 0, 0, id="the leader has just given up"),
+    ],
+)
+def test_a_node_may_stop_only_if_the_third_one_surely_acknowledges_writes(
+    first: view.View, third: view.View, in_sync: int, can_lose: int
+) -> None:
+    cluster = view.ClusterView([first, N2, third], 3)
+    assert (len(cluster.in_sync), cluster.has_quorum, cluster.can_lose) == (in_sync, bool(in_sync), can_lose)
+
+
+def test_three_known_nodes_of_five_have_none_to_spare() -> None:
+    assert view.ClusterView([N1, N2, N3], 5).can_lose == 0
+
+
+def test_agreement_is_about_one_leader_and_not_about_managers() -> None:
+    assert view.ClusterView([node(1, MANAGED), N2, N3], 3).agreed
+    assert not view.ClusterView([N2, N3], 3).agreed
+
+
+def test_a_single_node_leads_without_gossip_and_a_frozen_node_is_not_taken_for_one() -> None:
+    assert view.ClusterView([node(1, status(404), "Master")], 1).has_quorum
+    assert not view.lets_gossip_hang(node(1, FROZEN))
+
+
+@pytest.mark.parametrize(("position", "lag"), [(0, picture.POSITION), (-1, None)])
+def test_an_empty_log_lacks_everything_and_an_unknown_one_has_no_lag(position: int, lag: int | None) -> None:
+    cluster = view.ClusterView([N1, change_entry(N2, 2, writer_checkpoint=position)], 3)
+    assert cluster.lag_bytes(cluster.nodes[1]) == lag
+
+
+def test_a_manager_that_does_not_list_itself_is_believed_and_has_no_clock() -> None:
+    views = (replace(N1, clock_offset_s=-2.0), replace(N2, clock_offset_s=5.0), manager(1, HEALTHY))
+    cluster = view.ClusterView(views, 3)
+    assert (cluster.trusted, cluster.clock_skew_s) == (views, 7)
+
+
+@pytest.mark.parametrize(
+    ("time", "is_alive", "is_recent"), [("08:01", False, True), ("08:00", False, False), ("00:00", True, True)]
+)
+def test_a_node_may_come_back_for_two_minutes(time: str, is_alive: bool, is_recent: bool) -> None:
+    answer = change_entry(node(1, cluster_of("Master", "Slave")), 1, time_stamp="2026-01-01T00:10:00Z")
+    answer = change_entry(answer, 2, time_stamp=f"2026-01-01T00:{time}Z", is_alive=is_alive)
+    assert view.ClusterView([answer]).is_recent(answer.listed[1]) is is_recent
+
+
+def test_a_cluster_never_formed_only_if_several_nodes_answer_and_each_is_alone() -> None:
+    first, second = (node(number, {f"10.0.0.{number}": "Unknown"}) for number in (1, 2))
+    assert view.ClusterView([first, second, SILENT3]).never_formed
+    assert not view.ClusterView([first, SILENT3]).never_formed
+    assert not view.ClusterView([first, second, N3]).never_formed
+
+
+def test_from_20_on_a_seed_is_no_missing_node_and_one_at_a_known_machine_is_not_listed() -> None:
+    (answer,) = two_sites.ask([1], {1: "Leader", 8: "Manager seed", 9: "Manager seed"})
+    cluster = view.ClusterView([replace(answer, target=target_at("10.0.0.1:2113", "10.0.0.8:2113"))], 3)
+    assert cluster.seeds == [Endpoint("10.0.0.9", 2113)]
+    assert cluster.is_spare(cluster.seeds[0])
+    assert [view.ClusterView([each]).is_modern for each in (answer, N1, SILENT3)] == [True, False, False]
+
+
+def test_a_node_behind_address_translation_has_the_asked_and_the_advertised_addresses() -> None:
+    found = view.ClusterView([replace(N1, target=target_at("192.0.2.1:80"))]).nodes[0]
+    assert set(map(str, found.addresses)) == {"192.0.2.1:80", "10.0.0.1:2112", "10.0.0.1:2113"}
+
+
+@pytest.mark.parametrize(
+    ("answer", "target", "is_believed"),
+    [
+        (N1, target_at("192.0.2.1:2113"), True),
+        (N1, target_at("192.0.2.1:2113", "10.0.0.1:2112"), True),
+        (N1, target_at("10.0.0.1:2113", "192.0.2.1:2112"), True),
+        (N3, target_at("192.0.2.1:2113"), False),
+        (advertise(MODERN, 1, "es1.test"), MODERN.target, True),
+        (advertise(MODERN, 1, "192.0.2.1"), MODERN.target, False),
+        (advertise(N1, 1, "es1.test"), N1.target, False),
+    ],
+)
+def test_an_answer_counts_only_for_the_server_that_was_asked(
+    answer: view.View, target: view.Target, is_believed: bool
+) -> None:
+    cluster = view.ClusterView([replace(answer, target=target), SILENT3], 3)
+    found = cluster.nodes[0]
+    assert [bool(cluster.trusted), found.answers, bool(found.own), found.key == answer.own.key] == [is_believed] * 4
+
+
+NAMED3 = advertise(MODERN, 3, "es3.test")
+
+
+@pytest.mark.parametrize(
+    ("witness", "target", "key"),
+    [
+        (N1, target_at("10.0.0.3:2113"), "10.0.0.3:2112"),
+        (N1, target_at("10.0.0.3:2113", "192.0.2.3:2112"), "192.0.2.3:2112"),
+        (N1, target_at("192.0.2.3:2113", server_name="10.0.0.3"), "192.0.2.3:2113"),
+        (advertise(N1, 3, "192.0.2.3"), target_at("10.0.0.3:2113"), "10.0.0.3:2113"),
+        (NAMED3, target_at("192.0.2.3:2113", "10.0.0.3:2113"), "es3.test:2113"),
+        (NAMED3, target_at("10.0.0.3:2213"), "10.0.0.3:2213"),
+        (NAMED3, target_at("10.0.0.4:2113", "10.0.0.4:2113", server_name="es3.test"), "10.0.0.4:2113"),
+    ],
+)
+def test_a_silent_node_is_neither_counted_twice_nor_taken_for_another(
+    witness: view.View, target: view.Target, key: str
+) -> None:
+    assert str(view.ClusterView([witness, replace(SILENT3, target=target)]).asked[1].key) == key
+
+
+@pytest.mark.parametrize(
+    ("answer", "target", "voters"),
+    [
+        (manager(1, MANAGED), target_at("10.0.0.1:30778", kind="database"), 3),
+        (SILENT3, target_at("10.0.0.1:30778"), 3),
+        (SILENT3, target_at("10.0.0.1:30778", kind="database"), 4),
+        (SILENT3, target_at("192.0.2.1:2113", "10.0.0.1:30777"), 4),
+    ],
+)
+def test_a_server_is_counted_as_a_voter_unless_it_is_known_to_be_a_manager(
+    answer: view.View, target: view.Target, voters: int
+) -> None:
+    cluster = view.ClusterView([node(1, MANAGED), replace(answer, target=target)])
+    assert len(cluster.nodes) == cluster.count_voters() == voters
