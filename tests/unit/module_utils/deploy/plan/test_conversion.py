@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import typing as t
 from dataclasses import replace
 
 import pytest
@@ -187,6 +188,7 @@ def test_the_steps_to_one_node(nodes, leader, steps):
     ("nodes", "seen", "code"),
     [
         ((LEADER, LEAVING2, LEAVING3), gossip(""), "not-healthy"),
+        ((LEADER, LEAVING2, LEAVING3), {**gossip(), "master": None}, "not-healthy"),
         ((LEADER, LEAVING2, LEAVING3), gossip("es2", away="es1"), "not-healthy"),
         ((replace(LEADER, is_corrupt=True), LEAVING2, LEAVING3), gossip(), "data-damaged"),
         ((replace(LEADER, has_data=False), LEAVING2, LEAVING3), gossip(), "data-missing"),
@@ -291,3 +293,254 @@ def test_a_corrupt_log_is_compared_up_to_its_checkpoint_and_not_only_as_far_as_i
     corrupt = {**log(50, a=0), "end": 800}
     assert conversion.is_copy(corrupt, log(900, a=0))
     assert not conversion.is_copy(corrupt, log(900, a=0, b=100))
+
+
+def with_host(made: t.Any, host: str, **changes: object) -> t.Any:
+    return {**made, "hosts": {**made["hosts"], host: {**made["hosts"][host], **changes}}}
+
+
+LOOKS = {host: {"nodes": [seen_node(None)]} for host in HOSTS}
+REPLICA = running("es4", 3, votes=False, leaves=True)
+
+
+def test_a_node_is_described_by_its_own_service_hold_and_log() -> None:
+    ours, other = {"is_ours": True, "starts_at_boot": True}, {"is_ours": False, "starts_at_boot": True}
+    looks = {
+        "es1": {"nodes": [seen_node(3, runs=True, hold={"operation": "restore"})], "deployed": {"nodes": [ours]}},
+        "es2": {"nodes": [seen_node(3, hold={"operation": "scale"})], "deployed": {"nodes": [ours]}},
+        "es3": {"nodes": [seen_node(None)], "deployed": {"nodes": [other]}},
+    }
+    nodes = conversion.describe_nodes(ONE, looks, {"es1": log(100), "es2": log(60)})
+    assert nodes == [LEADER, held("es2", 60), replace(NEW3, leaves=True)]
+
+
+@pytest.mark.parametrize(
+    ("made", "hosts", "count"),
+    [
+        (with_host(THREE, "es3", platform="windows"), HOSTS, 0),
+        (with_host(THREE, "es3", nodes=THREE["hosts"]["es3"]["nodes"] * 2), HOSTS, 0),
+        ({**THREE, "version": "5.0.11"}, HOSTS, 0),
+        (THREE, HOSTS[:2], 0),
+        ({**THREE, "lost": ["es3"]}, HOSTS[:2], 2),
+    ],
+)
+def test_only_a_supported_cluster_whose_hosts_were_all_seen_is_converted(
+    made: t.Any, hosts: t.Sequence[str], count: int
+) -> None:
+    assert len(conversion.describe_nodes(made, {host: LOOKS[host] for host in hosts}, {})) == count
+
+
+READABLE = {**log(100), "epoch": 7}
+ENCRYPTED = {**READABLE, "kept": {}}
+
+
+@pytest.mark.parametrize(
+    ("own", "original", "expected"),
+    [
+        (ENCRYPTED, READABLE, True),
+        (READABLE, ENCRYPTED, True),
+        ({**ENCRYPTED, "end": 101}, ENCRYPTED, False),
+        ({**ENCRYPTED, "epoch": 8}, ENCRYPTED, False),
+        ({**ENCRYPTED, "database": "b"}, ENCRYPTED, False),
+        (READABLE, {}, False),
+        (*[{**READABLE, "kept": {**READABLE["kept"], "epochs": {}}}] * 2, False),
+    ],
+)
+def test_a_log_that_cannot_be_read_is_a_copy_only_with_proof(own: t.Any, original: t.Any, expected: bool) -> None:
+    assert conversion.is_copy(own, original) is expected
+
+
+@pytest.mark.parametrize(
+    ("made", "nodes", "lost"),
+    [
+        pytest.param(ONE, (), 0, id="cannot be converted"),
+        pytest.param(ONE, (Node("es1", {}),), 0, id="not deployed"),
+        pytest.param(ONE, (replace(SINGLE, runs=False),), 0, id="a stopped single node"),
+        pytest.param(ONE, (replace(SINGLE, runs=False, has_data=False), GONE2), 0, id="would start empty"),
+        pytest.param(ONE, (running("es1", 5), LEAVING2), 0, id="from five"),
+        pytest.param({**THREE, "cluster_size": 5}, (SINGLE, NEW2, NEW3), 2, id="to five"),
+        pytest.param(THREE, (SINGLE, NEW2), 1, id="a new host is lost"),
+        pytest.param(THREE, (LEADER, JOINED, NEW3), 1, id="a replacement"),
+        pytest.param(THREE, (LEADER, NEW2, NEW3), 0, id="one of three"),
+        pytest.param(THREE, (running("es1", 5), running("es2", 5), NEW3), 0, id="two of five"),
+        pytest.param(THREE, (LEADER, JOINED, running("es3", 3)), 0, id="an election"),
+    ],
+)
+def test_no_node_is_touched_if_there_is_no_conversion(made: t.Any, nodes: t.Sequence[Node], lost: int) -> None:
+    assert find(made, *nodes, seen=gossip(""), lost=lost) == []
+
+
+@pytest.mark.parametrize("other", [Node("es4", {}, votes=False), Node("es4", {}, leaves=True)])
+def test_the_second_node_is_a_voter_that_stays(other: Node) -> None:
+    assert find(THREE, other, SINGLE, NEW2, NEW3)[0] == "seed es2 es1"
+
+
+def test_two_running_copies_could_outvote_the_single_node() -> None:
+    assert find(THREE, SINGLE, JOINED, replace(JOINED, host="es3")) == "scale-not-new"
+
+
+def test_a_dead_former_peer_does_not_prevent_growing() -> None:
+    seen = gossip(stranger="es3")
+    seen["members"][2]["is_alive"] = False
+    assert find(THREE, SINGLE, JOINED, NEW3, seen=seen) == ["enlarge es1 es2"]
+
+
+RESERVING = {**THREE["hosts"]["es1"]["nodes"][0], "options": {"CertificateReservedNodeCommonName": "db"}}
+
+
+@pytest.mark.parametrize(
+    ("made", "subject", "usages", "is_refused"),
+    [
+        (with_host(THREE, "es1", certificates={"names": ["es1"]}), "CN=db", (), False),  # the role renews it
+        ({**THREE, "version": "23.10.6"}, "CN=eventstoredb-node", (), False),
+        (with_host(THREE, "es1", nodes=[RESERVING]), "O=Example, CN=db", USAGES, False),
+        (with_host(THREE, "es1", nodes=[RESERVING]), "CN=other", USAGES, True),
+    ],
+)
+def test_a_certificate_is_judged_as_the_planned_nodes_would(
+    made: t.Any, subject: str, usages: t.Sequence[str], is_refused: bool
+) -> None:
+    seen = gossip(es1={"subject": subject, "usages": usages})
+    assert bool(conversion.find_way(made, seen, (SINGLE, NEW2, NEW3)).problem) is is_refused
+
+
+@pytest.mark.parametrize(("second", "leader"), [(JOINED, ""), (held("es2", leaves=False), "es1")])
+def test_an_emptied_node_waits_for_a_leader_and_for_both_other_nodes(second: Node, leader: str) -> None:
+    emptied = held("es3", leaves=False, has_data=False)
+    assert find(THREE, LEADER, second, emptied, seen=gossip(leader)) == ["revive es1 es2"]
+
+
+HALF_ASIDE = held("es3", has_data=None, log={"is_half_aside": True})
+WITHOUT_FILE = replace(LEAVING2, size=0)
+# The nodes, and the next step or the refusal.
+SHRINKING = {
+    "the kept host is listed last": ((LEAVING2, LEAVING3, LEADER), "halt es1 es2 es3 es1"),
+    "a replica stops first": ((LEADER, LEAVING2, LEAVING3, REPLICA), "halt es1 es4 es2 es3 es1"),
+    "a held node still runs": ((held("es1"), held("es2", runs=True), GONE3), "halt es1 es2 es1"),
+    "a disabled node is not held": (
+        (held("es1"), held("es2", is_held=False, starts_at_boot=False), GONE3),
+        "halt es1 es2 es1",
+    ),
+    "a node runs without a file": ((SINGLE, WITHOUT_FILE), "halt es1 es2"),
+    "and has more events": ((SINGLE, replace(WITHOUT_FILE, log=log(101))), "scale-not-new"),
+    "only the hold is left": ((replace(SINGLE, is_held=True),), "isolate es1"),
+    "only the start is left": ((replace(SINGLE, runs=False), GONE2), "isolate es1"),
+    "data without a node are left alone": (
+        (SINGLE, held("es2"), replace(GONE3, has_data=True, log=log(101))),
+        "isolate es1 es2",
+    ),
+    "a removed node needs no data": ((held("es1"), held("es2"), replace(GONE3, has_data=None)), "isolate es1 es2"),
+    "an empty node has no log": ((held("es1"), GONE2, held("es3", has_data=False, log={})), "isolate es1 es3"),
+    "the data are half set aside": ((held("es1"), GONE2, HALF_ASIDE), "isolate es1 es3"),
+    "an emptied node gets no vote": ((held("es1"), held("es2", 101), held("es3", has_data=False)), "revive es1 es2"),
+    "a log cannot be read": ((SINGLE, held("es2", log={})), "data-missing"),
+    "the kept log is corrupt": ((held("es1", log={**log(100), "corruption": "x"}), GONE2, GONE3), "data-damaged"),
+    "data were set aside by an earlier run": ((LEADER, LEAVING2, GONE3), "may-return"),
+    "a host never had a node": ((held("es1"), GONE2, replace(GONE3, log={})), "may-return"),
+    "a host has a node of another cluster": ((held("es1"), GONE2, replace(GONE3, size=1)), "may-return"),
+    "a replica is not the third voter": ((LEADER, LEAVING2, REPLICA), "may-return"),
+    "four voters": ((LEADER, LEAVING2, LEAVING3, held("es4")), "two-hops"),
+    "a voter of five": ((SINGLE, held("es2", size=5), held("es3")), "two-hops"),
+}
+
+
+@pytest.mark.parametrize(("nodes", "expected"), SHRINKING.values(), ids=list(SHRINKING))
+def test_data_are_set_aside_only_when_all_voters_are_found_stopped_and_compared(
+    nodes: t.Sequence[Node], expected: str
+) -> None:
+    found = find(ONE, *nodes)
+    assert (found if isinstance(found, str) else found[0]) == expected
+
+
+@pytest.mark.parametrize("last", [held("es1", runs=True), held("es1", is_held=False)])
+def test_two_hosts_may_not_be_lost_before_scale_has_stopped_the_last_node(last: Node) -> None:
+    assert find(ONE, last, lost=2) == "may-return"
+
+
+@pytest.mark.parametrize(
+    ("nodes", "words"),
+    [
+        ((held("es1"),), "in the option lost"),
+        ((LEADER, LEAVING2, GONE3), ". es3 has no node"),
+        ((held("es1", runs=True), GONE2, Node("es4", {}, votes=False, leaves=True)), "At most one may be lost"),
+    ],
+)
+def test_a_missing_voter_is_refused_with_fitting_advice_despite_the_confirmation(
+    nodes: t.Sequence[Node], words: str
+) -> None:
+    way = conversion.find_way(ONE, gossip(), nodes)
+    (problem,) = conversion.check_way(ONE, gossip(), way, lost="", confirmed="cluster1")
+    assert words in problem.hint
+
+
+@pytest.mark.parametrize(
+    ("nodes", "seen", "line"),
+    [
+        ((SINGLE, LEAVING2), gossip(""), "stop es2: writes go on"),
+        ((SINGLE, LEAVING2), gossip("es2"), "stop es2: writes go on"),
+        ((LEADER, LEAVING2, held("es3")), gossip("es2", away="es1"), "stop es3, then es2, then es1: writes stop"),
+    ],
+)
+def test_there_is_no_switchover_to_a_node_that_cannot_follow(nodes: t.Sequence[Node], seen: t.Any, line: str) -> None:
+    halt, isolate = conversion.find_way(ONE, seen, nodes).steps
+    assert halt.line.startswith(line)
+    assert "set aside the data of es" in isolate.line
+
+
+def test_the_last_start_needs_no_confirmation() -> None:
+    way = conversion.find_way(ONE, gossip(""), (held("es1"), GONE2, GONE3))
+    assert [step.line for step in way.steps] == ["run es1 with ClusterSize 1"]
+    assert conversion.check_way(ONE, gossip(""), way, lost="", confirmed="") == []
+
+
+@pytest.mark.parametrize(
+    ("made", "nodes", "is_new", "discards"),
+    [
+        (ONE, [seen_node(3)], False, [False, True]),
+        (ONE, [seen_node(3)], True, None),
+        ({**ONE, "version": "5.0.11"}, [seen_node(3)], False, None),
+        (ONE, [seen_node(None, has_data=True)], False, None),
+        (ONE, [seen_node(3, has_data=False)], False, None),
+        (ONE, [seen_node(3, has_data=None)], False, [False, True]),
+        (ONE, [seen_node(3, runs=True)] * 3, False, None),  # the check of the sizes refuses this
+        (THREE, [seen_node(1, runs=True), seen_node(1)], False, [False]),
+    ],
+)
+def test_site_rewrites_the_size_of_a_stopped_node_only_without_data_or_on_request(
+    made: t.Any, nodes: t.Any, is_new: bool, discards: list[bool] | None
+) -> None:
+    named = {f"{host}/database": node for host, node in zip(HOSTS, nodes)}
+    problem = conversion.check_no_conversion(made, named, writes_files=True, is_new=is_new)
+    assert (problem and [bool(remedy.discards) for remedy in problem.remedies]) == discards
+
+
+@pytest.mark.parametrize(
+    ("made", "size"), [(ONE, 1), ({**ONE, "lost": ["es2", "es3"]}, None), ({**ONE, "cluster_size": 3}, None)]
+)
+def test_only_an_empty_single_node_has_to_wait_for_hosts_that_may_return(made: t.Any, size: int | None) -> None:
+    assert conversion.check_no_empty_successor(made, {"es1": {"nodes": [seen_node(size)]}}) is None
+
+
+@pytest.mark.parametrize(
+    ("made", "nodes", "action", "asked", "sizes", "awaits_leader"),
+    [
+        (THREE, (replace(SINGLE, runs=False), JOINED, NEW3), "revive", "es1", (1, 1), True),
+        (THREE, (SINGLE, NEW2, NEW3), "seed", "es1", (1, 1), False),
+        (THREE, (SINGLE, SEEDED, NEW3), "join", "es1 es2", (3, 2), False),
+        (THREE, (SINGLE, JOINED, NEW3), "enlarge", "es1 es2", (3, 2), True),
+        (ONE, (LEADER, LEAVING2, held("es3")), "hand-over", "es1 es2", (3, 2), True),
+        (ONE, (held("es1"), held("es2", 101), held("es3")), "revive", "es1 es2 es3", (3, 3), True),
+        (ONE, (held("es1"), held("es2"), GONE3), "isolate", "es1", (1, 1), True),
+    ],
+)
+def test_each_step_is_checked_against_the_nodes_that_take_part(
+    made: t.Any, nodes: t.Sequence[Node], action: str, asked: str, sizes: tuple[int, int], awaits_leader: bool
+) -> None:
+    steps = conversion.find_way(made, gossip("es2"), nodes).steps
+    told = conversion.describe_next_step(made, nodes, steps)
+    assert (told["action"], told["awaits_leader"]) == (action, awaits_leader)
+    assert (told["host"], told["others"], told["left"]) == (steps[0].host, list(steps[0].others), [])
+    assert [endpoint["host"] for endpoint in told["plan"]["cluster"]["endpoints"]] == asked.split()
+    assert (told["plan"]["cluster"]["cluster_size"], told["after"]["cluster_size"]) == sizes
+    assert (told["history"] == "original") == (action == "join")
+    assert told["way"][len(steps) :] == (["start es3, which copies all data"] if made is THREE else [])

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import typing as t
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_lost import es_lost
@@ -190,3 +192,65 @@ def test_a_host_that_has_just_died_is_waited_for_and_stays_in_the_advised_comman
     (remedy,) = made["problems"][0]["remedies"]
     assert remedy["commands"][0]["variables"] == {"lost": "es4,es5"}
     assert made["may_pass"] != answers
+
+
+FIVE = plan({f"es{number}": {"eventstore_int_ip": f"192.168.1.1{number}"} for number in (1, 2, 3, 4, 5)})
+
+
+def seen_at(host: str, number: int, *, is_alive: bool = True) -> dict[str, object]:
+    return {"host": host, "internal": f"192.168.1.1{number}:2112", "answers": False, "is_alive": is_alive}
+
+
+def list_advice(made: t.Any) -> list[str]:
+    """Return each advised playbook, with the hosts that it declares lost."""
+    (problem,) = made["problems"]
+    commands = [command for remedy in problem["remedies"] for command in remedy["commands"]]
+    return [f"{command['playbook']} {command['variables'].get('lost', '')}".strip() for command in commands]
+
+
+@pytest.mark.parametrize(
+    ("playbook", "lost", "given", "left_out"),
+    [
+        ("site", "", {}, []),
+        ("start", "", {"limit": ["localhost"]}, []),
+        ("replace", "", {}, []),
+        ("replace", "fd00::9", {}, []),
+        ("restore", "es3", {"es3": SILENT, "members": [seen_at("es3", 3, is_alive=False)]}, ["es3"]),
+        ("replace", "es4", {"made": SHRINKING, "es4": SILENT}, ["es4"]),
+        ("replace", "es4,es5", {"made": FIVE, "es4": BARE, "es5": SILENT}, ["es5"]),
+        # Another host has taken over the address.
+        ("start", "es4", {"made": SHRINKING, "members": [seen_at("es1", 4)]}, ["es4"]),
+        # A host that stays is judged by its planned node.
+        ("start", "es3", {"members": [seen_at("es3", 3, is_alive=False), seen_at("", 3)]}, ["es3"]),
+    ],
+)
+def test_a_run_without_a_slip_goes_on(playbook: str, lost: str, given: t.Any, left_out: list[str]) -> None:
+    made = decide(playbook, lost, **given)
+    assert (made["problems"], made.get("lost", [])) == ([], left_out)
+
+
+@pytest.mark.parametrize(
+    ("playbook", "lost", "given", "words", "advice"),
+    [
+        ("start", "es3", {"es3": SILENT, "members": [seen_at("es3", 3)]}, "unreachable", ["start es3"]),
+        ("start", "es3", {"es3": DEPLOYED}, "could start", ["start", "remove", "start es3"]),
+        ("replace", "es4,es5", {"made": SHRINKING, "es4": DEPLOYED}, "could start", ["replace es5", "scale"]),
+        ("start", "es3,es4", {"made": SHRINKING, "es3": DEPLOYED, "es4": DEPLOYED}, "could start", ["start", "scale"]),
+        ("start", "es2,es3", {"es2": DEPLOYED, "es3": SILENT, "members": [seen_at("es3", 3)]}, "node runs", ["start"]),
+        ("start", "es1,es2,es4,es5", {"made": SHRINKING}, "1 of 3 voting", ["recover"]),
+    ],
+)
+def test_only_commands_that_can_work_are_advised(
+    playbook: str, lost: str, given: t.Any, words: str, advice: list[str]
+) -> None:
+    made = decide(playbook, lost, **given)
+    assert words in made["problems"][0]["text"]
+    assert list_advice(made) == advice
+
+
+def test_a_promotion_is_advised_only_while_a_replica_is_left() -> None:
+    sites = plan_sites(1, 2, 3)
+    for lost, playbook in (("es4,es5", "promote"), ("es4,es5,es6", "recover")):
+        made = decide("start", lost, made=sites, es1=SILENT, es2=SILENT)
+        assert list_advice(made)[0].split()[0] == playbook
+        assert ("If they never return: " in made["problems"][0]["hint"]) == (playbook == "recover")

@@ -124,3 +124,27 @@ def test_status_names_a_change_that_has_not_finished():
     assert not list(report_unfinished_scaling(nodes))
     (problem,) = report_unfinished_scaling({**nodes, "n3": {"running": True, "cluster_size": 5}})
     assert problem.text.endswith("ClusterSize is 3 on n1; 5 on n3")
+
+
+def sized(sizes: str, planned: str, master: int = 1) -> list[Voter]:
+    """Return n1, n2, … from one digit for each."""
+    pairs = enumerate(zip(sizes, planned), start=1)
+    return [Voter(f"n{number}", int(size), int(goal), number == master) for number, (size, goal) in pairs]
+
+
+@pytest.mark.parametrize(("sizes", "planned"), [("1", "1"), ("10", "10"), ("55555", "33300")])
+def test_a_single_node_may_stay_and_a_cluster_may_lose_two_nodes(sizes: str, planned: str) -> None:
+    assert scaling.check_size_change(sized(sizes, planned)) is None
+
+
+@pytest.mark.parametrize(
+    ("sizes", "writes"), [("0533", "writes pause for an election"), ("0530", "writes stop until the node is back")]
+)
+def test_the_restart_of_the_leader_is_an_outage_unless_the_others_can_elect_one(sizes: str, writes: str) -> None:
+    step = scaling.choose_safest_step(sized(sizes, sizes.replace("5", "3"), master=2), resigns=False)
+    assert (step.action, step.names, step.writes) == ("restart", ("n2",), writes)
+    assert [voter.name for voter in step.after if voter.is_master] == ["n3"]
+
+
+def test_no_node_is_made_leader_that_would_make_another_one_exit() -> None:
+    assert steps(tuple(sized("5333", "0333")), resigns=True) == ["stop n1"]

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import typing as t
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_steps import es_steps
@@ -20,6 +22,10 @@ def planned(version: str = "24.10.4", leaving: tuple[str, ...] = (), **variables
     for host in leaving:
         machines[host]["eventstore_leaving"] = True
     return plan(machines, with_leaving=True)
+
+
+FIVE = planned(**INSECURE)
+THREE = plan({host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **MODERN} for host in HOSTS[:3]})
 
 
 def seen(*sizes: int) -> dict[str, scaling.SeenNode]:
@@ -49,7 +55,7 @@ def gossip(master: str = "es1", away: str = "", *, agreed: bool = True) -> dict[
 
 
 def test_the_step_names_the_machine_its_service_and_what_comes_after():
-    step = scaling.plan_next_step(planned(**INSECURE), gossip(), seen(3, 3, 3, 0, 0))
+    step = scaling.plan_next_step(FIVE, gossip(), seen(3, 3, 3, 0, 0))
     assert (step["action"], step["host"], step["services"]) == ("restart", "es2", ["es-cluster1-database"])
     assert step["way"] == [
         "restart es2/database with ClusterSize 5: writes go on",
@@ -62,7 +68,7 @@ def test_the_step_names_the_machine_its_service_and_what_comes_after():
 
 
 def test_the_nodes_that_do_not_run_are_not_asked():
-    step = scaling.plan_next_step(planned(**INSECURE), gossip("es2"), seen(3, 5, 5, 0, 0))
+    step = scaling.plan_next_step(FIVE, gossip("es2"), seen(3, 5, 5, 0, 0))
     assert step["action"] == "start"
     assert [endpoint["host"] for endpoint in step["plan"]["endpoints"]] == HOSTS[:3]
     assert [endpoint["host"] for endpoint in step["after"]["endpoints"]] == HOSTS[:4]
@@ -112,7 +118,7 @@ def test_replicas_come_and_go_first():
 
 
 def test_a_whole_cluster_has_no_step():
-    for made in (planned(**INSECURE), with_managers(*HOSTS)):
+    for made in (FIVE, MANAGED):
         step = scaling.plan_next_step(made, gossip(), seen(5, 5, 5, 5, 5))
         assert (step["action"], step["way"], step["plan"]["cluster_size"]) == ("", [], 5)
 
@@ -129,18 +135,18 @@ def test_a_whole_cluster_has_no_step():
     ],
 )
 def test_no_step_is_taken(code, facts, sizes):
-    assert [problem.code for problem in scaling.check_scaling(planned(**INSECURE), facts, seen(*sizes))] == [code]
+    assert [problem.code for problem in scaling.check_scaling(FIVE, facts, seen(*sizes))] == [code]
 
 
 def test_a_planned_voter_that_runs_as_a_replica_is_left_to_promote_and_not_called_out_of_sync():
     facts = gossip(away="es2")
     facts["members"][1] |= {"is_replica": True, "answers": True}
-    (problem,) = scaling.check_scaling(planned(**INSECURE), facts, seen(3, 3, 3, 0, 0))
+    (problem,) = scaling.check_scaling(FIVE, facts, seen(3, 3, 3, 0, 0))
     assert (problem.code, problem.remedies[0].commands[0].name) == ("role-differs", "promote")
 
 
 def test_without_a_step_there_are_its_reasons_and_no_way():
-    told = es_steps(gossip(""), planned(**INSECURE), HOSTS, {host: {} for host in HOSTS})
+    told = es_steps(gossip(""), FIVE, HOSTS, {host: {} for host in HOSTS})
     assert (bool(told["problems"]), told["way"]) == (True, [])
 
 
@@ -150,33 +156,34 @@ def test_no_step_is_taken_if_new_nodes_would_copy_a_corrupt_leader(leader, codes
     nodes = [{**node, "has_data": node["running"]} for node in seen(3, 3, 3, 0, 0).values()]
     nodes[0]["verification"] = {"faults": {"chunk-000001.000000": "does not match its checksum"}}
     hostvars = {host: {"preflight_look": {"nodes": [node], "problems": []}} for host, node in zip(HOSTS, nodes)}
-    told = es_steps(gossip(leader), planned(**INSECURE), HOSTS, hostvars)
+    told = es_steps(gossip(leader), FIVE, HOSTS, hostvars)
     assert [problem["code"] for problem in told["problems"]] == codes
 
 
 def test_a_node_that_does_not_run_yet_may_be_away():
-    assert scaling.check_scaling(planned(**INSECURE), gossip(away="es5"), seen(3, 3, 3, 0, 0)) == []
+    assert scaling.check_scaling(FIVE, gossip(away="es5"), seen(3, 3, 3, 0, 0)) == []
 
 
 def test_a_member_that_is_down_is_not_taken_for_a_new_node():
     machines = seen(3, 3, 3, 0, 0)
     machines["es2/database"]["running"] = False
-    (problem,) = scaling.check_scaling(planned(**INSECURE), gossip(away="es2"), machines)
+    (problem,) = scaling.check_scaling(FIVE, gossip(away="es2"), machines)
     assert problem.code == "not-healthy"
     assert "es2/database not in sync" in problem.text
     machines["es2/database"]["cluster_size"] = (
         5  # a restart with the new size was interrupted: its start is the next step
     )
-    assert scaling.check_scaling(planned(**INSECURE), gossip(away="es2"), machines) == []
-    assert scaling.plan_next_step(planned(**INSECURE), gossip(away="es2"), machines)["services"] == [
-        "es-cluster1-database"
-    ]
+    assert scaling.check_scaling(FIVE, gossip(away="es2"), machines) == []
+    assert scaling.plan_next_step(FIVE, gossip(away="es2"), machines)["services"] == ["es-cluster1-database"]
 
 
 def with_managers(*hosts: str, **variables: object) -> scaling.Plan:
     common = {"eventstore_version": "4.1.4", "eventstore_cluster_dns": "cluster1.local"}
     machines = {host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **common, **variables} for host in hosts}
     return plan(machines, with_leaving=True)
+
+
+MANAGED = with_managers(*HOSTS)
 
 
 def test_up_to_5_a_new_node_is_a_clone_before_the_master_changes():
@@ -202,10 +209,10 @@ def test_a_clone_counts_where_the_master_has_no_place_for_it(state, codes):
     facts = gossip(away="es4")
     facts["members"][3]["state"] = state
     facts["members"][4]["in_sync"] = False
-    found = scaling.check_scaling(with_managers(*HOSTS), facts, seen(3, 5, 5, 5, 0))
+    found = scaling.check_scaling(MANAGED, facts, seen(3, 5, 5, 5, 0))
     assert [problem.code for problem in found] == codes
     facts["members"][1]["in_sync"] = False  # now the leader has a place, and the clone is on its way to it
-    found = scaling.check_scaling(with_managers(*HOSTS), facts, seen(3, 5, 5, 5, 0))
+    found = scaling.check_scaling(MANAGED, facts, seen(3, 5, 5, 5, 0))
     assert [problem.code for problem in found] == ["not-healthy"]
 
 
@@ -254,10 +261,9 @@ DEAD = {"name": "192.168.1.19:2113", "host": "", "internal": "192.168.1.19:2113"
     ],
 )
 def test_a_node_takes_the_place_of_one_that_never_returns(is_alive, lost, codes):
-    machines = {host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **MODERN} for host in HOSTS[:3]}
     facts = gossip(away="es3")
     facts["members"][3:] = [{**DEAD, "is_alive": is_alive, "in_sync": False, "state": "Unknown"}]
-    found = scaling.check_scaling(plan(machines), facts, seen(3, 3, 0), lost=lost)
+    found = scaling.check_scaling(THREE, facts, seen(3, 3, 0), lost=lost)
     assert [problem.code for problem in found] == codes
 
 
@@ -272,23 +278,21 @@ def test_a_node_takes_the_place_of_one_that_never_returns(is_alive, lost, codes)
 )
 def test_a_new_node_does_not_take_the_place_of_one_that_may_return(has_data, runs, is_alive, refused):
     """Of three machines, one was replaced in the inventory, and site is to start the new one."""
-    made = plan({host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **MODERN} for host in HOSTS[:3]})
     facts = gossip()
     facts["members"] = [*facts["members"][:2], {**facts["members"][2], "asked": False, "is_alive": is_alive}]
     facts["members"][2]["internal"] = "192.168.1.9:2113"
     nodes = {f"{host}/database": {"running": True, "cluster_size": 3} for host in HOSTS[:2]}
     nodes["es3/database"] = {"running": runs, "cluster_size": None, "has_data": has_data}
-    found = scaling.check_successors(made, facts, nodes)
+    found = scaling.check_successors(THREE, facts, nodes)
     assert [problem.code for problem in found] == (["may-return"] if refused else [])
 
 
 @pytest.mark.parametrize(("instance", "codes"), [("known", []), (None, ["may-return"])])
 def test_a_successor_at_the_same_address_is_not_asked_about_nodes_that_scale_has_removed(instance, codes):
-    machines = {host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **MODERN} for host in HOSTS[:3]}
     facts = gossip(away="es3")
     facts["members"][2]["instance_id"] = instance
     facts["members"][3:] = [{**DEAD, "in_sync": False, "state": "Unknown"}]
-    found = scaling.check_scaling(plan(machines), facts, seen(3, 3, 0), lost="es3")
+    found = scaling.check_scaling(THREE, facts, seen(3, 3, 0), lost="es3")
     assert [problem.code for problem in found] == codes
 
 
@@ -310,7 +314,7 @@ def test_a_cluster_shrinks_by_machines_that_are_lost():
 
 
 def test_a_new_size_does_not_count_a_lost_machine():
-    made = {**planned(**INSECURE), "lost": ["es5"]}
+    made = {**FIVE, "lost": ["es5"]}
     (problem,) = scaling.check_scaling(made, without("es5"), seen(3, 3, 3, 0), lost="es5")
     assert "counts the nodes of es5, which are lost" in problem.text
     assert not scaling.check_scaling(made, without("es5"), seen(5, 5, 5, 0), lost="es4,es5")
@@ -322,6 +326,7 @@ def test_a_new_size_does_not_count_a_lost_machine():
         (("24.10.4", "23.10.6"), (5, 5, 0), ["es2"]),
         (("23.10.6", "23.10.6"), (5, 5, 0), []),  # no upgrade has begun
         (("24.10.4", "25.0.1"), (5, 5, 0), []),  # the inventory is older
+        (("24.10.4", "23.10.6", "25.0.1"), (5, 5, 5), []),
         (("24.10.4", "23.10.6"), (3, 3, 0), []),  # restarts would upgrade es2
     ],
 )
@@ -329,11 +334,111 @@ def test_a_new_node_joins_a_half_done_upgrade(versions, sizes, outdated):
     facts = gossip()
     for member, version in zip(facts["members"], versions):
         member["es_version"] = version
-    assert scaling.list_outdated_machines(planned(**INSECURE), facts, seen(*sizes)) == outdated
+    assert scaling.list_outdated_machines(FIVE, facts, seen(*sizes)) == outdated
 
 
 def test_a_removed_replica_that_was_last_seen_stopping_is_no_voter():
-    machines = {host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **MODERN} for host in HOSTS[:3]}
     facts = gossip(away="es3")
     facts["members"][3:] = [{**DEAD, "in_sync": False, "answers": False, "state": "ShuttingDown", "is_replica": True}]
-    assert not list(scaling.check_scaling(plan(machines), facts, seen(3, 3, 0)))
+    assert not list(scaling.check_scaling(THREE, facts, seen(3, 3, 0)))
+
+
+def list_codes(problems: t.Iterable[t.Any]) -> list[str]:
+    return [problem.code for problem in problems]
+
+
+def with_nodes(made: t.Any, host: str, *changes: dict[str, str]) -> t.Any:
+    """Return the plan in which a host has these variants of its node."""
+    machine = made["hosts"][host]
+    nodes = [{**machine["nodes"][0], **change} for change in changes]
+    return {**made, "hosts": {**made["hosts"], host: {**machine, "nodes": nodes}}}
+
+
+def with_dead_node(**changes: object) -> t.Any:
+    facts = gossip()
+    facts["members"].append({**DEAD, "in_sync": False, "answers": False, "state": "Unknown", **changes})
+    return facts
+
+
+WITH_REPLICA = with_nodes(FIVE, "es5", {"role": "read_only"})
+
+
+@pytest.mark.parametrize(
+    ("sizes", "words"),
+    [((0, 0, 0, 0, 0), "no node runs"), ((0, 0, 0, 0, 5), "no voting node runs"), ((5,) * 5, "do not agree")],
+)
+def test_a_cluster_without_a_leader_is_told_what_it_lacks(sizes: tuple[int, ...], words: str) -> None:
+    (problem,) = scaling.check_scaling(WITH_REPLICA, gossip(""), seen(*sizes))
+    assert words in problem.text
+
+
+@pytest.mark.parametrize(("made", "size"), [(WITH_REPLICA, 5), (FIVE, 0)])
+def test_neither_a_planned_replica_nor_a_former_one_has_the_wrong_role(made: t.Any, size: int) -> None:
+    facts = gossip(away="es5")
+    facts["members"][4] |= {"is_replica": True, "answers": bool(size)}
+    assert scaling.check_scaling(made, facts, seen(5, 5, 5, 5, size)) == []
+
+
+def test_a_replica_with_the_former_size_is_restarted_and_not_removed() -> None:
+    assert scaling.plan_next_step(WITH_REPLICA, gossip(), seen(5, 5, 5, 5, 3))["action"] == "restart"
+
+
+def test_a_running_node_of_unknown_size_is_not_taken_for_a_stopped_one() -> None:
+    nodes = seen(3, 3, 3)
+    nodes["es3/database"]["cluster_size"] = None
+    assert scaling.plan_next_step(THREE, gossip(), nodes)["way"] == []
+
+
+def test_a_second_node_of_a_host_is_started_by_itself() -> None:
+    made = with_nodes(FIVE, "es1", {}, {"name": "b", "service": "es-b"})
+    made["endpoints"] = [*made["endpoints"], {**made["endpoints"][0], "name": "es1/b"}]
+    new = {"es1/b": {"name": "b", "running": False, "cluster_size": None}}
+    assert scaling.check_scaling(made, gossip(), {**seen(3, 3, 3, 0, 0), **new}) == []
+    step = scaling.plan_next_step(made, gossip(), {**seen(5, 5, 5, 5, 0), **new})
+    assert step["services"] == ["es-b"]
+    assert "es1/b" not in [endpoint["name"] for endpoint in step["plan"]["endpoints"]]
+    facts = gossip()
+    facts["members"][4]["name"] = "es1/b"
+    new["es1/b"] |= {"running": True, "cluster_size": 5}
+    assert scaling.check_scaling(made, facts, {**seen(5, 5, 5, 5, 0), **new}) == []
+
+
+def test_a_clone_does_not_count_while_the_leader_has_a_place_for_it() -> None:
+    facts = without("es4", "es5") | {"master": {"name": "es2/database"}}
+    facts["members"][3]["state"] = "Clone"
+    assert list_codes(scaling.check_scaling(MANAGED, facts, seen(3, 5, 5, 5, 0))) == ["not-healthy"]
+
+
+@pytest.mark.parametrize(("made", "hands_over"), [(MANAGED, False), (FIVE, True)])
+def test_a_growing_cluster_keeps_the_checks_of_a_stop_and_removes_no_host(made: t.Any, hands_over: bool) -> None:
+    step = scaling.plan_next_step(made, gossip(), seen(3, 3, 3, 0, 0))
+    assert (step["unchecked"], step["left"], step["calm"], step["hands_over"]) == (False, [], 0, hands_over)
+
+
+def test_the_name_of_another_cluster_confirms_nothing() -> None:
+    (problem,) = scaling.check_scaling(THREE, gossip(), seen(5, 5, 5), confirmed="other")
+    assert problem.remedies[0].commands[0].variables == {"stop_cluster": "cluster1"}
+
+
+@pytest.mark.parametrize(
+    ("made", "sizes", "dead", "lost", "codes"),
+    [
+        pytest.param(THREE, (3, 3, 3), {}, "", [], id="nothing to do"),
+        pytest.param(FIVE, (3, 3, 3, 0, 0), {}, "", [], id="a restart adds no voter"),
+        pytest.param(FIVE, (5, 5, 5, 0, 0), {}, "", [], id="there is a place for both"),
+        pytest.param(THREE, (3, 3, 0), {"state": "ReadOnlyReplica"}, "", [], id="a replica"),
+        pytest.param(THREE, (3, 3, 0), {"state": "Manager", "is_replica": True}, "", ["may-return"], id="never seen"),
+        pytest.param(THREE, (3, 3, 0), {}, "es2", ["may-return"], id="another host was replaced"),
+    ],
+)
+def test_a_dead_node_prevents_only_a_start_that_makes_two_leaders_possible(
+    made: t.Any, sizes: tuple[int, ...], dead: t.Any, lost: str, codes: list[str]
+) -> None:
+    assert list_codes(scaling.check_scaling(made, with_dead_node(**dead), seen(*sizes), lost=lost)) == codes
+
+
+@pytest.mark.parametrize(("facts", "size"), [(with_dead_node(), 5), (gossip(), 3)])
+def test_a_new_node_that_replaces_no_dead_one_is_no_successor(facts: t.Any, size: int) -> None:
+    nodes = seen(size, size, size, 0)  # --limit has left out es5
+    nodes["es4/database"]["has_data"] = False
+    assert list_codes(scaling.check_successors(FIVE, facts, nodes)) == []
