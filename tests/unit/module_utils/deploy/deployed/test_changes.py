@@ -406,3 +406,164 @@ def test_no_machine_is_patched_under_a_node_of_another_cluster(playbook, running
     nodes = hostvars["es1"]["preflight_look"]["deployed"]["nodes"]
     nodes.append({**nodes[0], "service": "es-bills-database", "is_ours": False, "running": running, "db": "/srv/bills"})
     assert [problem["code"] for problem in check(playbook, plan, hostvars, gossip_of(plan, plan))] == codes
+
+
+@functools.cache
+def record_of(version: str) -> t.Any:
+    plan = change("nothing", version)
+    return look_at(plan, {**plan, "hosts": {"es1": plan["hosts"]["es1"]}})["es1"]["preflight_look"]["deployed"]
+
+
+def look_with(*variants: t.Any, version: str = MODERN, **more: object) -> t.Any:
+    """Return the look at es1 alone, which has these variants of its planned node."""
+    (node,) = record_of(version)["nodes"]
+    nodes = [{**node, **each, "options": {**node["options"], **each.get("options", {})}} for each in variants]
+    nodes = [{**each, "options": None, "db": None, "address": None} if each["unknown"] else each for each in nodes]
+    return {"es1": {"deployed": {**record_of(version), "nodes": nodes}, **more}}
+
+
+def plan_with(version: str = MODERN, **more: object) -> t.Any:
+    plan = change("nothing", version)
+    return {**plan, "hosts": {**plan["hosts"], "es1": {**plan["hosts"]["es1"], **more}}}
+
+
+FORMER, UNREADABLE = {"name": "former", "service": "es-former"}, {"unknown": "its file is missing"}
+MOVED, OTHER_FILE = {"db": "/old", "index": "/old/index"}, {"config": "/old/database.yaml"}
+OTHER_PORT = {"options": {"NodePort": 2213}, "address": "10.0.0.1:2213"}
+SURPLUS = {"options": {"UnsafeAllowSurplusNodes": True}}
+
+
+@pytest.mark.parametrize(
+    ("nodes", "kinds", "words", "advice"),
+    [
+        ([MOVED], [changes.DIRECTORY], "has Db /old", "move_data"),
+        ([{"db": None}], [changes.DIRECTORY], "has Db unset", "move_data"),
+        ([{"index": "/old"}], [changes.DIRECTORY], "has Index /old", "move_data"),
+        ([{"log": "/old"}], [changes.LOG], "has Log /old", "site"),
+        ([OTHER_FILE], [changes.CONFIG], "has the file", "site"),
+        ([{"role": "read_only"}], [changes.ROLE], "has the role", "promote"),
+        ([OTHER_PORT], [changes.PORT], "has NodePort 2213", "stop site"),
+        ([{"options": {"ReplicationIp": "10.0.0.9"}}], [changes.ADDRESS], "has ReplicationIp", "stop site"),
+        ([{"address": "10.0.0.1:443"}], [changes.PORT], "address for clients", "site"),
+        ([{**SURPLUS, "address": "10.0.0.9:2113"}], [changes.OPTION, changes.ADDRESS], "address for clients", "site"),
+        (
+            [{**OTHER_PORT, "options": {**SURPLUS["options"], "NodePort": 2213}}],
+            [changes.PORT, changes.OPTION],
+            "has ",
+            "stop site",
+        ),
+        ([UNREADABLE], [changes.UNKNOWN], "its file is missing", "stop site"),
+        ([{"is_ours": False}], [changes.NEW], "is not deployed", "scale site"),
+        ([FORMER], [changes.NEW, changes.NAME], "has database in its place", ""),
+        ([{}, {**FORMER, "starts_at_boot": False}], [changes.DROPPED], "former runs", ""),
+        ([{}, {**FORMER, "running": False}], [changes.DROPPED], "former starts at the next boot", ""),
+    ],
+)
+def test_a_restore_refuses_each_difference_of_a_host(nodes: t.Any, kinds: list[str], words: str, advice: str) -> None:
+    assert sorted(found.kind for found in changes.find_changes(plan_with(), look_with(*nodes))) == sorted(kinds)
+    *_others, problem = changes.check_pending_changes("restore", plan_with(), look_with(*nodes))
+    assert words in problem.text
+    assert [command.name for remedy in problem.remedies for command in remedy.commands] == advice.split()
+
+
+def test_a_disabled_node_and_an_unread_or_unplanned_host_are_no_change() -> None:
+    disabled, managed = {**FORMER, "running": False, "starts_at_boot": False}, {"name": "of the same service"}
+    looks = {**look_with({}, disabled, managed), "es2": {}, "other": look_with(MOVED)["es1"]}
+    assert changes.find_changes(plan_with(), looks) == []
+
+
+def test_a_leaving_host_with_a_manager_is_sent_to_scale() -> None:
+    plan = plan_with(OLD, leaving=True, nodes=[], manager=None)
+    (problem,) = changes.check_pending_changes("restore", plan, look_with({}, version=OLD))
+    assert problem.remedies[0].commands[0].name == "scale"
+
+
+@pytest.mark.parametrize("is_ours", [True, False])
+def test_only_the_own_manager_of_a_host_is_compared(is_ours: bool) -> None:
+    (manager,) = record_of(OLD)["managers"]
+    other = {**manager, "is_ours": is_ours, "options": {**manager["options"], "IntHttpPort": 2112}}
+    record = {**record_of(OLD), "managers": [other]}
+    assert len(changes.find_changes(plan_with(OLD), {"es1": {"deployed": record}})) == is_ours
+    assert (
+        changes.list_stop_all_options("es1", plan_with(OLD)["hosts"]["es1"], record, OLD) == ["IntHttpPort"] * is_ours
+    )
+
+
+@pytest.mark.parametrize(
+    ("node", "undeployed", "together", "is_elsewhere"),
+    [
+        ({}, [], [], False),
+        (MOVED, [], [], False),
+        (OTHER_PORT, ["NodePort"], ["NodePort"], True),
+        ({**OTHER_PORT, "running": False}, ["NodePort"], [], True),
+        ({**OTHER_PORT, "is_ours": False}, [], [], False),
+        (UNREADABLE, [], [], False),
+    ],
+)
+def test_the_options_and_the_address_that_a_host_lacks(
+    node: t.Any, undeployed: list[str], together: list[str], is_elsewhere: bool
+) -> None:
+    given = plan_with()["hosts"]["es1"], look_with(node)["es1"]["deployed"], MODERN
+    assert changes.list_undeployed_options(*given) == undeployed
+    assert changes.list_stop_all_options("es1", *given) == together
+    assert len(list(changes.report_other_addresses(*given))) == is_elsewhere
+
+
+def test_an_unreadable_plan_of_a_host_is_unknown_and_nothing_else() -> None:
+    machine = plan_with()["hosts"]["es1"]
+    node = {**machine["nodes"][0], "environment": {"KURRENTDB_CLUSTER_SIZE": "many"}}
+    given = {**machine, "nodes": [node]}, record_of(MODERN), MODERN
+    assert [found.kind for found in changes.compare_machine("es1", *given)] == [changes.UNKNOWN]
+    assert [*changes.list_undeployed_options(*given), *changes.report_other_addresses(*given)] == []
+
+
+@pytest.mark.parametrize(
+    ("playbook", "node", "count"),
+    [
+        ("promote", {"options": {"CertificateReservedNodeCommonName": "old"}}, 0),
+        ("restore", {"options": {"CertificateReservedNodeCommonName": "old"}}, 1),
+        ("promote", SURPLUS, 1),
+    ],
+)
+def test_only_a_promotion_changes_the_fence_of_a_host(playbook: str, node: t.Any, count: int) -> None:
+    assert len(list(changes.check_pending_changes(playbook, plan_with(), look_with(node)))) == count
+
+
+@pytest.mark.parametrize(("size", "variables"), [(3, {}), (2, {"stop_cluster": "orders"})])
+def test_a_host_with_unknown_options_is_advised_an_outage_only_if_none_is_spare(size: int, variables: t.Any) -> None:
+    looks = look_with(UNREADABLE, {**UNREADABLE, **FORMER})
+    (problem,) = changes.check_running_are_known({**plan_with(), "cluster_size": size}, looks)
+    assert problem.remedies[0].commands[0].variables == variables
+
+
+def test_the_data_of_another_node_of_the_host_do_not_replace_a_move() -> None:
+    looks = look_with(MOVED, nodes=[{"name": "database", "has_data": False}, {"name": "other", "has_data": True}])
+    (problem,) = changes.check_pending_changes("restore", plan_with(), looks)
+    assert problem.remedies[0].commands[0].name == "move_data"
+
+
+def test_one_outdated_node_of_a_host_is_a_second_change() -> None:
+    looks = look_with(MOVED, {"name": "other", "version": "26.0.1"})
+    (problem,) = changes.check_pending_changes("restore", plan_with(), looks)
+    assert "several changes" in problem.hint
+
+
+@pytest.mark.parametrize(
+    ("node", "seen", "codes"),
+    [
+        (OTHER_FILE, {}, ["data-exchanged"]),
+        (OTHER_FILE, {"running": True}, []),
+        (OTHER_FILE, {"is_exchanged": False}, []),
+        (MOVED, {}, []),
+    ],
+)
+def test_the_notes_of_a_host_stay_until_exchanged_data_have_run(node: t.Any, seen: t.Any, codes: list[str]) -> None:
+    looks = look_with(node, nodes=[{"name": "database", "running": False, "is_exchanged": True, **seen}])
+    assert [problem.code for problem in changes.check_data_stay_known(plan_with(), looks)] == codes
+
+
+@pytest.mark.parametrize("version", [OLD, MODERN])
+@pytest.mark.parametrize(("ip", "count"), [("10.0.0.1", 0), ("10.0.0.9", 1)])
+def test_the_name_of_a_host_has_to_lead_to_its_deployed_address(version: str, ip: str, count: int) -> None:
+    plan = plan_with(version, int_ip=ip, is_address_found=True)
+    assert len(list(changes.check_found_addresses(plan, look_with({}, version=version)))) == count
