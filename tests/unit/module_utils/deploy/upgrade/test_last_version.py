@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import pathlib
+import typing as t
 
 import pytest
 
@@ -154,3 +155,39 @@ def test_after_a_reinstall_the_data_tell_of_a_newer_version(machine, tmp_path, m
 def test_only_an_older_node_is_sent_to_the_upgrade(last, advises_upgrade):
     (problem,) = last_version.compare_last_versions({"es-cluster1": last}, "4.1.4")
     assert ("rolling_upgrade" in problem.hint) == advises_upgrade
+
+
+@pytest.mark.parametrize(
+    ("last", "planned", "playbooks"),
+    [
+        ("5.0.11", "20.10.6", ["full_stop_upgrade", None]),
+        ("4.0.3", "26.1.0", ["upgrade_plan", None]),
+        ("nightly", "26.1.0", ["upgrade_plan", None]),
+        ("26.1.0", "nightly", ["upgrade_plan", None]),
+        ("26.1.0", "24.10.4", [None]),
+    ],
+)
+def test_the_advised_playbook_fits_the_two_versions(last: str, planned: str, playbooks: list[str | None]) -> None:
+    _hint, remedies = last_version.advise_on_other_version(last, planned)
+    assert [remedy.commands[0].facts().get("playbook") for remedy in remedies] == playbooks
+
+
+@pytest.mark.parametrize("machine", ["nodes"], indirect=True)
+def test_an_interrupted_full_stop_tells_the_version_before_it(machine: t.Any, tmp_path: pathlib.Path) -> None:
+    for text, found in (("3.9.4 to 4.0.3", ["3.9.4"]), ("garbage", [])):
+        (tmp_path / "config/database.yaml.4.0.3.full-stop").write_text(text)
+        assert list(last_version.read_last_versions(machine).values()) == found
+    assert last_version.locate_full_stop_mark({**machine, "nodes": []}).parent == tmp_path / "config"
+
+
+@pytest.mark.parametrize("machine", ["managers"], indirect=True)
+def test_stray_files_and_the_service_of_another_cluster_tell_no_version(machine: t.Any, tmp_path: pathlib.Path) -> None:
+    record(machine, "3.4.0")
+    machine["manager"]["service"] += "-database"
+    (tmp_path / "config/database.yaml.4.0.3").touch()
+    assert last_version.list_staged_files(machine) == []
+    assert last_version.read_last_versions({**machine, "nodes": [{**machine["nodes"][0], "options": {}}]}) == {}
+    (tmp_path / "software").mkdir()
+    for name in ("config/database.yaml", "data/writer.chk", "software/3.9.4"):
+        (tmp_path / name).touch()
+    assert last_version.read_last_versions(machine) == {}

@@ -3,11 +3,14 @@
 
 from __future__ import annotations
 
+import typing as t
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter import es_upgrade_check as plugin
 from ansible_collections.eventstore.cluster.plugins.filter.es_upgrade_check import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import refusals
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.matrix import ROLLING, STOP_ALL
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.refusals import (
     Asked,
@@ -234,3 +237,51 @@ def test_a_repeated_upgrade_keeps_all_options(monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.setattr(plugin.refusals, "check", lambda _gossip, _plan, _looks, asked: asked.repeat(plan).variables)
     found = plugin.es_upgrade_check(gossip, plan, ["node1"], {"node1": variables}, accept="4.1.4", shortest=False)
     assert found == {"upgrade_accept": "4.1.4", "stop_wait": "90"}
+
+
+ALL_BUT_LOST = {**SICK, "agreed": True, "can_lose": 0, "members": []}
+UNTRACED = {host: {**RUNS, "last_versions": {}} for host in TWO}
+
+
+@pytest.mark.parametrize(
+    ("given", "commands"),
+    [
+        (begin([{**DOORS, "before": []}]), ["rolling_upgrade -e upgrade_accept=4.1.4"]),
+        (
+            begin(gossip=ALL_BUT_LOST, asked=Asked(stop_cluster="other"), looks=TWO, made=WITHOUT_NODE3),
+            ["rolling_upgrade -e stop_cluster=cluster1 -e lost=node3"],
+        ),
+        (begin([STOP], gossip=SICK), ["full_stop_upgrade"]),
+        (begin([STOP], gossip=SICK, asked=NAMED), ["start -e eventstore_version=4.0.3"]),
+        (
+            begin([STOP], gossip={**ALL_BUT_LOST, **DOWN}, asked=NAMED, looks=TWO, made=WITHOUT_NODE3),
+            ["start -e eventstore_version=4.0.3 -e lost=node3"],
+        ),
+        (
+            begin(looks={**UNTRACED, "node3": BARE}, gossip=running("", "4.0.3"), problems=[PROBLEM]),
+            ["replace -e lost=node3 -e eventstore_version=4.0.3", "rolling_upgrade"],
+        ),
+        (begin(looks={**TWO, "node3": BARE}, gossip={**running(""), **DOWN}), ["recover"]),
+        (begin(looks={**TWO, "node3": {**BARE, "running": [{}]}}, gossip=running("4.0.3")), []),
+        (begin(looks={**TWO, "node3": {**BARE, "last_versions": {"x": "4.0.3"}}}, gossip=running("4.0.3")), []),
+        (begin(gossip={**HEALTHY, "views": [{"name": "node1/database", "certificate": None}]}, made=LATER), []),
+    ],
+)
+def test_the_first_obstacle_decides_what_is_advised(given: t.Any, commands: list[str]) -> None:
+    refusal = find_upgrade_refusal(*given)
+    assert (list_commands(refusal), bool(refusal)) == (commands, bool(commands))
+
+
+def test_what_has_to_be_accepted_is_shown_with_the_refusal() -> None:
+    assert "ONE WAY" in str(check(*["4.0.3.0"] * 3)["lines"])
+
+
+@pytest.mark.parametrize(
+    ("third", "abandon", "stops"), [("23.10.6", "", True), ("", "", False), ("23.10.6", "24.10.4", False)]
+)
+def test_tls_does_not_change_with_an_unknown_version_or_during_a_rollback(
+    third: str, abandon: str, stops: bool
+) -> None:
+    gossip = {**HEALTHY, "members": members("23.10.6", "23.10.6", third), "quorum_size": 2, "cluster_size": 3}
+    looks = {host: {**OPEN, "last_versions": {"x": "23.10.6"}} for host in HOSTS}
+    assert bool(refusals.check({**gossip, "master": None}, TODAY, looks, Asked(abandon=abandon))["hop"]) is stops

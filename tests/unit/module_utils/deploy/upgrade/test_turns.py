@@ -3,12 +3,15 @@
 
 from __future__ import annotations
 
+import typing as t
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import (
     format_restart_line,
     format_restart_table,
     list_write_loss_alarms,
+    plan_rolling_restart,
 )
 
 CALM = {
@@ -113,3 +116,9 @@ def test_no_name_is_cut_however_much_has_happened(name, domain):
     torn = {**TORN, "masters": [f"{second}{domain}/database"]}
     _head, row, _last, _whole = format_restart_table(machines(**{f"{first}{domain}": [torn]}), CALM)
     assert (row.split()[0], row.split()[5]) == (first, f"{second}/database")
+
+
+@pytest.mark.parametrize("facts", [{}, machines(node1=[{**CALM, "masters": []}])["node1"]])
+def test_no_host_is_taken_for_the_leader_if_none_was_seen(facts: t.Any) -> None:
+    found = plan_rolling_restart({"cluster_name": "orders"}, {"node1": facts}, "orders")
+    assert found == {"wanted": {"node1": []}, "master": "", "refusal": ""}
