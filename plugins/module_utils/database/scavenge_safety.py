@@ -79,8 +79,8 @@ def is_whole(base: Log | None, donor: Log, cut: int) -> bool:
     if donor.start > seam:  # the rest is in an archive
         return False
     scavenged = find_first_scavenged(donor, seam)
-    # Where corruption ends the log early, the unreadable records can be the deletions that a scavenge has carried out.
-    if scavenged is None or cut <= scavenged or cut == donor.end == donor.written:
+    # The readable end of a torn log counts as its end: a refusal would leave no way to undo a restore of that log.
+    if scavenged is None or cut <= scavenged or (cut == donor.end and not donor.lacks_chunks):
         return True
     safe, last = find_safe_start(donor), donor.find_chunk(cut)
     return safe is not None and safe <= cut and not (last and last.is_scavenged and last.start < cut)

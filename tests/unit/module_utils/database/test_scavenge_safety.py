@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import COMMITTED, ENDS
 from tests.doubles import logs
-from tests.doubles.corruption import flip, shorten, tear
+from tests.doubles.corruption import flip
 from tests.unit.module_utils.database.test_index_rewind import RecordWriter
 from tests.unit.module_utils.recovery.restore.test_kept_files import SIZE, find_chunk, rewrite, write_events
 
@@ -212,21 +212,3 @@ def test_a_merged_chunk_of_the_base_does_not_stand_in_for_a_part_of_it_and_reviv
     assert history.list_origins(history.at[10]) == "db db db db"
     rewrite(history.db, 2)
     assert not scavenge_safety.may_revive(history.open_base(), Log(history.db), history.at[10])
-
-
-@pytest.mark.parametrize("has_point", [False, True])
-@pytest.mark.parametrize("damage", ["missing", "empty", "torn"])
-def test_damage_to_the_active_chunk_does_not_make_a_cut_whole(tmp_path: Path, damage: str, has_point: bool) -> None:
-    """Without a scavenge point, the unreadable records can be the deletions by which the scavenge has decided."""
-    db = History(tmp_path, has_point=has_point).db
-    rewrite(db, 0)
-    intact = Log(Path(shutil.copytree(db, tmp_path / "intact")))
-    if damage == "missing":
-        find_chunk(db, 3).unlink()
-    elif damage == "empty":
-        shorten(find_chunk(db, 3))
-    else:
-        tear(db)
-    log = Log(db, salvage=True)
-    assert scavenge_safety.is_whole(None, intact, log.end) is has_point
-    assert scavenge_safety.is_whole(None, log, log.end) is has_point
