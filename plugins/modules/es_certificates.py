@@ -177,7 +177,8 @@ def run(module: AnsibleModule) -> dict[str, t.Any]:
     there = installed.read(directory)
     if params["state"] == "present":
         return _replace(module, directory, there)
-    present, fault = Certificates.of(there), installed.find_installed_fault(directory, params["key_password"])
+    present = Certificates.of(installed.mask_keys(there))
+    fault = installed.find_installed_fault(directory, params["key_password"])
     return {
         "changed": False,
         "certificate": _describe(present),
@@ -218,6 +219,7 @@ def _install(module: AnsibleModule, directory: str, files: dict[str, str], *, is
         parent = module.tmpdir
     else:
         installed.require_replaceable(directory)
+    installed.refuse_removal(directory, files)
     with installed.stage_certificates(
         parent, name, files, (-1, -1) if module.check_mode else _find_owner(module)
     ) as fresh:

@@ -28,12 +28,19 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.certific
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import refuse_planted_links
 
+_PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:PRIVATE KEY-----|\Z)", re.DOTALL)
+
 
 def read(directory: str) -> dict[str, str]:
     """The texts of the files that are there, by path below the directory."""
     root = Path(directory)
     found = [*sorted((root / FOLDER).glob("*")), root / BUNDLE, root / KEY]
     return {str(path.relative_to(root)): path.read_text("ascii", "replace") for path in found if path.is_file()}
+
+
+def mask_keys(files: t.Mapping[str, str]) -> dict[str, str]:
+    """Return the texts of files without their private keys, which can be in the same file as a certificate."""
+    return {path: _PRIVATE_KEY.sub("(private key)", text) for path, text in files.items()}
 
 
 def read_common_name(path: str, password: str | None = None) -> str:
@@ -100,14 +107,21 @@ def clear(directory: str) -> None:
 
 
 def require_replaceable(directory: str) -> None:
-    """Raise ConfigError if the directory cannot be replaced: its parent is missing, or it holds other files."""
+    """Raise ConfigError if the directory cannot be replaced: its parent is missing, or is an unsafe link."""
     refuse_planted_links(os.path.dirname(directory))
     if not os.path.isdir(os.path.dirname(directory)):
         raise ConfigError("its parent directory is missing", where=directory, hint="Create it first")
+
+
+def refuse_removal(directory: str, files: t.Mapping[str, str]) -> None:
+    """Raise ConfigError if replacing the directory by ``files`` would remove unrelated files, or the key of a CA."""
     known = {FOLDER, BUNDLE, KEY}
     others = sorted(set(os.listdir(directory)) - known) if os.path.isdir(directory) else []
     # The vendor's generator writes a CA's key next to its certificate, and that may be the only copy.
-    others += sorted(f"{FOLDER}/{key.name}" for key in Path(directory, FOLDER).glob("*.key"))
+    for path in sorted(filter(Path.is_file, Path(directory, FOLDER).rglob("*"))):
+        text = path.read_text("ascii", "replace")
+        if _PRIVATE_KEY.search(text) and text not in files.values():
+            others.append(f"a private key in {path.relative_to(directory)}")
     if others:
         raise ConfigError(
             f"holds {', '.join(others[:5])}, which would be removed",
@@ -120,8 +134,10 @@ __all__ = [
     "clear",
     "find_installed_fault",
     "is_private",
+    "mask_keys",
     "read",
     "read_common_name",
+    "refuse_removal",
     "require_replaceable",
     "stage_certificates",
     "use",

@@ -33,8 +33,6 @@ class Certificates(t.NamedTuple):
         """Build the set from the texts of a machine's files, by path below the directory."""
         folder = f"{FOLDER}/"
         roots = {path[len(folder) :]: text for path, text in files.items() if path.startswith(folder)}
-        # The set appears in results, so it must not contain a key that lies with a CA's certificate.
-        roots.update({name: join_certificates(text) for name, text in roots.items() if "PRIVATE KEY" in text})
         return cls(roots, files.get(BUNDLE, ""))
 
     def files(self) -> dict[str, str]:

@@ -57,28 +57,34 @@ def test_a_directory_of_the_operator_is_replaced_only_if_it_has_nothing_else(tmp
     for name in ("node.crt", "node.key", "admin.key"):
         (directory / name).touch()
     with pytest.raises(ConfigError, match=r"holds admin\.key, which would be removed"):
-        installed.require_replaceable(str(directory))
+        installed.refuse_removal(str(directory), {})
     (directory / "admin.key").unlink()
-    installed.require_replaceable(str(directory))
+    installed.refuse_removal(str(directory), {})
     install(directory, "new")
     assert installed.read(str(directory)) == {"node.key": "new"}
 
 
-def test_the_key_of_a_ca_is_not_removed(tmp_path: Path) -> None:
-    (tmp_path / "ca").mkdir()
-    for name in ("ca.crt", "ca.key"):
-        (tmp_path / "ca" / name).touch()
-    with pytest.raises(ConfigError, match=r"holds ca/ca\.key, which would be removed"):
-        installed.require_replaceable(str(tmp_path))
+@pytest.mark.parametrize("check", [False, True])
+@pytest.mark.parametrize("name", ["ca/ca.key", "ca/ca-key.pem", "ca/private/CA.KEY", "ca/ca.crt"])
+def test_the_key_of_a_ca_is_not_removed(tmp_path: Path, run_module: RunModule, name: str, check: bool) -> None:
+    pair, key = leaf("node1"), tmp_path / "certs" / name
+    key.parent.mkdir(parents=True)
+    key.write_bytes(pair.pem)
+    given = {"authorities": {}, "certificate": pair.certificate_pem.decode(), "key": "new"}
+    result = run_module("es_certificates", {"directory": str(tmp_path / "certs"), **given}, check=check)
+    assert f"holds a private key in {name}, which would be removed" in result["msg"]
+    assert key.read_bytes() == pair.pem
+    installed.refuse_removal(str(tmp_path / "certs"), {name: pair.pem.decode()})  # the new set has the same file
 
 
-def test_the_key_of_a_ca_is_not_part_of_a_result(tmp_path: Path, run_module: RunModule) -> None:
+def test_no_key_is_part_of_a_result(tmp_path: Path, run_module: RunModule) -> None:
     (tmp_path / "ca").mkdir()
     pair = leaf("node1")
-    (tmp_path / "ca/ca.key").write_bytes(pair.key_pem())
-    (tmp_path / "ca/both.pem").write_bytes(pair.pem)
+    for name in ("ca/ca.pem", "node.crt"):
+        (tmp_path / name).write_bytes(pair.pem)
     result = run_module("es_certificates", {"state": "tried", "directory": str(tmp_path)})
-    assert result["present"]["authorities"] == {"ca.key": "", "both.pem": pair.certificate_pem.decode()}
+    assert pair.key_pem().decode().splitlines()[2] not in str(result)
+    assert pair.certificate_pem.decode() in result["present"]["authorities"]["ca.pem"]
 
 
 def test_nothing_is_replaced_behind_a_refused_link(tmp_path: Path) -> None:
