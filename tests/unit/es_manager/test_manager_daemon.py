@@ -9,6 +9,7 @@ import os
 import typing as t
 from pathlib import Path
 from types import SimpleNamespace
+from unittest import mock
 
 import pytest
 
@@ -93,7 +94,7 @@ def test_a_manager_that_fails_leaves_its_nodes_running(done: list[str], monkeypa
 
 
 def test_only_the_logs_of_nodes_are_removed_and_only_on_request(done: list[str]) -> None:
-    run(EnableWatchdog=False, LogDays=7, DiscoverViaDns=True)
+    assert run(EnableWatchdog=False, LogDays=7, DiscoverViaDns=True) == 0
     assert done[2:-1] == ["gossip", "discover", "keep {PosixPath('/logs')} for 7 days"]
 
 
@@ -113,3 +114,18 @@ def test_messages_about_the_network_neither_fill_the_log_nor_break_its_lines() -
 def test_what_if_names_the_ignored_options(capsys: pytest.CaptureFixture[str]) -> None:
     run(WhatIf=True, Config="/other")
     assert "Config: ignored" in capsys.readouterr().err
+
+
+@pytest.mark.usefixtures("done")
+@pytest.mark.parametrize("is_set", [True, False])
+def test_the_parts_follow_the_options_and_the_unit(monkeypatch: pytest.MonkeyPatch, is_set: bool) -> None:
+    parts = {name: mock.Mock() for name in ("State", "Trust", "Supervisor")}
+    parts["Supervisor"].return_value = watchdog = mock.AsyncMock()
+    monkeypatch.setattr(os, "environ", {"INVOCATION_ID": "1"} if is_set else {})
+    with mock.patch.multiple(daemon, **parts):
+        assert run(Config="/other", **{"WatchdogState": "/own", "DiscoverViaDns": True} if is_set else {}) == 0
+    assert parts["State"].call_args.args[0].name == ("own" if is_set else "w.state")
+    assert (parts["Supervisor"].call_args.kwargs["patience"] > 0) == is_set
+    assert (parts["Trust"].return_value.found.called, watchdog.failed.await_count) == (not is_set, 1)
+    logged = Path("log/es/es-manager.log").read_text()
+    assert all(words in logged for words in ("serves gossip on", "Config: ignored", "was asked to stop"))

@@ -56,6 +56,7 @@ def test_only_a_later_restore_on_another_host_keeps_a_node_down(
         return SimpleNamespace(status=status, body=json.dumps(answer).encode())
 
     def resolve(name: str, **_how: object) -> list[str]:
+        assert dns, "seeds need no DNS"
         if name == "fails":
             raise GossipError("no answer")
         return [DOWN.host, PEER.host]

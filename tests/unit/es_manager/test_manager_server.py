@@ -7,11 +7,13 @@ import asyncio
 import ipaddress
 import json
 import logging
+from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.server import Request, Response
 from es_manager import logs, trust
 from es_manager.server import GossipServer
@@ -140,3 +142,14 @@ def test_an_exporter_has_no_port_that_grants_a_lease(server: GossipServer) -> No
 
 def test_a_refused_method_is_answered_with_the_allowed_ones(server: GossipServer) -> None:
     assert ask(server, SEED, "DELETE").headers["Allow"] == "GET, POST, OPTIONS"
+
+
+def test_one_port_that_fails_ends_the_whole_server(server: GossipServer) -> None:
+    working, failing = mock.AsyncMock(), mock.AsyncMock()
+    failing.start.side_effect = failing.failed.side_effect = PermissionError
+    server._servers = {"Int": working, "Ext": failing}
+    with pytest.raises(ServiceError, match="ExtHttpPort"):
+        asyncio.run(server.start())
+    assert working.mock_calls == [mock.call.start(), mock.call.stop()]
+    with pytest.raises(PermissionError):
+        asyncio.run(server.failed())

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import signal
 import subprocess
@@ -10,6 +11,7 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
+from unittest import mock
 
 import pytest
 
@@ -82,3 +84,40 @@ def test_a_node_has_its_own_session_and_only_long_output_is_rotated(
         running = Process.start(Node("a", COMMAND, tmp_path / "out")).running
         assert (running.started, running.said) == (started, said)
     assert (tmp_path / "out.1").read_text() == "up\nup\n"
+
+
+@pytest.mark.parametrize(("code", "how"), [(0, "exit code 0"), (-9, "signal 9"), (None, "is not known")])
+def test_what_outlives_a_node_is_stopped_after_its_exit_and_killed_after_the_grace_period(
+    monkeypatch: pytest.MonkeyPatch, code: int | None, how: str
+) -> None:
+    pauses, sent = [], []
+    child = None if code is None else SimpleNamespace(poll=lambda: code if pauses else None, wait=lambda: code)
+    monkeypatch.setattr(asyncio, "sleep", mock.AsyncMock(side_effect=pauses.append))
+    monkeypatch.setattr(process, "time", SimpleNamespace(monotonic=lambda: len(pauses)))
+    monkeypatch.setattr(os, "pidfd_open", mock.Mock(side_effect=OSError), raising=False)
+    monkeypatch.setattr(os, "killpg", lambda *signalled: sent.append((len(pauses), *signalled)))
+    monkeypatch.setattr(procfs, "is_running", mock.Mock(side_effect=[True, False]))
+    monkeypatch.setattr(procfs, "list_process_group", mock.Mock(side_effect=[*[[3]] * 11, []]))
+    assert how in asyncio.run(Process(Running(2, 20, COMMAND), child).wait())
+    assert (sent, max(pauses)) == ([(1, 2, signal.SIGTERM), (11, 2, signal.SIGKILL)], process.POLL_S)
+
+
+@pytest.mark.parametrize("is_running", [True, False])
+def test_the_wait_ends_with_the_node_and_not_with_an_heir_of_its_pid(
+    monkeypatch: pytest.MonkeyPatch, is_running: bool
+) -> None:
+    descriptor, other_end = os.pipe()
+    monkeypatch.setattr(os, "pidfd_open", lambda _pid: descriptor, raising=False)
+    monkeypatch.setattr(os, "killpg", mock.Mock(side_effect=ProcessLookupError))
+    monkeypatch.setattr(procfs, "is_running", lambda *_process: is_running)
+
+    async def watch() -> None:
+        waiting = asyncio.create_task(Process(Running(2, 20, COMMAND)).wait())
+        await asyncio.sleep(0)
+        assert waiting.done() != is_running
+        os.close(other_end)
+        await waiting
+        assert not asyncio.get_running_loop().remove_reader(descriptor)
+        assert not os.path.exists(f"/proc/self/fd/{descriptor}")
+
+    asyncio.run(watch())

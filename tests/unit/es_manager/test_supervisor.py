@@ -11,15 +11,16 @@ import typing as t
 from pathlib import Path
 from signal import SIGKILL, SIGTERM
 from types import SimpleNamespace
+from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.readiness import SAYS_IT_EXITS
 from es_manager import conditions, supervisor
-from es_manager.process import Node, Process, Running
+from es_manager.process import AddressHeldError, Node, Process, Running
 
 COMMAND = ("/node",)
 
@@ -59,7 +60,12 @@ class Host:
             load=lambda: recorded, save=lambda all_running: self.saved.append([each.pid for each in all_running])
         )
         self.watchdog = supervisor.Supervisor([self.node], state=state, **given)
-        self.loop.run_until_complete(self.watchdog.start())
+
+        async def count_starts() -> int:
+            await self.watchdog.start()
+            return self.starts
+
+        self.first_starts = self.loop.run_until_complete(count_starts())
         self.wait(1)
 
     def wait(self, seconds: float) -> None:
@@ -85,6 +91,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Host]:
     monkeypatch.setattr(conditions, "obstacle", lambda *_node: made.obstacle)
     for name in ("find_running", "look_for"):
         monkeypatch.setattr(supervisor, name, lambda _node: made.found)
+    monkeypatch.setattr(client, "request", mock.AsyncMock(side_effect=GossipError("no answer")))
     with contextlib.closing(made.loop):
         yield made
         made.stop()
@@ -124,7 +131,7 @@ def test_a_node_that_has_missed_a_restore_is_not_started(host: Host) -> None:
 
 
 def test_a_node_is_stopped_for_its_own_last_words_and_not_for_earlier_ones(host: Host) -> None:
-    host.node.output.write_text(f"{SAYS_IT_EXITS}\n")
+    host.node.output.write_text(SAYS_IT_EXITS)
     host.supervise()
     host.wait(15)
     assert host.signals == []
@@ -165,3 +172,128 @@ def test_the_log_says_whether_a_node_is_given_up(
     host.exits[101].set()
     host.wait(1)
     assert (host.starts, told in caplog.text) == (starts, True)
+
+
+def test_a_start_and_a_stop_wait_for_the_exit_of_a_killed_node(host: Host) -> None:
+    host.fatal = set()
+    host.loop.call_at(50, host.exits[7].set)
+    host.loop.call_at(100, host.exits[101].set)
+    host.supervise(Running(7, 1, ("/former",)))
+    assert (host.now, host.first_starts) == (51, 1)
+    host.watchdog.nodes.append(Node("held", COMMAND, host.node.output))
+    host.stop()
+    assert (host.now, host.node.restarts) == (100, 0)
+
+
+def test_a_watchdog_without_nodes_does_not_fail(host: Host) -> None:
+    host.watchdog = supervisor.Supervisor([], state=None)
+    with pytest.raises(asyncio.TimeoutError):
+        host.loop.run_until_complete(asyncio.wait_for(host.watchdog.failed(), 5))
+
+
+@pytest.mark.parametrize(("error", "end"), [(OSError, ServiceError), (AddressHeldError, asyncio.TimeoutError)])
+def test_the_manager_gives_way_to_another_one_only_if_that_can_help(
+    host: Host, caplog: pytest.LogCaptureFixture, error: type[Exception], end: type[Exception]
+) -> None:
+    with mock.patch.object(supervisor, "look_for", side_effect=error("no")):
+        host.supervise(patience=3)
+        with pytest.raises(end):
+            host.loop.run_until_complete(asyncio.wait_for(host.watchdog.failed(), 1))
+    assert (host.starts, caplog.text.count("cannot be started")) == (0, 3 if error is OSError else 4)
+
+
+def test_a_node_that_could_not_be_watched_is_not_started_again_and_is_still_stopped(
+    host: Host, caplog: pytest.LogCaptureFixture
+) -> None:
+    host.fatal, asked = {SIGKILL}, mock.AsyncMock(return_value="")
+    with mock.patch.object(Process, "wait", side_effect=OSError):
+        host.supervise(ask_peers=asked)
+    host.stop()
+    assert (host.starts, asked.call_count, host.signals) == (1, 1, [(101, SIGTERM), (101, SIGKILL)])
+    assert "cannot be watched" in caplog.text
+
+
+@pytest.mark.parametrize("obstacle", ["", "the disk is full"])
+def test_a_node_that_someone_starts_during_a_pause_is_adopted(host: Host, obstacle: str) -> None:
+    changes = []
+    host.supervise(on_change=lambda: changes.append(host.node.pid))
+    host.obstacle = obstacle
+    host.exits[101].set()
+    host.exits[102].set()
+    host.wait(0.1)
+    host.found = Running(7, 1, COMMAND)
+    host.wait(5)
+    assert (host.node.pid, changes) == (7, [None] * (1 if obstacle else 2))
+
+
+def test_a_restart_does_not_wait_for_other_hosts(host: Host) -> None:
+    host.supervise(ask_peers=mock.AsyncMock(side_effect=["", "no"]))
+    host.exits[101].set()
+    host.wait(1)
+    assert host.starts == 2
+
+
+@pytest.mark.parametrize(("obstacle", "lines"), [("", 1), ("held", 0)])
+def test_an_obstacle_and_its_end_are_logged_once(
+    host: Host, caplog: pytest.LogCaptureFixture, obstacle: str, lines: int
+) -> None:
+    caplog.set_level("INFO", "es-manager")
+    host.obstacle = "held"
+    host.supervise()
+    host.obstacle = obstacle
+    host.exits[101].set()
+    host.wait(5)
+    host.stop()
+    assert [caplog.text.count(words) for words in ("not started", "can be started", "a stopped")] == [1, lines, lines]
+
+
+@pytest.mark.parametrize(("ran_s", "lacks_files"), [(59, True), (60, False)])
+def test_only_the_output_of_the_last_run_decides_on_the_next_start(host: Host, ran_s: int, lacks_files: bool) -> None:
+    host.node.output.write_text("Disk full\nToo many open files\n")
+    host.said = len("Disk full\n")
+    host.supervise()
+    host.now = ran_s
+    host.exits[101].set()
+    with mock.patch.object(conditions, "obstacle", return_value="") as obstacle:
+        host.wait(1)
+    last = obstacle.call_args.args[1]
+    assert (last.disk_full, last.max_files > 0) == (False, lacks_files)
+
+
+@pytest.mark.parametrize("reason", ["Address in use", "Corrupt"])
+def test_a_node_that_has_given_up_gets_time_before_each_signal(
+    host: Host, caplog: pytest.LogCaptureFixture, reason: str
+) -> None:
+    host.node.output.write_text(f"{SAYS_IT_EXITS} {reason}\n")
+    host.said, host.fatal = 0, {SIGKILL}
+    host.supervise(failure_count=1, time_window_s=60)
+    for seconds, signals in ((3, []), (10, [SIGTERM]), (10, [SIGTERM, SIGKILL])):
+        host.wait(seconds)
+        assert host.signals == [(101, number) for number in signals]
+    assert ("its ports" in caplog.text) == ("Address" in reason)
+
+
+def test_a_silent_node_is_reported_once_and_killed_at_its_limit(host: Host, caplog: pytest.LogCaptureFixture) -> None:
+    caplog.set_level("INFO", "es-manager")
+    host.node.endpoint, host.node.silence_limit_s = Endpoint("192.0.2.1", 2113), 20
+    silence, answer = GossipError("no answer"), SimpleNamespace(body=b"{}")
+    with mock.patch.object(client, "request", side_effect=[*[silence] * 7, answer, answer, silence, silence]):
+        host.supervise()
+        host.wait(110)
+    told = [line.partition(" (")[0].split(" ")[-2:] for line in caplog.messages if "answer" in line]
+    assert (told, host.signals) == ([["60", "s"], ["at", "http://192.0.2.1:2113"], ["20", "s"]], [(101, SIGKILL)])
+
+
+def test_a_node_without_an_address_is_not_asked(host: Host) -> None:
+    with mock.patch.object(client, "request") as request:
+        host.supervise()
+        host.wait(11)
+    assert not request.called
+
+
+def test_a_node_that_is_given_up_leaves_no_task_and_does_not_end_the_manager(host: Host) -> None:
+    host.exits[101].set()
+    host.supervise(failure_count=1, time_window_s=60)
+    with pytest.raises(asyncio.TimeoutError):
+        host.loop.run_until_complete(asyncio.wait_for(host.watchdog.failed(), 1))
+    assert asyncio.all_tasks(host.loop) == set()
