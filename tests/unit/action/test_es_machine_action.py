@@ -3,11 +3,13 @@
 
 from __future__ import annotations
 
+import copy
 import functools
 import json
 import os
 import typing as t
-from unittest.mock import MagicMock
+from pathlib import Path
+from unittest.mock import MagicMock, Mock
 
 import pytest
 from ansible.plugins.action import ActionBase
@@ -16,22 +18,34 @@ from ansible.plugins.shell import sh
 from ansible_collections.eventstore.cluster.plugins.action import es_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import task as files_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import patches, reboots
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import task as software_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import module as host_module
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.modules import es_machine as module
 
 Calls = list[tuple[str, dict[str, t.Any]]]
 ALL = ["software", "certificates", "files", "services"]
 
 
+@functools.cache
+def make_plan(**given: t.Any) -> t.Any:
+    return plan({f"node{n}": {"eventstore_int_ip": f"10.0.0.{n}", **given} for n in (1, 2, 3)})
+
+
 @pytest.fixture
 def run(monkeypatch: pytest.MonkeyPatch) -> t.Callable[..., tuple[dict[str, t.Any], Calls]]:
     """Run the action with these variables of the cluster; its result, and each module with its arguments.
 
-    ``answers``: module -> its result, or a list of results, one for each call.
+    ``answers``: module -> its result, or a list of results, one for each call. ``machine``, ``facts`` and ``task``
+    replace parts of the host's plan, of its variables and of the task.
     """
     monkeypatch.setattr(es_machine, "manager", lambda: "es-manager.pyz")
+    ansible = MagicMock(template=lambda value: value)
 
     def run(
         parts: list[str],
@@ -39,10 +53,14 @@ def run(monkeypatch: pytest.MonkeyPatch) -> t.Callable[..., tuple[dict[str, t.An
         look: t.Any = None,
         arguments: dict[str, t.Any] | None = None,
         playbook: str = "",
+        machine: t.Any = None,
+        facts: t.Any = None,
+        task: t.Any = None,
         **variables: t.Any,
     ) -> tuple[dict[str, t.Any], Calls]:
         given = {f"eventstore_{name}": value for name, value in variables.items()}
-        made = plan({f"node{n}": {"eventstore_int_ip": f"10.0.0.{n}", **given} for n in (1, 2, 3)})
+        made = dict(make_plan(**given))
+        made["hosts"] = {**made["hosts"], "node1": copy.deepcopy(made["hosts"]["node1"]) | (machine or {})}
         assert made["problems"] == []
         calls: Calls = []
         left = {name: list(value) if isinstance(value, list) else [value] for name, value in (answers or {}).items()}
@@ -52,18 +70,21 @@ def run(monkeypatch: pytest.MonkeyPatch) -> t.Callable[..., tuple[dict[str, t.An
             calls.append((name, arguments))
             return dict(left[name].pop(0)) if left.get(name) else {"changed": False}
 
-        templar = MagicMock()
-        templar.template = lambda value: value
         action = es_machine.ActionModule(
             MagicMock(
-                args={"parts": parts, "cluster": {"name": "orders"}, **(arguments or {})}, async_val=0, check_mode=False
+                args={"parts": parts, "cluster": {"name": "orders"}, **(arguments or {})},
+                async_val=0,
+                **{"check_mode": False, **(task or {})},
             ),
-            *(MagicMock(), MagicMock(), MagicMock(), templar, MagicMock()),
+            *[ansible] * 5,
         )
 
-        def step(name: str, arguments: dict[str, t.Any], make: t.Any = None, **_how: object) -> dict[str, t.Any]:
+        def step(name: str, arguments: dict[str, t.Any], make: t.Any = None, **how: object) -> dict[str, t.Any]:
             before = make.args[0] if isinstance(make, functools.partial) else {}
-            return answer("+".join([*before, name.rpartition(".")[2]]), {**before, **arguments})
+            return answer(
+                "+".join([*before, name.rpartition(".")[2]]),
+                {**before, **arguments, **(how if how.get("check") else {})},
+            )
 
         action.run_step = step  # type: ignore[method-assign, assignment]
         action._execute_module = lambda module_name, module_args, **_: answer(module_name, module_args)
@@ -71,7 +92,7 @@ def run(monkeypatch: pytest.MonkeyPatch) -> t.Callable[..., tuple[dict[str, t.An
         known |= {"preflight_playbook": playbook, "ansible_play_hosts_all": [], "hostvars": {}}
         known["ansible_play_hosts"] = ["node1"]
         known["ansible_facts"] = {"es_gossip": {"members": [{"answers": True}]}}
-        return action.run(task_vars=known), calls
+        return action.run(task_vars=known | (facts or {})), calls
 
     return run
 
@@ -84,6 +105,7 @@ def test_a_machine_that_is_as_planned_needs_three_modules_and_changes_nothing(ru
     result, calls = run(ALL)
     assert names(calls) == ["es_distribution", "es_config", "es_service"]
     assert result["changed"] is False
+    assert "commands" not in result
     assert [service["item"] for service in result["results"]] == ["es-cluster1"]
     assert calls[0][1]["programs"] == [{"src": "es-manager.pyz", "dest": "/opt/eventstore/es-manager.pyz"}]
     assert calls[2][1]["cluster"] == {"name": "orders"}
@@ -356,3 +378,208 @@ def test_only_site_shortens_the_diff_of_a_new_host_for_a_person(
     result, _calls = run(["software"], answers, {"deployed": {"nodes": nodes}}, playbook=playbook)
     short = {"prepared": "New on node1 (-v shows the full diff):\n+ the software: /opt/1"}
     assert result["diff"] == [short if is_short else diff]
+
+
+TLS = {"version": "24.10.4", "discovery": "seeds"}
+REPOSITORY = {"eventstore_backup_repository": "/mnt/backups"}
+LEAVING, WINDOWS = {"manager": None, "nodes": []}, {"platform": "windows"}
+UNCHECKED = {"preflight_look": None, "ansible_facts": {}}
+NO_REBOOT = {"es_patch": [{}, {"reboot": []}]}
+
+
+def list_steps(run: t.Any, *given: t.Any, **more: t.Any) -> str:
+    """Name the modules without their prefix, and mark a dry run with a question mark."""
+    return " ".join(name.replace("es_", "") + "?" * ("check" in each) for name, each in run(*given, **more)[1])
+
+
+def test_the_repository_is_proved_before_the_files_in_use_change(run) -> None:
+    assert list_steps(run, ALL, facts=REPOSITORY) == "distribution repository config service"
+    assert list_steps(run, ["files"], facts=REPOSITORY, playbook="promote") == "config"
+    assert list_steps(run, ["files"], facts=REPOSITORY, arguments={"suffix": ".staged"}) == "config"
+    assert list_steps(run, ["files"]) == "config"
+    for hold, size, steps in (("scale", 1, "config"), ("scale", 3, "repository config"), ("", 1, "repository config")):
+        facts = {**REPOSITORY, "services_hold": hold, "preflight_plan": {**make_plan(), "cluster_size": size}}
+        assert list_steps(run, ["files"], facts=facts) == steps
+
+
+def test_a_machine_that_leaves_only_loses_its_staged_files(run) -> None:
+    look = {**THERE, "staged_files": ["/a.staged"]}
+    calls = run(ALL, look=look, machine=LEAVING, facts=REPOSITORY, backup_schedule="02:00")[1]
+    assert calls == [("es_config", {"path": "/a.staged", "state": "absent"})]
+
+
+def test_calls_are_not_merged_if_something_must_happen_between_them(run, monkeypatch) -> None:
+    for given in (
+        {"look": {**THERE, "absent_user": "es"}},
+        {"look": {**THERE, "absent_group": "es"}},
+        {"look": THERE, "arguments": {"start_empty": True}},
+        {"look": THERE, "machine": WINDOWS},
+    ):
+        assert list_steps(run, ["files", "services"], **given) == "config service"
+    steps = list_steps(run, ALL, look=THERE, machine={"urlacls": ["http://a/"], "firewall": True})
+    assert steps == "distribution config urlacl firewall service"
+    monkeypatch.setattr(es_machine, "find_hold_owner", lambda _host: "ann")
+    assert list_steps(run, ["software", "services"], look=THERE) == "distribution service"
+
+
+def test_a_lost_hold_prevents_the_start_but_not_staging(run, monkeypatch) -> None:
+    monkeypatch.setattr(es_machine, "find_hold_owner", lambda _host: "ann")
+    monkeypatch.setattr(es_machine.ActionModule, "run_module", lambda *_given: REFUSED)
+    assert list_steps(run, ["files", "services"]) == ""
+    assert list_steps(run, ["staged"]) == list_steps(run, ["files"], machine=WINDOWS) == "config"
+
+
+def test_a_play_without_preflight_results_deploys_too(run) -> None:
+    assert list_steps(run, ALL, facts=UNCHECKED) == "distribution config service"
+
+
+def test_the_fence_is_recorded_once_before_the_first_file_in_use(run, monkeypatch) -> None:
+    monkeypatch.setattr(es_machine, "apply_to_machine", lambda machine, _fence: machine)
+    monkeypatch.setattr(es_machine, "has_record", lambda look, *_wanted: look["has"])
+    assert list_steps(run, ["files"], look={"has": False}) == "config"
+    monkeypatch.setattr(es_machine, "require_fence", Mock())
+    for part, steps in (("certificates", "fence"), ("files", "fence config"), ("staged", "config")):
+        assert list_steps(run, [part], look={"has": False}) == steps
+    assert list_steps(run, ["certificates", "files"], look={"has": False}) == "fence config"
+    assert list_steps(run, ["files"], look={"has": True}) == list_steps(run, ["files"]) == "config"
+    es_machine.require_fence.side_effect = es_machine.TaskFailure("outside the fence")
+    assert list_steps(run, ["software"]) == "distribution"
+
+
+def test_a_certificate_is_tried_only_for_a_node_that_joins_running_ones(run, monkeypatch) -> None:
+    monkeypatch.setattr(es_machine, "require_fence", Mock(return_value=None))
+    assert list_steps(run, ["certificates"], **TLS) == "certificates? certificates certificates"
+    assert list_steps(run, ["files"], **TLS) == "config"
+    for given in ({"look": {"nodes": [{"running": True}]}}, {"facts": UNCHECKED}, {"arguments": {"suffix": ".a"}}):
+        assert list_steps(run, ["certificates"], **given, **TLS) == "certificates"
+
+
+def test_the_software_has_one_source(run) -> None:
+    for planned, wanted in (
+        ({}, {"copy_of": "/old"}),
+        ({"archive": "/a.tgz", "checksum": "sha256:1"}, {"src": "/a.tgz", "checksum": "sha256:1"}),
+        ({"archive": "https://example.org/a"}, {"url": "https://example.org/a"}),
+        ({"package": "kurrentdb"}, {"package": "kurrentdb"}),
+    ):
+        software = {
+            **make_plan()["hosts"]["node1"]["software"],
+            "archive": None,
+            "package": "",
+            "checksum": "",
+            **planned,
+        }
+        ((_name, given),) = run(["software"], arguments={"copy_of": "/old"}, machine={"software": software})[1]
+        assert {key: given[key] for key in given.keys() & {"src", "url", "package", "copy_of", "checksum"}} == wanted
+    for part in ("user", "group"):
+        look = {f"absent_{part}": "es", "absent_home": "/"}
+        calls = run(["software"], look=look, machine={"software": software, "group": "db"})[1]
+        assert (names(calls), calls[1][1].get("group", "db")) == (["es_distribution", part, "es_distribution"], "db")
+
+
+def test_the_manager_is_installed_only_where_it_has_work(run) -> None:
+    for machine, facts, programs in (
+        ({}, {}, ["es-manager.pyz"]),
+        ({"manager": None}, {}, []),
+        ({"manager": None, "exporter": {"program": "/m"}}, {}, ["es-manager.pyz"]),
+        ({"manager": None}, {"eventstore_backup_schedule": "02:00"}, ["es-manager.pyz"]),
+        ({**WINDOWS, "wrapper": {"src": "nssm.exe"}}, {}, ["nssm.exe"]),
+    ):
+        assert [
+            each["src"] for each in run(["software"], machine=machine, facts=facts)[1][0][1]["programs"]
+        ] == programs
+
+
+@pytest.mark.parametrize("account", [{"user": "es", "group": "db", "run_dir": "/run/es"}, {}])
+def test_services_get_the_planned_account_and_start_empty_only_on_request(run, account) -> None:
+    machine, empty = {"user": "", "group": "", "run_dir": "", **account}, bool(account)
+    calls = run(["software", "services", "rejoin"], machine=machine, arguments={"start_empty": empty})[1]
+    assert (calls[0][1].get("owner"), calls[0][1].get("group")) == (account.get("user"), account.get("group"))
+    for _name, given in calls[1:3]:
+        assert {key: given[key] for key in given.keys() & {*machine, "files"}} == account
+        assert (given["name"], given["start_empty"]) == ("es-cluster1", empty)
+
+
+def test_a_dry_run_writes_no_marker_and_has_changed_nothing(run, monkeypatch) -> None:
+    monkeypatch.setattr(es_machine.first_passwords, "plan_marker", lambda _action: ("marker", {}))
+    assert list_steps(run, ["services"]) == "marker service"
+    answers = {"copy": {"changed": True}, "es_service": [{}, REFUSED]}
+    result, calls = run(["services"], answers, task={"check_mode": True}, cluster_mode="nodes", exporter_port=9400)
+    assert (names(calls), result["warnings"]) == (["es_service", "es_watchdog", "copy", "es_service"], [])
+
+
+def test_a_failed_module_reports_its_own_change_and_no_other(run) -> None:
+    result = run(ALL, {"es_config": {"unreachable": True, "changed": True}})[0]
+    assert (result["unreachable"], result["changed"], result["warnings"]) == (True, True, [])
+
+
+def test_updates_are_held_back_unless_all_services_are_protected(run) -> None:
+    machine = {"manager": None, "nodes": make_plan()["hosts"]["node1"]["nodes"] * 2}
+    for second, steps in ((True, "service service"), (False, "service service patch")):
+        answers = {"es_service": [{"unit": "a", "is_protected": each} for each in (True, second)]}
+        assert list_steps(run, ["services"], answers, machine=machine) == steps
+
+
+def test_no_update_is_installed_before_the_stop(run) -> None:
+    answers = {**NO_REBOOT, "es_gossip_facts": {"ansible_facts": {"es_gossip": {"master": None}}}}
+    assert (
+        list_steps(run, ["updates"], answers, arguments={"spare_leader": True}) == "gossip_facts patch? service patch"
+    )
+    assert run(["updates"], {**NO_REBOOT, "es_service": {"changed": True}})[0]["changed"]
+    assert run(["updates"], {"es_service": {**REFUSED, "warnings": ["once"]}})[0]["warnings"] == ["once"]
+
+
+def test_an_unchanged_exporter_keeps_running(run) -> None:
+    assert list_steps(run, ["services"], cluster_mode="nodes", exporter_port=9400) == "service watchdog copy service"
+
+
+def test_a_play_with_schedules_removes_only_the_timers_without_one(run) -> None:
+    look = {"deployed": {"nodes": [], "timers": [f"es-cluster1-job-{job}.timer" for job in ("backup", "scavenge")]}}
+    warnings = run(["services"], look=look, backup_schedule="02:00")[0]["warnings"]
+    assert warnings == ["node1: the inventory no longer sets eventstore_scavenge_schedule, so its timer is removed"]
+
+
+@pytest.fixture
+def deploy(run_module, monkeypatch: pytest.MonkeyPatch) -> t.Any:
+    """Run the module es_machine with steps, each of which returns its argument ``result``."""
+    monkeypatch.setattr(module, "compile_once", lambda: None)
+    for work in (software_task, files_task, service_task):
+        monkeypatch.setattr(work, "ARGUMENTS", {"result": {"type": "dict", "default": {}}, "name": {}})
+        monkeypatch.setattr(work, "RULES", {})
+        monkeypatch.setattr(work, "run", Mock(side_effect=lambda part: {"changed": False, **part.params["result"]}))
+    return lambda steps, **how: run_module("es_machine", {"parts": [], "steps": json.dumps(steps)}, **how)
+
+
+def test_the_one_process_writes_no_file_without_its_hold_its_software_or_valid_arguments(deploy, monkeypatch) -> None:
+    monkeypatch.setattr(holds, "require_own", Mock(side_effect=ServiceError("not held")))
+    assert "not held" in deploy({"holds": {"/a.yaml": "ann"}, "es_config": {}})["msg"]
+    assert deploy({"es_distribution": {"result": {"needs": ["a"]}}, "es_config": {}})["needs"] == ["a"]
+    assert "misspelt" in deploy({"es_config": {"misspelt": 1}})["msg"]
+    monkeypatch.setattr(host_module, "require_yaml", lambda given: given.fail_json(msg="no PyYAML"))
+    assert deploy({"es_config": {}})["failed"]
+    assert not files_task.run.called
+
+
+@pytest.mark.parametrize("diff", [True, False])
+def test_the_one_process_returns_each_result_without_secrets(deploy, monkeypatch, diff) -> None:
+    monkeypatch.setattr(host_module.DiscreetModule, "secrets", lambda part: {part.params.get("name")} - {None})
+    monkeypatch.setattr(module, "_is_protected", Mock(return_value=True))
+    written = {"name": "hush-hush-1", "result": {"changed": True, "diff": "hush-hush-1"}}
+    result = deploy({"es_config": written, "es_service": {}}, diff=diff, check=True)
+    assert (result["changed"], "diff" in result["results"][0], result["results"][1]) == (True, diff, {"changed": False})
+    assert "hush" not in str(result)
+    service_task.run.side_effect = ServiceError("refused")
+    assert not deploy({"es_config": {}, "es_service": {}}).get("changed_by")
+
+
+def test_a_service_is_protected_only_if_no_automatic_update_can_stop_it(deploy, monkeypatch) -> None:
+    threats = {vendor: "list_database_packages", patches: "find_unprotected", reboots: "read_unattended_reboot"}
+    for present in (None, *threats):
+        for source, name in threats.items():
+            monkeypatch.setattr(source, name, Mock(return_value=source is present))
+        assert deploy({"es_service": {"result": {"unit": "a"}}})["results"][0]["is_protected"] == (present is None)
+
+
+def test_the_module_also_inspects_and_syncs_a_removal(deploy, monkeypatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(preflight, "inspect", Mock(return_value={"nodes": []}))
+    assert deploy({"es_preflight": {"plan": {}, "controller_time": 0}})["nodes"] == []
+    assert "failed" not in deploy({"sync": str(tmp_path / "removed")})

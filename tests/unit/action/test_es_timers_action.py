@@ -3,10 +3,13 @@
 
 from __future__ import annotations
 
+import functools
 import json
+import os
 import shutil
 import typing as t
 from pathlib import Path
+from unittest import mock
 from unittest.mock import MagicMock
 
 import pytest
@@ -15,6 +18,8 @@ from ansible.errors import AnsibleError
 from ansible_collections.eventstore.cluster.plugins.action import es_timers
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import calendar, timers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd as service_systemd
 from tests.doubles.systemd import Systemd
 
 Run = t.Callable[..., dict[str, t.Any]]
@@ -27,8 +32,14 @@ CONTINUOUS = {
     "eventstore_tls": "insecure",
 }
 IN_THE_VAULT = "{{ vault_password }}"
+read_schedule = functools.cache(calendar.read_schedule)  # it starts a program
 
 pytestmark = pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="needs systemd-analyze")
+
+
+@functools.cache
+def make_plan(**given: str) -> t.Any:
+    return plan({"es1": {"eventstore_int_ip": "10.0.0.1", **given}})
 
 
 def template(value: t.Any) -> t.Any:
@@ -39,6 +50,7 @@ def template(value: t.Any) -> t.Any:
 
 @pytest.fixture
 def systemd(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Systemd:
+    monkeypatch.setattr(calendar, "read_schedule", read_schedule)
     return Systemd(tmp_path, monkeypatch)
 
 
@@ -51,16 +63,16 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, run_module, systemd: Sy
 
     def copy(_name: str, arguments: dict[str, str]) -> dict[str, t.Any]:
         assert not list(tmp_path.glob("*.service"))  # no unit may call the former program
-        return {"dest": shutil.copy(arguments["src"], arguments["dest"])}
+        return {"failed": not shutil.copy(arguments["src"], arguments["dest"])}
 
-    def run(*, check: bool = False, inspect: bool = False, **given: str) -> dict[str, t.Any]:
+    def run(*, check: bool = False, inspect: bool = False, arguments: t.Any = None, **given: str) -> dict[str, t.Any]:
         places = {"eventstore_root": str(tmp_path), "eventstore_config_dir": str(tmp_path / "etc")}
         places["eventstore_data_dir"] = str(tmp_path)
         variables = {"eventstore_backup_schedule": "02:30", **places, **given}
-        task = MagicMock(args={"inspect": True} if inspect else {})
-        action = es_timers.ActionModule(task, *(MagicMock() for _argument in range(5)))
+        task = MagicMock(args={"inspect": True} if inspect else arguments or {})
+        action = es_timers.ActionModule(task, *[MagicMock()] * 5)
         planned = variables if "eventstore_continuous_backup" in given else places
-        made = plan({"es1": {"eventstore_int_ip": "10.0.0.1", **planned}})
+        made = make_plan(**planned)
         action.variables = {
             **variables,
             "preflight_plan": made,
@@ -217,6 +229,156 @@ def test_a_removed_continuous_backup_leaves_no_alert(tmp_path: Path, run: Run, s
     systemd.active.add("es-cluster1-job-continuous.service")
     (tmp_path / "last-uploaded").touch()
     (tmp_path / "last-run-continuous").write_text('{"job": "continuous", "code": "backup-storage"}')
-    run()
+    assert not run().get("warnings")
     assert not (tmp_path / "last-uploaded").exists()
     assert json.loads((tmp_path / "last-run-continuous").read_text())["code"] == ""
+
+
+NONE = {"eventstore_backup_schedule": ""}
+
+
+def test_a_bad_schedule_or_a_missing_secret_changes_nothing(
+    tmp_path: Path, run: Run, systemd: Systemd, monkeypatch
+) -> None:
+    with pytest.raises(AnsibleError):
+        run(eventstore_admin_password=IN_THE_VAULT)
+    assert "got 'other'" in run(arguments={"schedules": {"other": None}})["msg"]
+    with mock.patch("shutil.copy", return_value=None):
+        assert run()["failed"]
+    systemd.refused.add("show")  # a host without timers does not depend on systemd
+    assert "failed" not in run(**NONE)
+    monkeypatch.setattr(service_systemd, "BOOTED", tmp_path / "absent")
+    assert "does not run systemd" in run()["msg"]
+    assert (run(**NONE)["changed"], systemd.commands, os.listdir(tmp_path / "etc")) == (False, [], [])
+
+
+def test_the_secrets_are_private_and_go_with_the_last_timer(
+    tmp_path_factory: pytest.TempPathFactory, tmp_path: Path, run: Run, systemd: Systemd, monkeypatch
+) -> None:
+    config = tmp_path_factory.mktemp("etc") / "jobs.json"  # not among the units
+    run = functools.partial(run, arguments={"config": str(config)})
+    added = run(**WEEKLY)
+    assert [path.stat().st_mode & 0o777 for path in (config, tmp_path / BACKUP)] == [0o600, 0o644]
+    shown = {each["after_header"]: (each["before"], each["after"]) for each in added["diff"]}
+    assert shown[str(config)] == ("", "(settings)\n")
+    assert shown[str(tmp_path / BACKUP)] == ("", (tmp_path / BACKUP).read_text())
+    (tmp_path / f"stamp-{SCAVENGE}").unlink()
+    systemd.commands.clear()
+    monkeypatch.setattr(atomic, "sync_tree", lambda _path: systemd.commands.append("sync"))
+    run(**NONE)
+    assert {command.rpartition(".")[2] for command in systemd.commands[:-2]} == {"timer"}
+    assert (systemd.commands[-2:], config.exists(), list(tmp_path.glob("*-job-*"))) == (
+        ["daemon-reload", "sync"],
+        False,
+        [],
+    )
+    assert list_mismatches(run, **NONE) == []
+
+
+def test_a_running_job_outlasts_a_new_schedule_and_is_stopped_after_its_timer(
+    tmp_path: Path, run: Run, systemd: Systemd
+) -> None:
+    job = BACKUP.replace("timer", "service")
+    run()
+    systemd.active.add(job)
+    (tmp_path / "last-uploaded").touch()
+    with mock.patch.object(atomic, "sync_tree") as sync:
+        assert not run(eventstore_backup_schedule="03:00").get("warnings")
+    assert (job in systemd.active, sync.called, (tmp_path / "last-uploaded").exists()) == (True, True, True)
+    (tmp_path / "etc/jobs.json").unlink()
+    systemd.commands.clear()
+    run(**NONE)
+    assert systemd.commands.index(f"stop {BACKUP}") < systemd.commands.index(f"stop {job}")
+
+
+def test_the_reload_and_the_sync_of_a_killed_run_are_made_up(
+    tmp_path: Path, run: Run, systemd: Systemd, monkeypatch
+) -> None:
+    read, synced = timers.read_units, []
+    planned = run()["next_runs"]
+    waiting = read([BACKUP])[BACKUP]._replace(needs_reload=True, next_run="soon")
+    monkeypatch.setattr(timers, "read_units", lambda names: {**read(names), BACKUP: waiting})
+    monkeypatch.setattr(os, "fsync", lambda descriptor: synced.append(os.readlink(f"/proc/self/fd/{descriptor}")))
+    systemd.commands.clear()
+    assert (run()["next_runs"], systemd.commands) == ({"backup": "soon"}, ["daemon-reload"])
+    assert synced == [str(tmp_path / "es-manager.pyz"), str(tmp_path)]
+    waiting = waiting._replace(is_active=False)
+    assert run()["next_runs"] == planned == {"backup": read_schedule("02:30").next_run}
+
+
+def test_a_task_with_its_own_program_and_schedules_gets_no_others(tmp_path: Path, run: Run) -> None:
+    assert run(arguments={"program": str(tmp_path / "own"), "schedules": {"backup": "03:00"}})["changed"]
+    assert not (tmp_path / "own").exists()
+    assert not run(arguments={"program": str(tmp_path / "es-manager.pyz")}).get("needs_program")
+    assert (tmp_path / "es-manager.pyz").read_text() == "old"
+
+
+def test_a_missing_file_and_foreign_settings_are_reported(tmp_path: Path, run: Run) -> None:
+    run()
+    (tmp_path / "etc/jobs.json").write_text("[]")
+    assert "jobs.json is missing or corrupt" in list_mismatches(run)[0]
+    assert "corrupt" not in str(list_mismatches(run, **NONE))
+    with mock.patch("ansible_collections.eventstore.cluster.plugins.modules.es_timers.parse_json", side_effect=OSError):
+        assert "jobs.json is missing" in list_mismatches(run)[0]
+    (tmp_path / "es-manager.pyz").unlink()
+    assert "es-manager.pyz is missing" in list_mismatches(run)[0]
+
+
+def test_backups_are_left_only_to_hosts_that_stay_and_have_the_same_schedule() -> None:
+    times = {"es1": "02:30", "es2": "02:30", "es3": "03:00", "es4": "02:30", "es5": None}
+    known = {"hostvars": {host: {"eventstore_backup_schedule": when} for host, when in times.items()}}
+    known["preflight_plan"] = {"hosts": {host: {"leaving": host == "es4"} for host in times}}
+    for host, arguments, peers in (("es1", {}, ["es1", "es2"]), ("es1", {"schedules": {}}, None), ("es5", {}, None)):
+        action = es_timers.ActionModule(mock.Mock(args=arguments), *[MagicMock()] * 5)
+        action.variables = {**known, "inventory_hostname": host}
+        assert action._find_peers() == peers
+
+
+@pytest.mark.usefixtures("systemd")
+def test_no_secret_of_the_settings_is_shown_or_logged(tmp_path: Path, run_module) -> None:
+    given = {
+        "name": "a",
+        "program": "/a",
+        "config": str(tmp_path / "a"),
+        "schedules": {"None hush-hush-1 hush-hush-2": ""},
+    }
+    for settings in ({"password": "hush-hush-1", "send": "curl https://me:hush-hush-2@example.org/"}, {}):
+        with mock.patch("ansible.module_utils.basic.AnsibleModule.log") as log:
+            result = run_module("es_timers", {**given, "settings": settings})
+        assert ("got 'None " in result["msg"], "hush" in result["msg"]) == (True, not settings)
+        assert ("curl" in str(log.call_args), "'send'" in str(log.call_args)) == (False, bool(settings))
+
+
+def test_the_continuous_backup_is_left_out_only_where_it_is_wanted_and_impossible(monkeypatch) -> None:
+    monkeypatch.setattr(es_timers.settings, "build_settings", lambda *_given: {"keep": 7})
+    for where, wanted, inspect, is_left_out in (
+        ("es1", {"continuous": "10s"}, False, True),
+        ("es2", {"continuous": "10s"}, False, False),
+        ("es1", {"continuous": "10s"}, True, False),
+        ("es1", {}, False, False),
+    ):
+        task = mock.Mock(args={"schedules": wanted, "inspect": inspect, "program": "/own"})
+        action = es_timers.ActionModule(task, *[mock.Mock(template=template)] * 5)
+        made = {**make_plan(), "continuous_backup_problems": [{"where": where, "text": "too old"}]}
+        action.variables = {"inventory_hostname": "es1", "hostvars": {"es1": {}}, "preflight_plan": made}
+        action.variables["eventstore_admin_password"] = IN_THE_VAULT if inspect else ""
+        action.run_module = dict
+        given = action.run_on_posix()
+        assert (given["schedules"] != wanted, "warnings" in given) == (is_left_out, is_left_out)
+        assert bool(given["settings"]) == (where == "es2")
+
+
+def test_settings_count_by_their_content_and_a_job_needs_no_time(tmp_path: Path, systemd: Systemd, run_module) -> None:
+    given = {
+        "name": "a",
+        "program": "/a",
+        "config": str(tmp_path / "a"),
+        "schedules": {"backup": "02:30", "send": None},
+    }
+    settings = {"nodes": [{"data": str(tmp_path)}], "keep": 7}
+    assert run_module("es_timers", {**given, "settings": settings})["changed"]
+    again = run_module("es_timers", {**given, "settings": dict(reversed(settings.items()))})
+    assert (again["changed"], "was_lenient" in again) == (False, False)
+    (tmp_path / "a-continuous.timer").touch()
+    run_module("es_timers", {**given, "schedules": {}})
+    assert (systemd.active, list(tmp_path.glob("last-*"))) == (set(), [])

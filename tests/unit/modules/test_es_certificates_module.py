@@ -1,0 +1,89 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When the module replaces the key and the certificate of a node. The other nodes are stand-ins."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+from pathlib import Path
+from unittest import mock
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, trial
+from tests.doubles.certificates import leaf
+
+PEM = {name: leaf(name).certificate_pem.decode() for name in ("old", "new")}
+
+
+class Host:
+    """A key is the name of its certificate. ``refusals``: what the other nodes say to each."""
+
+    def __init__(self, directory: Path, run_module: t.Any) -> None:
+        self.directory, self._run_module, self.refusals = directory, run_module, {}
+
+    def run(self, name: str = "", *, check: bool = False, **more: t.Any) -> dict[str, t.Any]:
+        given = {"directory": str(self.directory), "authorities": {}, "certificate": PEM.get(name), "key": name or None}
+        return self._run_module("es_certificates", given | more, check=check)
+
+    def read_key(self, directory: str = "") -> str:
+        return installed.read(directory or str(self.directory)).get("node.key", "")
+
+    def find_fault(self, directory: str, _password: object) -> str:
+        return "" if PEM.get(self.read_key(directory)) == installed.read(directory).get("node.crt", "") else "mismatch"
+
+
+@pytest.fixture
+def host(tmp_path: Path, run_module: t.Any, monkeypatch: pytest.MonkeyPatch) -> Host:
+    made = Host(tmp_path / "certs", run_module)
+    monkeypatch.setattr(installed, "find_installed_fault", made.find_fault)
+    monkeypatch.setattr(trial, "find_peer_refusals", lambda path, *_more: made.refusals.get(made.read_key(path), {}))
+    assert made.run("old")["changed"]
+    return made
+
+
+def test_a_working_key_stays_until_its_successor_works(host: Host) -> None:
+    link = os.readlink(host.directory)
+    assert (host.run()["changed"], host.run("new", part="authorities")["changed"]) == (False, False)
+    assert host.run("new", check=True)["changed"]
+    assert "would not start" in host.run("new", key=None)["msg"]
+    assert "needs a plan" in host.run("new", state="checked")["msg"]
+    assert os.readlink(host.directory) == link
+    assert (host.run("new")["changed"], host.read_key()) == (True, "new")
+
+
+@pytest.mark.parametrize(("before", "key"), [({"b": ""}, "old"), ({"b": "no"}, "new"), ({}, "new")])
+def test_no_node_loses_the_trust_of_another(host: Host, before: dict[str, str], key: str) -> None:
+    host.refusals = {"old": {"a": "", **before}, "new": {"a": "", "b": "no"}}
+    assert ("failed" in host.run("new"), host.read_key()) == (key == "old", key)
+
+
+@pytest.mark.parametrize("name", PEM)
+def test_a_corrupt_key_is_replaced_at_once(host: Host, name: str) -> None:
+    (host.directory / "node.key").write_text("corrupt")
+    host.refusals = {"corrupt": {"a": ""}, name: {"a": "no"}}
+    tried = host.run(state="tried")
+    assert (tried["fault"], tried["is_usable"], tried["refused_by"]) == ("mismatch", False, {})
+    host.run(name, part="authorities")
+    tried = host.run(state="tried")
+    assert (host.read_key(), tried["is_usable"], tried["refused_by"]) == (name, True, {"a": "no"})
+    assert tried["certificate"]
+
+
+def test_a_readable_key_is_made_private_for_its_owner(host: Host) -> None:
+    (host.directory / "node.key").chmod(0o644)
+    assert not host.run(state="tried")["is_usable"]
+    with mock.patch.object(installed, "stage_certificates", wraps=installed.stage_certificates) as stage:
+        for check in (True, False):
+            host.run(check=check, owner=str(os.geteuid()))
+    assert [call.args[3][0] for call in stage.call_args_list] == [-1, os.geteuid()]
+    assert host.run(state="tried")["is_usable"]
+
+
+def test_a_directory_with_other_files_stays(host: Host, tmp_path: Path) -> None:
+    host.directory = tmp_path / "etc/own"
+    assert (host.run("new", check=True)["changed"], host.run(state="tried")["fault"]) == (True, "")
+    assert "there is no key" in host.run("new", key=None)["msg"]
+    host.directory.mkdir(parents=True)
+    (host.directory / "admin.key").touch()
+    assert (host.run("new")["failed"], os.listdir(host.directory)) == (True, ["admin.key"])
