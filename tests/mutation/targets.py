@@ -9,6 +9,7 @@ ROOT = Path(__file__).resolve().parents[2]
 # Whole packages, so that a file stays a target when it is renamed or split.
 PATTERNS = (
     "plugins/action/*.py",
+    "plugins/filter/es_steps.py",  # says which node a step of scale stops
     "plugins/modules/*.py",
     "plugins/module_utils/cluster/admin/*.py",  # deletes users, subscriptions and projections
     "plugins/module_utils/cluster/gossip/*.py",  # says which nodes are in sync

@@ -402,3 +402,9 @@ def test_a_value_is_not_taken_for_an_option_nor_a_manager_for_a_later_node() -> 
 def test_the_options_name_the_file_that_was_read(tmp_path: Path) -> None:
     (tmp_path / "a").write_text("ClusterSize: 3\n")
     assert process_tree.read_effective([], str(tmp_path / "a"), {}).value("Config") == str(tmp_path / "a")
+
+
+def test_options_of_5_x_are_read_as_later_ones_only_for_a_named_program_and_never_as_earlier_ones() -> None:
+    (newest,) = process_tree._choose_option_sets("database", ["Db"], {}, [], "")
+    named = process_tree._choose_option_sets("database", ["Db"], {}, [], "eventstored")
+    assert [options for options in named if options.traits.managers] == [newest] != named

@@ -88,3 +88,29 @@ def test_an_unwritable_installation_packs_in_each_run(controller: Controller) ->
 def test_nothing_is_kept_if_python_keeps_nothing(controller: Controller, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys, "dont_write_bytecode", True)
     assert (controller.run(), controller.kept.exists()) == ("old", False)
+
+
+def test_a_module_is_not_kept_if_a_source_is_as_new_as_the_run(controller: Controller, monkeypatch) -> None:
+    controller.source.with_name("other.py").touch()
+    controller.upgrade()
+    monkeypatch.setattr(time, "time_ns", lambda: controller.source.stat().st_ctime_ns)
+    assert (controller.run(), controller.kept.exists()) == ("new", False)
+
+
+def test_a_module_that_an_earlier_task_has_packed_is_not_kept(controller: Controller) -> None:
+    (controller.root / NAME).write_text("of unknown sources")
+    with PackedModules(controller.root, controller.kept, [], time.time_ns()).reuse("es_data"):
+        pass
+    assert not controller.kept.exists()
+
+
+def test_a_current_module_is_not_written_again(controller: Controller) -> None:
+    controller.source.with_name("README.md").touch()
+    controller.kept /= "modules"
+    controller.run()
+    os.utime(controller.kept / NAME, (1, 1))
+    assert (controller.run(), (controller.kept / NAME).stat().st_mtime) == ("old", 1)
+
+
+def test_a_module_is_not_kept_if_a_source_has_vanished_meanwhile(controller: Controller) -> None:
+    assert (controller.run(meanwhile=controller.source.unlink), controller.kept.exists()) == ("old", False)

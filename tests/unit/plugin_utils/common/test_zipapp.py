@@ -5,9 +5,12 @@ import os
 import shutil
 import subprocess
 import sys
+import zipfile
+from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import zipapp
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.zipapp import build
 
 MAIN = "outer.program.start:main"
@@ -30,6 +33,11 @@ def package(tmp_path):
     return directory
 
 
+@pytest.fixture
+def few_sources(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(zipapp, "MODULE_UTILS", tmp_path / "utils")
+
+
 def test_it_runs_alone_and_gives_the_exit_code_of_main(package, tmp_path):
     target = tmp_path / "program.pyz"
     build(target, package=package, main=MAIN)
@@ -39,6 +47,7 @@ def test_it_runs_alone_and_gives_the_exit_code_of_main(package, tmp_path):
     assert target.read_bytes().startswith(b"#!/usr/bin/env python3\n")
 
 
+@pytest.mark.usefixtures("few_sources")
 def test_the_same_sources_give_the_same_bytes_whatever_their_times_and_place(package, tmp_path):
     first, second = tmp_path / "first.pyz", tmp_path / "second.pyz"
     build(first, package=package, main=MAIN)
@@ -54,6 +63,7 @@ def test_the_same_sources_give_the_same_bytes_whatever_their_times_and_place(pac
     assert first.read_bytes() != second.read_bytes()
 
 
+@pytest.mark.usefixtures("few_sources")
 def test_an_equal_file_is_not_written_again(package, tmp_path):
     target = tmp_path / "program.pyz"
     build(target, package=package, main=MAIN)
@@ -78,3 +88,16 @@ def test_the_files_of_the_program_are_compiled_once(package, tmp_path):
     )
     done = subprocess.run([sys.executable, "-I", "-c", watched, target], capture_output=True, text=True, check=False)
     assert [done.stdout.count(name) for name in ("/part.py", "/endpoint.py")] == [1, 1]
+
+
+@pytest.mark.usefixtures("few_sources")
+def test_the_manager_is_built_once_from_python_sources_only(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for name in ("es_manager/a.py", "es_manager/README.md", "es_manager/__pycache__/b.py", "utils/host/c.py"):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).touch()
+    monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
+    monkeypatch.setattr(zipapp, "MANAGER", tmp_path / "es_manager")
+    zipapp.manager()
+    (tmp_path / "es_manager/later.py").touch()
+    with zipfile.ZipFile(zipapp.manager()) as archive:
+        assert {Path(name).stem for name in archive.namelist()} == {"__init__", "__main__", "a", "c"}

@@ -3,7 +3,11 @@
 
 from __future__ import annotations
 
+import os
+import shutil
 import typing as t
+from dataclasses import replace
+from unittest import mock
 
 import pytest
 
@@ -18,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     settings,
     storage,
 )
+from tests.doubles import directory_rclone
 from tests.doubles.backup_repository import create, make_settings, needs_rclone
 
 if t.TYPE_CHECKING:
@@ -97,7 +102,7 @@ def test_the_settings_are_stored_only_after_the_proof(tmp_path: Path) -> None:
     assert not path.exists()
 
 
-@needs_rclone
+@directory_rclone.install()
 def test_no_repository_is_begun_on_a_share_that_is_not_mounted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(host_setup.mounts, "_list_declared_mount_points", lambda: [str(tmp_path)])
     with pytest.raises(StorageError, match="none is mounted"):
@@ -105,7 +110,7 @@ def test_no_repository_is_begun_on_a_share_that_is_not_mounted(tmp_path: Path, m
     assert not list(tmp_path.iterdir())
 
 
-@needs_rclone
+@directory_rclone.install()
 def test_no_repository_is_begun_among_the_data_of_a_node(tmp_path: Path) -> None:
     (tmp_path / "writer.chk").touch()
     with pytest.raises(StorageError, match="in a directory of a node's data"):
@@ -145,3 +150,109 @@ def test_a_later_format_is_refused(tmp_path: Path) -> None:
     (tmp_path / "repository/orders/repository.json").write_text('{"format": 2}')
     with pytest.raises(FormatError, match="found format 2"):
         storage.open_repository(make_settings(tmp_path, ""), "orders", creates=True)
+
+
+class Host:
+    """A host that has begun a repository in a directory. ``refused``: the kind of request that the storage fails."""
+
+    def __init__(self, root: Path) -> None:
+        self.path, self.wanted, self.refused = root / "settings", make_settings(root, ""), ""
+
+    def set_up(self, *, check: bool = False, **leave: t.Any) -> dict[str, t.Any]:
+        return host_setup.set_up(self.wanted, "orders", self.path, host_setup.Leave(**leave), check=check)
+
+    def recall(self) -> str | None:
+        return host_setup.recall(self.wanted.location, "orders", self.path)["id"]
+
+    def serve(self, kind: str, _path: str) -> None:
+        if kind == self.refused:
+            raise PermissionError("refused")
+
+
+@pytest.fixture
+def host(tmp_path: Path) -> t.Iterator[Host]:
+    made = Host(tmp_path)
+    with directory_rclone.install(made.serve):
+        assert made.set_up(creates=True)["diff"]["before"] == ""
+        yield made
+
+
+def test_a_lost_repository_is_replaced_only_on_request(host: Host) -> None:
+    first = host.recall()
+    shutil.rmtree(host.wanted.location)
+    assert ("cannot be uploaded" in host.set_up(creates=True)["warnings"][0], host.recall()) == (True, first)
+    with pytest.raises(StorageError, match="es2 has a repository there"):
+        host.set_up(forgets=True, seen_by="es2")
+    assert host.set_up(forgets=True)["needs"] == "repository"
+    assert host.set_up(forgets=True, creates=True, check=True) == {"changed": True, "id": None}
+    result = host.set_up(forgets=True, creates=True)
+    assert (result["id"] == host.recall() != first, "warnings" in result) == (True, False)
+
+
+@pytest.mark.parametrize("is_copied", [True, False])
+def test_a_new_location_without_the_backups_causes_a_warning(host: Host, tmp_path: Path, is_copied: bool) -> None:
+    if is_copied:
+        shutil.copytree(host.wanted.location, tmp_path / "new")
+    host.wanted = replace(host.wanted, location=str(tmp_path / "new"))
+    assert host.recall() is None
+    assert ("warnings" in host.set_up(creates=True)) != is_copied
+
+
+def test_working_settings_are_replaced_only_by_proved_ones(host: Host) -> None:
+    before, host.refused = host.path.read_text(), "put"
+    with pytest.raises(StorageError, match="refused"):
+        host.set_up(forgets=True)
+    host.wanted = replace(host.wanted, keep_days=1)
+    assert host.set_up(check=True)["diff"]["before"] == "(settings)\n"
+    host.refused = "delete"
+    with mock.patch.object(rclone.Rclone, "write"), pytest.raises(StorageError, match="read back"):
+        host.set_up()
+    assert host.path.read_text() == before
+    assert "nothing can expire" in host.set_up()["warnings"][0]
+    host.path.chmod(0o644)
+    assert (host.set_up()["changed"], host.set_up()["changed"]) == (True, False)
+
+
+def test_a_marker_without_an_id_does_not_erase_the_known_one(host: Host) -> None:
+    known = host.recall()
+    with (
+        mock.patch.object(storage, "open_repository", return_value=mock.Mock(id="")),
+        mock.patch("os.open", wraps=os.open) as opened,
+    ):
+        assert (host.set_up(check=True)["changed"], host.recall()) == (False, known)
+    assert f"{host.wanted.location}/orders" in [str(call.args[0]) for call in opened.call_args_list]  # for NFS
+
+
+def test_a_wrong_passphrase_is_final_unless_another_host_may_be_writing_the_marker(host: Host) -> None:
+    with mock.patch.object(storage, "open_repository", side_effect=storage.WrongPassphrase("wrong")):
+        for given in ({}, {"is_locked": True}, {"creates": True}, {"seen_by": "es2"}, {"check": True}):
+            with pytest.raises(storage.WrongPassphrase):
+                host.set_up(**given)
+            host.path.unlink(missing_ok=True)
+        assert host.set_up()["needs"] == "repository"
+
+
+@pytest.mark.parametrize("version", ["rclone v1.60.0", "a custom build"])
+def test_rclone_is_asked_for_only_if_it_is_missing(tmp_path: Path, monkeypatch, version: str) -> None:
+    monkeypatch.setattr(rclone, "find_program", mock.Mock(side_effect=[None, None, "rclone"]))
+    monkeypatch.setattr(host_setup.programs, "said", lambda *_command: version)
+    monkeypatch.setattr(storage, "open_repository", mock.Mock(side_effect=storage.NoRepository("none")))
+    monkeypatch.setattr(host_setup.mounts, "require_mounted", pytest.fail)
+    host = Host(tmp_path)
+    host.wanted = read()
+    assert [host.set_up(check=check).get("needs") for check in (True, False, False)] == [None, "rclone", "repository"]
+
+
+def test_a_removal_takes_each_copy_of_the_settings_and_leaves_the_repository(host: Host, tmp_path: Path) -> None:
+    assert (host_setup.remove(host.path, check=True), host.path.exists()) == ({"changed": True}, True)
+    with mock.patch.object(host_setup.atomic, "clear") as clear:
+        host_setup.remove(host.path, check=False)
+        assert host_setup.remove(tmp_path / "absent/settings", check=False) == {"changed": False}
+    assert (os.listdir(tmp_path), host.recall(), clear.mock_calls) == (["repository"], None, [mock.call(host.path)])
+
+
+def test_no_repository_is_begun_if_another_host_may_have_used_one() -> None:
+    host_setup.require_unused(read(), "orders", "es2", {"id": None})
+    for recalled in ({}, {"id": ""}, {"id": "a1"}):
+        with pytest.raises(StorageError, match="es2"):
+            host_setup.require_unused(read(), "orders", "es2", recalled)
