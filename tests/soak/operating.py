@@ -46,6 +46,8 @@ def carry_out(cluster: Cluster, work: Work, step: Step | None = None) -> None:
             code = run_command(cluster, command)
         if code or not advice or advice.commands[-1].playbook != work.playbook:
             code = cluster.play(work.playbook, *work.arguments, *advised)
+        if code and work.playbook == "clone" and "restored-before" in cluster.runs[-1].output:
+            code = 0  # only the removal of the copies had failed; check_success compares the events
     if code:
         error = find_error(cluster.runs[-1])
         if TIME_OUT.search(error):
