@@ -142,6 +142,9 @@ def _run(
             if not waited.last:
                 said = output.read_text("utf-8", "replace").strip()
                 raise DistributionError(f"does not start: {said[-500:]}", where=command[0])
+            wait_until(
+                lambda: _ask(tls, "GET", "/health/live", None, None)[0], lambda status: status != 503, timeout_s=START_S
+            )
             if tls:  # users are made after the election
                 wait_until(
                     lambda: _ask(tls, "GET", "/users", None, ADMIN)[0], lambda status: status == 200, timeout_s=START_S

@@ -20,7 +20,7 @@ def test_a_corrupt_node_is_skipped_and_any_other_refusal_is_printed_once(orders:
     corruption.flip(chunk, 200)
     said = site.refused(SCAVENGE)
     assert said.count("scavenge: success") == 2
-    assert "would give corrupt data a valid checksum" in said.rpartition("TASK")[2]
+    assert "would give corrupt data a valid checksum" in said.partition("PLAY [Report the nodes that were left out]")[2]
     site.done("playbooks/repair.yml", "--limit", "node1")
     lose_power(site, "node3")
     done = site.play(SCAVENGE, "--limit", "node1")

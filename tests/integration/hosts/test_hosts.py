@@ -31,8 +31,8 @@ def until(what: str, ready: t.Callable[[], bool], timeout_s: float = SLOW_S) -> 
 
 def groups_of(box: int) -> list[Path]:
     """The control groups of a box, found without its help."""
-    events = Path("/sys/fs/cgroup").rglob("cgroup.events")
-    return [path.parent for path in events if f"/lab-hosts.{box}." in str(path)]
+    found = os.walk("/sys/fs/cgroup")  # unlike rglob, it skips a group that is removed meanwhile
+    return [Path(path) for path, _, files in found if "cgroup.events" in files and f"/lab-hosts.{box}." in path]
 
 
 def processes_of(box: int) -> set[psutil.Process]:
@@ -133,7 +133,8 @@ def test_the_status_is_the_command_s() -> None:
     assert subprocess.run([BOX, "sh", "-c", "exit 7"], check=False).returncode == 7
 
 
-def test_without_root_one_line_and_77(tmp_path: Path) -> None:
+def test_without_root_one_line_and_77(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("LAB_HOSTS_REQUIRED", raising=False)
     copy = tmp_path / "tests/doubles/hosts/box"
     copy.parent.mkdir(parents=True)
     copy.write_bytes(Path(BOX).read_bytes())
@@ -147,7 +148,8 @@ def test_without_root_one_line_and_77(tmp_path: Path) -> None:
     assert "not root" in done.stderr
 
 
-def test_without_the_file_system_one_line_and_77(tmp_path: Path) -> None:
+def test_without_the_file_system_one_line_and_77(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("LAB_HOSTS_REQUIRED", raising=False)
     hosts = tmp_path / "tests/doubles/hosts"
     hosts.mkdir(parents=True)
     for name in ("box", "image"):
@@ -204,11 +206,12 @@ def test_stop_shuts_down_in_order(box: Box) -> None:
 
 def test_a_machine_reboots_and_switches_off_from_inside(box: Box) -> None:
     def boot_id() -> str:
-        return box(f"{MACHINE} exec two cat /proc/sys/kernel/random/boot_id 2>&1 || true")
+        return box(f"{MACHINE} exec two cat /proc/sys/kernel/random/boot_id 2>/dev/null || true")
 
     before = boot_id()
     box(f"{MACHINE} exec two sh -c 'touch /run/reboot-required /root/kept; shutdown -r now'")
-    until("it is up again", lambda: len(boot_id()) == len(before) and boot_id() != before)
+    until("it is up again", lambda: boot_id().strip() not in ("", before.strip()))
+    box(f"{MACHINE} start two")  # which waits for the end of the boot
     box(f"{MACHINE} exec two test -e /root/kept -a ! -e /run/reboot-required")
     assert reaches(box, "two", "192.168.1.11")
     box(f"{MACHINE} exec two shutdown -h now")

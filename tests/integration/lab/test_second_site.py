@@ -58,7 +58,7 @@ def test_a_replica_lists_its_lost_leader_as_alive_for_a_while(sites: ModernNodes
     kill(sites, *sites.others()[:2], sites.leader())
     assert (sites.state(4), sites.gossip(4)[leader]) == ("readonlyreplica", "Leader")
     until("it knows", lambda: sites.state(4) == "readonlyleaderless")
-    assert sites.gossip(4)[leader] == "Leader dead"
+    until("it lists the leader as dead", lambda: sites.gossip(4)[leader] == "Leader dead")
     assert sites.ask(4, "/health/live").status == 204
     assert (sites.directory / "4/db/proposal.chk").read_bytes() == struct.pack("<q", -1)
 

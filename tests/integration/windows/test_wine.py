@@ -19,7 +19,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import services
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import make_peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS, make_peers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
 from tests.doubles.windows import cmdlets, programs, shells
@@ -132,6 +132,7 @@ def wine(tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch):
 def test_a_service_from_its_installation_to_its_removal(wine: Wine) -> None:
     def bring(state: str) -> dict[str, t.Any]:
         params = {
+            **{name: spec.get("default") for name, spec in ARGUMENTS.items()},
             **{"name": "es-one", "kind": "manager", "provider": "auto", "version": "3.4.0", "executable": PROGRAM},
             **{"config": CONFIG, "state": state, "enabled": None, "timeout": 30.0, "cluster": None},
             **{"user": None, "writable": [], "upgrade": None},

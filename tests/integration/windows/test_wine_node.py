@@ -128,7 +128,7 @@ def test_an_upgrade_switches_program_and_file_and_a_failed_one_switches_them_bac
     config, staged = (engine.windows.locate(path) for path in (node.config, f"{node.config}.{NEW}"))
     node.bring("started")
 
-    staged.write_bytes(node.text.replace(node.data.encode(), b"d:\\absent"))  # OnStart throws
+    staged.write_bytes(node.text.replace(b"NodePort: 2113\r\n", b""))  # OnStart throws, as it knows no defaults
     with pytest.raises(ServiceError, match=f"(?s){NEW} failed: .*{OLD} runs again"):
         node.bring("restarted", NEW, upgrade=upgrade)
     assert (node.version, config.read_bytes()) == (OLD, node.text)
