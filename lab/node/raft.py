@@ -547,6 +547,8 @@ class Raft:
             voters = [*self.voters, ready[0]]
         elif ready and gone and len(here.intersection(self.voters)) + 1 >= self.quorum:
             voters = [peer for peer in self.voters if peer != gone[0]]
+        elif gone and len(self.voters) > self.cluster_size <= len(here.intersection(self.voters)) + 1:
+            voters = [peer for peer in self.voters if peer != gone[0]]  # the cluster has shrunk
         else:
             return
         self._append([Entry(self.term, Kind.VOTERS, json.dumps({"voters": voters}).encode())])
