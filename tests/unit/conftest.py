@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import gc
 import os
 import typing as t
 
@@ -23,3 +25,14 @@ def _only_own_processes(monkeypatch):
         return (pid for pid in everyone() if of_a_test or ours in (pid, *procfs.list_ancestors(pid)))
 
     monkeypatch.setattr(procfs, "all_pids", own)
+
+
+@pytest.fixture(autouse=True, scope="module")
+def _no_open_chunks() -> None:
+    """Close the chunks that the tracebacks of earlier tests hold open, as some tests take this process for a node."""
+    for descriptor in os.listdir("/proc/self/fd"):
+        with contextlib.suppress(FileNotFoundError):  # it was that of the listing
+            if "/chunk-" in os.readlink(f"/proc/self/fd/{descriptor}"):
+                gc.unfreeze()  # the action plugins freeze all objects
+                gc.collect()
+                return
