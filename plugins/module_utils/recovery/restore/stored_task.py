@@ -47,7 +47,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.su
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import download as local_download
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segments, settings, storage
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    download,
+    segments,
+    settings,
+    storage,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
@@ -117,11 +122,18 @@ class _Reader:
         self.files = StoredFiles(repository, log, self.chunk_size)
 
     def _read_last_header(self) -> chunk_files.Chunk:
-        """Read the size and the format of the chunks from the header of the backup's last one."""
+        """Read the size and the format of the chunks from the header of the backup's last one.
+
+        Where the copies of that header differ, the checksum decides. Otherwise the download of the chunk verifies it.
+        """
         key, rclone = stored_files.find_last_chunk(self.log.manifest), self._repository.rclone
-        for copy in StoredFiles(self._repository, self.log, 0).downloader.list_copies(key):
+        headers = {}
+        for copy in download.Downloader(self._repository, self.log.manifest).list_copies(key):
             header = chunk_files.parse_header(rclone.run("cat", f"--count={HEADER_BYTES}", rclone.remote(copy.path)))
             if header.is_chunk and header.chunk_size > 0:
+                headers[copy] = header
+        for copy, header in headers.items():
+            if len({*headers.values()}) == 1 or download.hash_stored(self._repository, copy) == copy.sha256:
                 return chunk_files.Chunk(
                     key, header.first, header.last, None, header.chunk_size, version=header.version
                 )

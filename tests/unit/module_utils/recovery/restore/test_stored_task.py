@@ -81,6 +81,20 @@ def test_segments_continue_the_last_chunk_of_the_backup_whatever_its_version(sto
     assert 850 < active.used < CHUNK < active.size == corruption.find_active(stored.writer.directory).stat().st_size
 
 
+@pytest.mark.parametrize("wrong_size", [CHUNK // 2, CHUNK + 1, CHUNK * 64])
+def test_the_chunk_size_is_taken_from_the_intact_copy(stored: Stored, wrong_size: int) -> None:
+    stored.back_up_after(*range(5))
+    stored.ship(*range(5, 13))
+    expected, intact = stored.plan(), stored.locate(CHUNKS[1])
+    content = bytearray(intact.read_bytes())
+    content[2:6] = wrong_size.to_bytes(4, "little")
+    intact.with_suffix("." + "0" * len(intact.suffix[1:])).write_bytes(content)  # is tried first
+    assert stored.plan() == expected
+    corruption.flip(intact, 200)
+    with pytest.raises(CorruptionError, match=CHUNKS[1]):
+        stored.plan()
+
+
 def test_a_damaged_index_is_left_out_and_a_damaged_log_is_refused(stored: Stored) -> None:
     add_index(stored.writer.directory)
     name, index = stored.back_up_after(*range(9)), [f"index/{TABLE}", "index/indexmap"]
