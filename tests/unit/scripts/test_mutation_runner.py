@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import subprocess
 import sys
 import textwrap
@@ -24,6 +25,11 @@ class Guard:
         return copies > 1
 
 
+class Announcer(Guard):
+    def announce(self):
+        super().may_remove(True, 0)
+
+
 def take(copies):
     if copies.pop():
         raise ValueError
@@ -33,7 +39,10 @@ def never_called():
     print("removed", flush=True)
 """
 TESTS = """
-from toy.guard import Guard, take
+from toy.guard import Announcer, Guard, take
+
+def test_that_asserts_nothing():
+    Announcer().announce()
 
 def test_one_is_taken():
     take(copies := [0])
@@ -82,6 +91,7 @@ def test_a_mutant_is_killed_only_by_a_test_that_passes_without_it(tmp_path: Path
     ]
     assert (tmp_path / "survived").read_text().splitlines() == [
         "toy/guard.Guard.may_remove: becomes `copies >= 1`",
+        "toy/guard.Announcer.announce: skips `super().may_remove(True, 0)`",  # which has no closure of its own
         "toy/guard.never_called: skips `print('removed', flush=True)`",
         "toy/guard.never_called: reverses `flush=True`",
     ]
@@ -123,6 +133,21 @@ def test_nothing_is_mutated_without_a_sandbox(tmp_path: Path, monkeypatch: pytes
     monkeypatch.setattr(program, "choose_mutants", lambda *_arguments: pytest.fail("it went on"))
     with pytest.raises(SystemExit, match="need bwrap"):
         program.main()
+
+
+@pytest.mark.skipif(not shutil.which("bwrap") or os.geteuid() != 0, reason="needs bubblewrap and root")
+def test_the_sandbox_is_read_only_and_hides_systemd(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    commands: list[list[str]] = []
+    (tmp_path / "cache").mkdir()
+    (tmp_path / "chunk").touch()
+    monkeypatch.setattr(program, "CACHE", tmp_path / "cache")
+    monkeypatch.setattr(os, "execve", lambda _program, command, _environment: commands.append(command))
+    program.enter_sandbox()
+    sandbox = commands[0][: commands[0].index(sys.executable)]
+    script = 'rm "$0/chunk"; ls -A /run >"$0/cache/seen"'
+    subprocess.run([*sandbox, "sh", "-c", script, tmp_path], check=True)
+    assert (tmp_path / "chunk").exists()
+    assert (tmp_path / "cache/seen").read_text() == ""
 
 
 def test_all_code_that_deletes_overwrites_or_kills_is_a_target() -> None:
