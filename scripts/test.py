@@ -33,7 +33,9 @@ REPOSITORY = (
     "tests/unit/module_utils/recovery/restore/test_stored_task.py "
     "tests/unit/action/test_restore_from_repository.py tests/unit/promises/test_stored_repository.py"
 )
-NOT_QUICK = f"{TOOLS} {REPOSITORY}".replace("tests/", "--ignore tests/")
+# promtool takes half a minute to evaluate the alerts.
+ALERTS = "tests/unit/es_manager/test_metrics.py"
+NOT_QUICK = f"{TOOLS} {REPOSITORY} {ALERTS}".replace("tests/", "--ignore tests/")
 # With the vendor's server all plays are new, and each that is left out says why.
 OTHER_PLAYS = "-rs" if os.environ.get("ARCHIVE") else f"--deselect {ROLL} --ignore {LIFE_CYCLE}"
 OLDEST_CORE, NEWEST_CORE = "2.16", "2.22"
@@ -52,6 +54,7 @@ CHECKS = {
     "simulation": f"{PYTEST} tests/simulation",
     "crash": f"{PYTEST} tests/crash",
     "repository": f"{PYTEST} {REPOSITORY} --durations 5",
+    "alerts": f"{PYTEST} {ALERTS}",
     "tools": f"{PYTEST} {TOOLS}",
     "sanity": "nice -n 19 python scripts/sanity.py",
     "docs": "python scripts/clean_tree.py antsibull-docs lint-collection-docs --plugin-docs .",
@@ -70,7 +73,7 @@ CORES = ("oldest-core", "newest-core")
 # Stages, the cheapest first. The checks of one run two at once, so that one computes while the other waits for nodes.
 QUICK = (("lint", "format"), ("types", "yaml", "complexity", "shell", "licences", "changelog"), ("unit", "roll"))
 REST = (
-    ("machines", "repository", *CORES, "ansible-lint", "docs", "galaxy", "tools", "crash", "simulation"),
+    ("machines", "repository", *CORES, "ansible-lint", "docs", "galaxy", "alerts", "tools", "crash", "simulation"),
     ("integration",),
     ("plays",),
 )
