@@ -64,6 +64,12 @@ def write_log(
         ({"$maxCount": 2}, [{"$maxCount": 0}], True),
         ({"$maxAge": 10}, [{"$maxAge": -1}], True),
         ({"$maxAge": 100}, [{}], False),
+        # The first event is 26 s old at the point, and 28 s at the end of the log.
+        ({"$maxAge": 26}, [{}], False),
+        ({"$maxAge": 25}, [{"$maxAge": 28}], True),
+        ({"$maxAge": 25}, [{"$maxAge": 27}], False),
+        ({"$maxCount": 2, "$maxAge": 100}, [{"$maxAge": 100}], True),
+        (SOFT, [{}], True),
     ],
 )
 def test_only_visible_events_count(tmp_path: Path, then: object, later: list[object], is_lost: bool) -> None:
@@ -143,3 +149,101 @@ def test_real_logs_raise_no_alarm_and_a_search_finds_what_a_walk_does(tmp_path: 
     for text in {b"$$", *(record.stream for record in walked)}:
         found = [record.position for record in log.find_streams(text, 500, log.end - 500)]
         assert found == [record.position for record in walked if text in record.stream]
+
+
+def list_endangered(writer: logs.Writer) -> list[bytes]:
+    found = undeleted.find_endangered(Log(writer.close()), writer.directory)
+    return found.streams if found else []
+
+
+def encode_progress(point: int, stage: str) -> str:
+    return json.dumps({"scavengePoint": {"position": point}, "checkpointStage": stage})
+
+
+def write_progress(index: Path, point: int, stage: str) -> None:
+    (index / "scavenging").mkdir()
+    with contextlib.closing(sqlite3.connect(index / undeleted.STATE, isolation_level=None)) as server:
+        server.execute("PRAGMA synchronous=off")
+        server.execute("CREATE TABLE Checkpoint AS SELECT ? AS value", [encode_progress(point, stage)])
+
+
+@pytest.mark.parametrize(("stage", "streams"), [("Done", []), ("Cleaning", [b"s"])])
+def test_a_point_is_harmless_once_the_node_has_completed_it(tmp_path: Path, stage: str, streams: list[bytes]) -> None:
+    writer, point = write_log(tmp_path, {"$tb": 5}, [{}])
+    write_progress(tmp_path, point, stage)
+    assert list_endangered(writer) == streams
+
+
+def test_the_write_ahead_log_does_not_revive_a_completed_point(tmp_path: Path) -> None:
+    writer, point = write_log(tmp_path, {"$tb": 5}, [{}])
+    write_progress(tmp_path, write_point(writer), "Done")
+    (tmp_path / f"{undeleted.STATE}-wal").write_text(encode_progress(point, "Calculating"))
+    assert list_endangered(writer) == []
+
+
+def test_progress_at_a_position_without_a_point_is_ignored(tmp_path: Path) -> None:
+    writer, point = write_log(tmp_path, {"$tb": 5}, [{}])
+    write_point(writer)
+    write_progress(tmp_path, point + 1, "Calculating")
+    assert list_endangered(writer) == []
+
+
+def test_the_check_creates_no_database_for_the_scavenger(tmp_path: Path) -> None:
+    writer, _point = write_log(tmp_path, {"$tb": 5}, [{}])
+    (tmp_path / "scavenging").mkdir()
+    assert (list_endangered(writer), list((tmp_path / "scavenging").iterdir())) == ([b"s"], [])
+
+
+@pytest.mark.parametrize("window", [300, 2**24])
+def test_each_stream_is_judged_by_its_own_last_metadata(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, window: int
+) -> None:
+    for module in (Log.__module__, undeleted.__name__):
+        monkeypatch.setattr(f"{module}.WINDOW_BYTES", window)
+    writer = logs.Writer(tmp_path, chunk_size=4096)
+    for stream in (b"a", b"b", b"still-$$"):
+        for number in range(2):
+            writer.write(stream, number)
+            writer.write(b"$$" + stream, number, b'{"$tb": %d}' % number)
+    write_point(writer)
+    for stream in (b"$$a", b"$$b", b"a-still-$$"):
+        writer.write(stream, 2)
+    assert list_endangered(writer) == [b"a", b"b"]
+
+
+@pytest.mark.parametrize(
+    ("then", "now", "streams"),
+    [
+        ({"$tb": 1}, {}, [b"s"]),
+        ({"$maxAge": 9}, {"$maxAge": 10}, [b"s"]),
+        ({"$tb": 1, "$maxAge": 9}, {"$tb": 1, "$maxAge": 9}, []),
+        ({"$tb": 1}, {"$tb": 2}, []),
+    ],
+)
+def test_an_event_of_a_transaction_counts_whenever_a_limit_was_relaxed(
+    tmp_path: Path, then: object, now: object, streams: list[bytes]
+) -> None:
+    writer = logs.Writer(tmp_path, chunk_size=4096)
+    writer.write(b"s", flags=0x07)
+    writer.write(b"$$s", 0, json.dumps(then).encode())
+    write_point(writer)
+    writer.write(b"$$s", 1, json.dumps(now).encode())
+    assert list_endangered(writer) == streams
+
+
+def test_reopening_a_stream_that_was_deleted_twice_undoes_nothing(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path, chunk_size=4096)
+    writer.write(b"s", flags=0x07)
+    writer.write(b"$$s", 0, json.dumps(SOFT).encode())
+    write_point(writer)
+    writer.write(b"$$s", 1, json.dumps(SOFT).encode())
+    writer.write(b"$$s", 2, b'{"$tb": 1}')
+    assert list_endangered(writer) == []
+
+
+def test_ctrl_c_can_end_each_pass_of_the_check_before_the_scavenge_begins(tmp_path: Path) -> None:
+    writer, point = write_log(tmp_path, {"$tb": 5}, [{}])
+    with mock.patch.object(undeleted, "meter") as meter:
+        list_endangered(writer)
+    assert meter.step.call_args.kwargs == {"read_only": True}
+    assert meter.advance.call_args_list.count(mock.call(point)) == 2  # for the metadata, and for the events
