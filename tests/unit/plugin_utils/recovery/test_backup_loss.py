@@ -18,3 +18,4 @@ def test_the_host_that_is_furthest_behind_counts():
         ("Loss of all hosts", "would cost at most 8 s of events (es2)", overview.GOOD)
     ]
     assert summarize(es1=2.0, es2=61.0)[0].tone == overview.DOUBTFUL
+    assert summarize(es1=2.0, es2=60.0)[0].tone == overview.GOOD
