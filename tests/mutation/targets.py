@@ -13,7 +13,9 @@ PATTERNS = (
     "plugins/modules/*.py",
     "plugins/module_utils/cluster/admin/*.py",  # deletes users, subscriptions and projections
     "plugins/module_utils/cluster/gossip/*.py",  # says which nodes are in sync
+    "plugins/module_utils/common/paths.py",  # says which directories overlap
     "plugins/module_utils/common/quorum*.py",
+    "plugins/module_utils/common/wait.py",  # says that a cluster has settled before the next stop
     "plugins/module_utils/config/certificates/*.py",
     "plugins/module_utils/config/files/*.py",
     "plugins/module_utils/database/**/*.py",

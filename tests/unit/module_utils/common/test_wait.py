@@ -66,3 +66,9 @@ def test_what_keeps_the_processor_busy_is_observed_less_often(clock):
     wait.wait_until(observe, bool, timeout_s=10.0)
     assert clock.worked <= 0.26 * (clock.now - 100.0) + 0.2
     assert len(seen) > 10
+
+
+@pytest.mark.usefixtures("clock")
+@pytest.mark.parametrize("holds", [False, True])
+def test_without_a_timeout_the_first_observation_decides(holds: bool) -> None:
+    assert wait.wait_until(iter([holds, not holds]).__next__, bool, timeout_s=0).ok == holds
