@@ -118,6 +118,9 @@ class Dnf:
         """Let dnf install below this directory."""
         program = Path(self.environment["PATH"], "dnf")
         program.write_text(program.read_text().replace(' "$@"', f' --installroot={root} --releasever=9 "$@"'))
+        rpm = program.with_name("rpm")  # which is asked if dnf lacks the plugin needs-restarting
+        rpm.write_text(f'#!/bin/sh\nexec {shutil.which("rpm")} --root={root} "$@"\n')
+        rpm.chmod(0o755)
         # Debian's rpm has its database in the home, where dnf does not look for it.
         (self._folder / ".rpmmacros").write_text("%_dbpath /var/lib/rpm\n")
         self.environment["HOME"] = str(self._folder)
