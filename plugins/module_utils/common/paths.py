@@ -39,7 +39,7 @@ def _check_linux_path(path: str) -> str:
         return f"is {path!r}, not an absolute path"
     if ".." in path.split("/"):
         return f"is {path!r}, with a '..' in it"
-    return f"is {path!r}, the whole file system" if not path.strip("/") else ""
+    return f"is {path!r}, the whole file system" if not normalize_path(path, windows=False) else ""
 
 
 def _check_windows_path(path: str) -> str:
