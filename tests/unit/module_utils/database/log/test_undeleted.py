@@ -156,6 +156,24 @@ def list_endangered(writer: logs.Writer) -> list[bytes]:
     return found.streams if found else []
 
 
+@pytest.mark.parametrize(("first_visible", "endangered"), [(4, [b"s"]), (5, [])])
+def test_metadata_in_an_explicit_transaction_count(tmp_path: Path, first_visible: int, endangered: list[bytes]) -> None:
+    writer, _point = write_log(tmp_path, {"$tb": 5}, [])
+    writer.write(b"$$s", 1, b"", flags=0x02)  # its beginning
+    writer.write(b"$$s", 1, json.dumps({"$tb": first_visible}).encode(), flags=0x101)
+    writer.write(b"$$s", 1, b"", flags=0x04)  # its end
+    assert list_endangered(writer) == endangered
+
+
+@pytest.mark.parametrize(("before", "after"), [([{}], []), ([], [b"{}"])])
+def test_an_open_transaction_hides_no_undo(tmp_path: Path, before: list[object], after: list[bytes]) -> None:
+    writer, _point = write_log(tmp_path, SOFT, before)
+    writer.write(b"$$s", 1, json.dumps(SOFT if before else {"$tb": 0}).encode(), flags=0x101)
+    for metadata in after:
+        writer.write(b"$$s", 1, metadata)
+    assert list_endangered(writer) == [b"s"]
+
+
 def encode_progress(point: int, stage: str) -> str:
     return json.dumps({"scavengePoint": {"position": point}, "checkpointStage": stage})
 
