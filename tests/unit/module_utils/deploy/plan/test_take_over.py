@@ -462,3 +462,122 @@ def test_an_unknown_quorum_is_not_called_a_lost_one(cluster: Cluster) -> None:
     members = [{**member, "in_sync": False} for member in cluster.gossip["members"]]
     cluster.gossip |= {"has_quorum": False, "members": members, "problems": [{"code": "quorum-unknown"}]}
     assert cluster.said().startswith("orders: no node could be queried, so whether it has quorum is not known")
+
+
+ONE_EACH, TWO_ON_N1 = plan(Cluster().variables), plan(two_on_n1().variables)
+TAKEN_OVER = node("n1", config="/etc/es-orders/database.yaml", service="", unit="es-orders-database.service")
+OUTDATED = {"code": "other-version", "text": "es-orders-database last ran 23.10.6"}
+
+
+def decide(*servers: Values, made: t.Any = ONE_EACH, gossip: Values = GOSSIP, back: str = "", **look: t.Any) -> Values:
+    """Plan the take-over of n1 alone, on which these servers run beside a node in a container."""
+    return take_over(made, {"n1": {"servers": servers, "look": look, "containers": ["pid 7"]}}, gossip, back=back)
+
+
+def list_codes(found: Values) -> list[str]:
+    return [problem["code"] for problem in found["problems"]]
+
+
+def plan_n1(**changed: t.Any) -> Values:
+    return {**ONE_EACH, "hosts": {"n1": {**ONE_EACH["hosts"]["n1"], **changed}}}
+
+
+def test_the_service_that_runs_the_node_is_replaced_and_not_one_that_once_did() -> None:
+    found = decide(node("n1", unit="own.service"), others={"database": "eventstore"}, problems=[OUTDATED])
+    assert (found["problems"], len(found["lines"])) == ([], 1)
+    assert found["turns"] == {"n1": {"replaces": {"es-orders-database": "own"}, "copy_of": "/usr/share/eventstore"}}
+
+
+@pytest.mark.parametrize("changed", [{"manager": {"service": "es-orders"}}, {"nodes": []}])
+def test_a_host_with_a_manager_or_without_nodes_gets_no_turn(changed: Values) -> None:
+    found = decide(node("n1"), made=plan_n1(**changed))
+    assert (list_codes(found), found["order"]) == (["has-manager"], [])
+
+
+def test_no_node_is_stopped_without_quorum_but_a_finished_take_over_needs_none() -> None:
+    gossip = {**GOSSIP, "has_quorum": False, "master": None}
+    (problem,) = decide(node("n1"), gossip=gossip)["problems"]
+    assert (problem["code"], "no quorum" in problem["text"]) == ("not-healthy", True)
+    found = decide(TAKEN_OVER, gossip=gossip)
+    assert (found["problems"], found["order"], found["lines"]) == ([], [], [])
+
+
+def test_a_running_node_that_lags_is_not_taken_for_an_interrupted_one() -> None:
+    gossip = {**GOSSIP, "members": [{"name": "n1/database", "in_sync": False}]}
+    assert list_codes(decide(node("n1"), gossip=gossip)) == ["not-healthy"]
+
+
+def test_a_node_that_was_never_taken_over_does_not_prevent_a_rollback() -> None:
+    found = decide(node("n1", user="other"), back="orders")
+    assert (found["problems"], found["order"]) == ([], [])
+
+
+def test_on_windows_only_a_rollback_needs_the_former_service() -> None:
+    made = plan_n1(platform="windows")
+    assert list_codes(decide(TAKEN_OVER, made=made)) == []
+    assert list_codes(decide(TAKEN_OVER, made=made, back="orders")) == ["no-way-back"]
+
+
+def test_the_last_version_counts_once_a_node_of_the_host_is_taken_over() -> None:
+    second = node("n1", data="/data/2", shared="it also runs cron")
+    assert list_codes(decide(TAKEN_OVER, second, made=TWO_ON_N1, problems=[OUTDATED])) == [
+        "shared-service",
+        "other-version",
+    ]
+
+
+def test_the_node_of_another_cluster_is_not_stopped_in_place_of_the_planned_one() -> None:
+    other = node("n1", unit="bills.service", options={"Db": "/bills"}, real={"Db": "/bills"})
+    found = decide(other, node("n1"))
+    assert (found["problems"], found["turns"]["n1"]["replaces"]) == ([], {"es-orders-database": "eventstore"})
+    assert list_codes(decide({**other, "service": ""})) == ["not-running"]
+    assert "other-data" in list_codes(decide(other))
+
+
+@pytest.mark.parametrize("seen", [{"name": "other", "cluster_size": 3}, {"name": "database", "cluster_size": None}])
+def test_a_stopped_node_is_not_started_unless_an_earlier_run_has_written_its_file(seen: Values) -> None:
+    assert list_codes(decide(nodes=[seen])) == ["not-running"]
+
+
+def test_the_software_is_copied_from_the_node_whose_folder_is_known() -> None:
+    first, second = node("n1", folder=""), node("n1", data="/data/2", folder="/opt/2")
+    assert decide(first, second, made=TWO_ON_N1)["turns"]["n1"]["copy_of"] == "/opt/2"
+
+
+@pytest.mark.parametrize(
+    ("changed", "code", "hint"),
+    [
+        ({"options": {"Insecure": True}}, "other-option", "eventstore_tls: insecure"),
+        ({"options": {"Archive": {"Enabled": True}}}, "other-option", "Archive"),
+        ({"environment": {}}, "other-option", "Remove EVENTSTORE_TELEMETRY_OPTOUT"),
+        ({"variables": ["AWS_PROFILE"]}, "variable-missing", "eventstore_environment"),
+    ],
+)
+def test_a_node_is_not_restarted_with_other_settings_unasked(changed: Values, code: str, hint: str) -> None:
+    (problem,) = decide(node("n1", **changed))["problems"]
+    assert (problem["code"], hint in problem["hint"]) == (code, True)
+
+
+def test_a_value_that_is_hidden_or_only_written_differently_is_no_other_option() -> None:
+    assert list_codes(decide(node("n1", options={"ClusterSize": "3"}))) == []
+    hidden = node("n1", options={"CertificatePassword": "****"}, secrets=["CertificatePassword"])
+    assert list_codes(decide(hidden)) == ["secret-missing"]
+
+
+def test_what_would_be_lost_with_the_old_service_is_named() -> None:
+    lines = "\n".join(decide(node("n1", directives=["Nice=1"], changed=["plugins/own.dll"]))["lines"])
+    assert all(name in lines for name in ("Nice=1", "es-orders-database.service.d", "plugins/own.dll"))
+
+
+def test_mixed_versions_do_not_hide_other_refusals() -> None:
+    other = node("n1", "24.10.13", name="bills", data="/bills")
+    assert list_codes(decide(node("n1", user="es"), other)) == ["versions-differ", "other-account"]
+
+
+def test_servers_without_a_directory_do_not_share_one() -> None:
+    assert list_codes(decide(TAKEN_OVER, node("n1", data=""), node("n1", data="", unit="b.service"))) == []
+
+
+def test_a_port_that_differs_under_its_old_and_its_new_name_is_refused_once() -> None:
+    (problem,) = decide(node("n1", options={"IntTcpPort": 3112, "ReplicationPort": 3112}))["problems"]
+    assert "eventstore_replication_port: 3112" in problem["hint"]

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import itertools
+
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -20,7 +22,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     find_edge,
     find_long_term_release,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.routes import plan_route
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.routes import (
+    find_oldest_version,
+    plan_route,
+)
 from tests.unknown_version import NEXT
 
 STATED = False
@@ -419,3 +424,31 @@ def test_a_release_for_months_names_the_long_term_one_before_it(version, instead
 def test_a_way_back_over_24_10_names_the_persistent_subscriptions():
     with pytest.raises(UpgradeError, match=r"downgrade.*persistent subscription began at event 0 again"):
         plan_route({"node1": "24.10.4"}, "23.10.6")
+
+
+def test_the_whole_cluster_is_stopped_for_a_shorter_route_on_request() -> None:
+    route = plan_route({"node1": "3.4.0"}, "4.0.3", shortest=True)
+    assert ([hop.edge.mode for hop in route.hops], route.alternative) == ([STOP_ALL], ())
+
+
+def test_the_oldest_version_is_found_by_number() -> None:
+    assert find_oldest_version(["20.10.6", "5.0.9", "5.0.11"]) == "5.0.9"
+
+
+def test_an_inferred_hop_is_not_called_measured() -> None:
+    (hop,) = plan_route({"node1": "26.0.3"}, "26.1.0").hops
+    assert not hop.edge.is_only_measured
+
+
+def test_a_refused_downgrade_names_the_changes_after_its_target_up_to_the_newest_node() -> None:
+    with pytest.raises(UpgradeError) as refused:
+        plan_route({"node1": "4.0.3", "node2": "4.1.0"}, "4.0.0")
+    assert "from 4.1.0 on" in refused.value.problem
+    assert "from 4.0.0 on" not in refused.value.problem
+
+
+def test_at_most_one_edge_allows_a_hop() -> None:
+    """So the order of the table cannot decide whether the whole cluster is stopped."""
+    for one, other in itertools.combinations(EDGES, 2):
+        start, end = max(one.starts.first, other.starts.first), max(one.ends.first, other.ends.first)
+        assert not all(start in edge.starts and end in edge.ends for edge in (one, other))

@@ -112,3 +112,30 @@ def test_no_way_back_is_promised(answers, looks):
     assert any("A rollback to 3.4.0 is not planned" in line for line in lines)
     assert not any("--limit" in line for line in lines)
     assert lines[-1] == "it writes records; rollback: to 3.9.4 only"
+
+
+@pytest.mark.parametrize(
+    ("left", "answer", "first"),
+    [(HOSTS, "", ["node1"]), (("node1", "node3"), "", ["node2"]), (("node1", "node3"), "4.0.3.0", [])],
+)
+def test_the_new_version_is_tried_on_one_machine_and_again_on_the_same(
+    left: tuple[str, ...], answer: str, first: list[str]
+) -> None:
+    hop = {**HOP, "nodes": [f"{host}/database" for host in left]}
+    assert status("", answer, "", looks=STOPPED, hop=hop)["first"] == first
+
+
+@pytest.mark.parametrize("runs", [True, False])
+def test_the_mark_of_a_full_stop_counts_only_while_machines_are_stopped(runs: bool) -> None:
+    assert status(looks=[{**look(OLD, runs=runs), "full_stop_begun": True}] * 3)["begun"] is not runs
+
+
+def test_the_stop_is_refused_only_if_a_machine_would_be_left_out() -> None:
+    assert status(looks=STOPPED)["left_out"] == ""
+    assert all(word in status(looks=STOPPED[:2])["left_out"] for word in ("node3", "--limit"))
+
+
+def test_a_rollback_to_a_version_with_managers_deploys_them_again() -> None:
+    hop = {**HOP, "from": "5.0.11", "to": "20.10.6"}
+    lines = status(looks=[look({"es-cluster1": "5.0.11"})] * 3, hop=hop)["lines"]
+    assert "cluster.site -e eventstore_version=5.0.11" in lines[-1]

@@ -91,3 +91,18 @@ def test_other_playbooks_do_not_advise_to_keep_one_of_two_versions() -> None:
     (problem,) = check_all_machines({"members": members, "master": None}, made, {})
     assert problem["code"] == "other-version"
     assert list_arguments(problem["hint"]) == ["-e upgrade_accept=24.10.14", BACK]
+
+
+def test_a_finished_upgrade_is_not_reported_as_abandoned() -> None:
+    with pytest.raises(UpgradeError, match="No playbook can roll back"):
+        routes.plan_way_back(run("24.10.14", "24.10.14"), "24.10.14", "24.10.14", "es1")
+
+
+def test_no_rolling_upgrade_is_advised_between_versions_that_need_a_full_stop() -> None:
+    assert routes.advise_on_half_done_upgrade(run("5.0.11", "20.10.6"), "20.10.6") is None
+
+
+def test_exchanged_versions_get_the_right_command_to_abandon() -> None:
+    with pytest.raises(UpgradeError) as refusal:
+        routes.plan_way_back(run("24.10.4", "24.10.14"), "24.10.14", "24.10.4", "es1")
+    assert list_arguments(refusal.value)[-1] == BACK
