@@ -9,7 +9,24 @@ ROOT = Path(__file__).resolve().parents[2]
 # Whole packages, so that a file stays a target when it is renamed or split.
 PATTERNS = (
     "plugins/action/*.py",
-    "plugins/filter/es_steps.py",  # says which node a step of scale stops
+    # The filters that say whether, or in which order, nodes are stopped or their files replaced.
+    "plugins/filter/es_backup_node.py",
+    "plugins/filter/es_deployed_plan.py",
+    "plugins/filter/es_group_problems.py",
+    "plugins/filter/es_leader_last.py",
+    "plugins/filter/es_lost.py",
+    "plugins/filter/es_machine_problems.py",
+    "plugins/filter/es_pending_changes.py",
+    "plugins/filter/es_plan_for.py",
+    "plugins/filter/es_recovery.py",
+    "plugins/filter/es_restore_*.py",
+    "plugins/filter/es_roll.py",
+    "plugins/filter/es_running_plan.py",
+    "plugins/filter/es_steps.py",
+    "plugins/filter/es_take_over.py",
+    "plugins/filter/es_upgrade_check.py",
+    "plugins/filter/es_upgrade_status.py",
+    "plugins/filter/es_without_lost.py",
     "plugins/modules/*.py",
     "plugins/module_utils/cluster/admin/*.py",  # deletes users, subscriptions and projections
     "plugins/module_utils/cluster/gossip/*.py",  # says which nodes are in sync
@@ -19,6 +36,8 @@ PATTERNS = (
     "plugins/module_utils/config/certificates/*.py",
     "plugins/module_utils/config/files/*.py",
     "plugins/module_utils/database/**/*.py",
+    "plugins/module_utils/deploy/checks/all_machines.py",  # says which refusals apply to a playbook
+    "plugins/module_utils/deploy/checks/preflight.py",  # refuses a start without the data
     "plugins/module_utils/deploy/deployed/*.py",
     "plugins/module_utils/deploy/fence/*.py",
     "plugins/module_utils/deploy/plan/*.py",  # says which nodes leave, and which directories are in use

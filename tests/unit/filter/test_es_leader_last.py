@@ -47,3 +47,7 @@ def test_a_limit_holds_and_its_excluded_machines_have_no_fact() -> None:
 
 def test_a_syntax_check_has_neither_variables_nor_the_group() -> None:
     assert es_leader_last("orders", {}, {}) == ["orders"]
+
+
+def test_a_machine_without_variables_is_still_in_the_play() -> None:
+    assert match({}) == MACHINES

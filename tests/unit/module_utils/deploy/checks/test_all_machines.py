@@ -3,9 +3,12 @@
 
 from __future__ import annotations
 
+import typing as t
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import FilterModule
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 
 es_machine_problems = FilterModule().filters()["es_machine_problems"]
@@ -87,3 +90,56 @@ def test_a_node_that_runs_without_its_log_is_not_advised_to_start_empty():
     missing, deleted = ({**TAKEN, "code": code} for code in ("data-missing", "log-deleted"))
     assert codes(node1={"problems": [deleted, missing]}) == ["log-deleted"]
     assert codes(node1={"problems": [missing]}) == ["data-missing"]
+
+
+@pytest.mark.parametrize(
+    ("how", "expected"), [({}, ["cluster-size-changes"]), ({"only_version": True}, []), ({"sizes_change": True}, [])]
+)
+def test_only_scale_writes_another_size_than_the_nodes_run_with(how: dict[str, t.Any], expected: list[str]) -> None:
+    look = {"problems": [], "nodes": [{"name": "database", "running": True, "cluster_size": 5}]}
+    found = all_machines.check_all_machines({"members": []}, PLAN, {"node1": look}, **how)
+    assert [problem["code"] for problem in found] == expected
+
+
+def test_a_new_node_does_not_start_beside_an_answering_one_of_unknown_size() -> None:
+    new = {"problems": [], "nodes": [{"name": "database", "running": False, "cluster_size": None}]}
+    assert codes("4.1.1.0", node1=None, node2=new) == ["cluster-size-unknown"]
+    assert codes("", node1=None, node2=new) == []
+
+
+@pytest.mark.parametrize("leader", ["node1/database", "node2/database"])
+def test_the_way_out_of_a_half_done_upgrade_counts_stopped_nodes_and_the_leader(leader: str) -> None:
+    members = [{"name": "node1/database", "es_version": "3.9.4.0", "answers": True}]
+    members += [{"name": "node2/database", "es_version": "", "answers": False}]
+    look = {"problems": [TAKEN], "deployed": {"nodes": [{"name": "database", "is_ours": True, "version": "4.0.3"}]}}
+    taken, other = all_machines.check_all_machines(
+        {"members": members, "master": {"name": leader}}, PLAN, {"node2": look}
+    )
+    assert taken["hint"] == TAKEN["hint"]
+    assert "upgrade_abandon=4.0.3" in other["hint"]
+    assert ("upgrade_accept=3.9.4" in other["hint"]) is (leader == "node2/database")
+
+
+@pytest.mark.parametrize(("said", "version"), [("4.0.3.0", "4.0.3"), ("nightly", "nightly")])
+def test_the_last_version_is_overridden_only_for_nodes_that_this_play_has_started(said: str, version: str) -> None:
+    gossip = {"members": [{"name": "node1/database", "es_version": said}]}
+    assert (
+        f"preflight_last_version={version}`"
+        in all_machines.check_running_versions(gossip, PLAN, started=True)[0]["hint"]
+    )
+    assert "preflight_last_version" not in all_machines.check_running_versions(gossip, PLAN)[0]["hint"]
+
+
+@pytest.mark.parametrize(
+    ("one", "other", "warned"),
+    [("23:30", "00:29", ["a", "b"]), ("02:00", "03:00", []), ("now", "06:00", ["a", "b"]), ("", "", [])],
+)
+def test_machines_that_reboot_within_an_hour_are_warned_of(one: str, other: str, warned: list[str]) -> None:
+    assert list(all_machines.warn_of_close_reboots({"a": one, "b": other})) == warned
+
+
+def test_a_node_of_unknown_version_is_not_listed_in_a_half_done_upgrade() -> None:
+    nodes = [{"name": name, "is_ours": True, "version": last} for name, last in zip("abc", ("3.9.4", "4.0.3", None))]
+    problem = all_machines.report_half_done_upgrade({"members": []}, PLAN, {"node1": {"deployed": {"nodes": nodes}}})
+    assert problem
+    assert "node1/c" not in problem.text

@@ -1,0 +1,76 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the hosts have registered decides which nodes are started first, restored or backed up."""
+
+from __future__ import annotations
+
+import typing as t
+
+import pytest
+from ansible.errors import AnsibleFilterError
+
+from ansible_collections.eventstore.cluster.plugins.filter.es_backup_node import es_backup_node
+from ansible_collections.eventstore.cluster.plugins.filter.es_recovery import es_recovery
+from ansible_collections.eventstore.cluster.plugins.filter.es_restore_step import es_restore_step
+from tests.unit.module_utils.deploy.reports.test_recovery import HOSTS, PLAN, checkpoints, gossip
+
+FILES = checkpoints(a=(10, 500), b=(10, 700), c=(10, 600))
+MADE: t.Any = PLAN
+
+
+def recover(role: str | None = "voting", corruption: t.Sequence[str] = (), start_empty: str = "") -> dict[str, t.Any]:
+    """Plan a recovery in which the node of b, which has the longest log, has this role and these corrupt files."""
+    hostvars = {}
+    for host in HOSTS:
+        node = {"name": "database", "is_ours": True, "role": "voting"}
+        node |= {"checkpoints": {**FILES[host]["database"], "truncate.chk": None}}
+        node |= {"role": role, "corruption": corruption} if host == "b" else {}
+        look = {"nodes": [node], "deployed": {"nodes": [node]}}
+        hostvars[host] = {"preflight_look": look, "__recover_files": look, "start_empty": start_empty}
+    return es_recovery(gossip(), MADE, dict.fromkeys(HOSTS, ()), hostvars)
+
+
+def test_the_longest_log_starts_first_however_the_checkpoints_were_read() -> None:
+    results = {}
+    for host in HOSTS:
+        results[host] = [
+            {"item": ["database", name], "content": text} for name, text in FILES[host]["database"].items()
+        ]
+    assert es_recovery(gossip(), MADE, results)["order"] == ["b", "c", "a"]
+    assert recover()["order"] == recover(role=None)["order"] == ["b", "c", "a"]
+
+
+def test_a_deployed_replica_is_not_started_as_a_voter() -> None:
+    found = recover(role="read_only")
+    assert (found["order"], [problem["code"] for problem in found["problems"]]) == ([], ["writes-at-risk"])
+
+
+@pytest.mark.parametrize(("start_empty", "last"), [("", []), ("a", []), ("b", ["b"])])
+def test_a_corrupt_node_is_refilled_only_if_its_host_is_named(start_empty: str, last: list[str]) -> None:
+    found = recover(corruption=["chunk-000000.000000"], start_empty=start_empty)
+    assert (found["order"], found["last"]) == (["c", "a"], last)
+
+
+@pytest.mark.parametrize(("again", "is_refused"), [("", True), ("yes", True), ("cluster1", False)])
+def test_a_finished_restore_is_repeated_only_by_the_name_of_the_cluster(again: str, is_refused: bool) -> None:
+    history = es_restore_step(MADE, {host: {} for host in HOSTS}, "night")["history"]
+    hostvars = {host: {"preflight_look": {"nodes": [{"name": "database", "history": history}]}} for host in HOSTS}
+    found = es_restore_step(MADE, hostvars, "night", again)
+    assert [problem["code"] for problem in found["problems"]] == ["restored-before"] * is_refused
+    assert bool(found["history"]) is not is_refused
+
+
+def test_a_backup_takes_the_next_follower_and_no_node_without_quorum() -> None:
+    members = [{"name": host, "host": host, "in_sync": True, "state": ""} for host in HOSTS]
+    facts: t.Any = {"master": members[0], "has_quorum": True, "members": members}
+    assert es_backup_node(facts, HOSTS) == "b"
+    assert es_backup_node(facts, HOSTS, explain=True) == {"name": "b", "refusal": ""}
+    assert es_backup_node(facts, HOSTS, explain=True, tried={"b": False}) == {
+        "name": "c",
+        "refusal": "",
+        "is_last": False,
+    }
+    facts["has_quorum"] = False
+    refused: t.Any = es_backup_node(facts, HOSTS, explain=True)
+    assert (refused["name"], "no quorum" in refused["refusal"]) == ("", True)
+    with pytest.raises(AnsibleFilterError, match="no quorum"):
+        es_backup_node(facts, HOSTS)
