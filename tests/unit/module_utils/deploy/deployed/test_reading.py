@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.action.es_servers import Act
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import peers, preflight
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import reading
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.other_clusters import (
     list_left_over_services,
 )
@@ -194,3 +195,134 @@ def test_status_sees_a_hold_while_the_configuration_gets_another_directory(tmp_p
     shared = {key: moving[key] for key in ("manager", "run_dir", "provider", "software", "service_name")}
     (node,) = es_servers.run({"nodes": [{**moving["nodes"][0], **shared}]})["nodes"]
     assert node["hold"]["operation"] == "restore"
+
+
+@pytest.fixture
+def bare(tmp_path: Path) -> t.Any:
+    """A machine with one planned node, which has a file and no service."""
+    (tmp_path / "database.yaml").write_text("Db: /data\n")
+    node = {"name": "database", "service": "es-database", "config": f"{tmp_path}/database.yaml", "environment": {}}
+    machine = {"nodes": [node], "manager": None, "service_name": "es", "provider": "process", "run_dir": str(tmp_path)}
+    return {**machine, "software": {"home": f"{tmp_path}/26.1.0"}}
+
+
+def install(service: str, *command: str) -> None:
+    (systemd.UNITS / f"{service}.service").write_text(
+        f"{systemd.MARK}[Service]\nExecStart={systemd.quote_command(command)}\n"
+    )
+
+
+def pretend_process(monkeypatch: pytest.MonkeyPatch, config: str, service: str, **environment: str) -> None:
+    monkeypatch.setattr(process_tree, "find_with_config", lambda paths: [2**30] * (config in paths))
+    monkeypatch.setattr(process_tree, "find_config_file", lambda _pid: config or None)
+    monkeypatch.setattr(reading.packaged, "nodes", lambda: [2**30])
+    monkeypatch.setattr(reading.procfs, "unit", lambda _pid: f"{service}.service")
+    monkeypatch.setattr(reading.procfs, "environment", lambda _pid: environment)
+
+
+def test_stopped_servers_without_units_have_their_last_version_and_their_planned_environment(
+    bare: t.Any, tmp_path: Path
+) -> None:
+    (tmp_path / "manager.yaml").write_text("Log: /log\n")
+    bare["manager"] = {"config": f"{tmp_path}/manager.yaml", "environment": {"EVENTSTORE_LOG": "/manager"}}
+    bare["nodes"][0]["environment"] = {"EVENTSTORE_LOG": "/node"}
+    record = read_record(bare, "5.0.11", {"es": "4.1.4"})
+    assert [(node["version"], node["log"], node["archive"]) for node in record["nodes"]] == [("4.1.4", "/node", False)]
+    assert [manager["log"] for manager in record["managers"]] == ["/manager"]
+
+
+def test_the_node_of_another_cluster_is_found_by_its_pid_file(bare: t.Any, tmp_path: Path) -> None:
+    argv = ["/bin/node", "--config", f"{tmp_path}/bills.yaml"]
+    (tmp_path / "bills.pid").write_text(json.dumps({"pid": 2**30, "start_time": 0, "boot_id": "", "argv": argv}))
+    (tmp_path / "damaged.pid").touch()
+    (systemd.UNITS / "multi-user.target.wants/bills.service").touch()
+    other, _own = read_record(bare, "5.0.11", {"es": "4.1.4"})["nodes"]
+    assert (other["service"], other["is_ours"], other["version"], other["starts_at_boot"]) == (
+        "bills",
+        False,
+        None,
+        False,
+    )
+
+
+def test_timers_and_the_exporter_are_no_nodes(bare: t.Any) -> None:
+    install("es-backup", "/bin/job")
+    install("es-exporter", "/bin/python3", "/opt/es.pyz", "--config", "/absent.json")
+    (systemd.UNITS / "es-backup.timer").touch()
+    record = read(bare)
+    assert ([node["name"] for node in record["nodes"]], record["timers"]) == (["database"], ["es-backup.timer"])
+
+
+def test_of_two_services_with_one_file_only_that_of_the_process_runs(
+    bare: t.Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    config, bare["provider"] = bare["nodes"][0]["config"], "systemd"
+    for service in ("es-database", "former"):
+        install(service, "/opt/26.1.0/node", "--config", config)
+    pretend_process(monkeypatch, config, "es-database", KURRENTDB_ARCHIVE__ENABLED="true")
+    assert [(node["running"], node["archive"]) for node in read(bare)["nodes"]] == [(True, True), (False, False)]
+
+
+def test_a_plain_process_runs_in_whichever_service_it_was_started(bare: t.Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    install("es-backup", "/bin/job")
+    pretend_process(monkeypatch, bare["nodes"][0]["config"], "es-backup")
+    assert read(bare)["nodes"][0]["running"]
+
+
+@pytest.mark.parametrize("has_file", [True, False])
+def test_a_node_that_others_have_started_is_recorded(
+    bare: t.Any, monkeypatch: pytest.MonkeyPatch, has_file: bool
+) -> None:
+    pretend_process(monkeypatch, bare["nodes"].pop()["config"] * has_file, "vendor")
+    assert read(bare)["nodes"] == []  # without systemd, it may be of another machine on this computer
+    (node,) = read({**bare, "provider": "systemd"})["nodes"]
+    assert (node["service"], node["is_ours"], node["running"], node["db"] == "/data") == (
+        "vendor",
+        False,
+        True,
+        has_file,
+    )
+
+
+def test_the_archive_is_looked_up_in_the_software_that_the_node_runs(bare: t.Any, tmp_path: Path) -> None:
+    (tmp_path / "26.1.0/config").mkdir(parents=True)
+    (tmp_path / "26.1.0/config/archive.json").write_text('{"KurrentDB": {"Archive": {"Enabled": true}}}')
+    assert read(bare)["nodes"][0]["archive"] is True
+    install("es-database", f"{tmp_path}/26.0.1/node", "--config", bare["nodes"][0]["config"])
+    assert read(bare)["nodes"][0]["archive"] is False
+
+
+def test_the_latest_fence_of_the_own_directories_counts(
+    bare: t.Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    install("es-old", "/bin/node", "--config", f"{tmp_path}/old/old.yaml")
+    install("bills", "/bin/node", "--config", f"{tmp_path}/bills/bills.yaml")
+    (tmp_path / "database.yaml").write_text("CertificateFile: /node.crt\n")
+    fences = {f"{tmp_path}/old": {"number": 2}, f"{tmp_path}/bills": {"number": 9}}
+    monkeypatch.setattr(reading, "read_fence", fences.get)
+    monkeypatch.setattr(reading, "read_common_name", {"/node.crt": "orders-2"}.get)
+    assert read(bare)["fence"] == {"number": 2}
+    fences[str(tmp_path)] = {"number": 1}
+    record = read(bare)
+    assert (record["fence"], record["common_name"]) == ({"number": 2}, "orders-2")
+
+
+@pytest.mark.parametrize("text", ["{", "Log: /log\n"])
+def test_a_planned_node_is_found_although_its_manager_names_no_list(bare: t.Any, tmp_path: Path, text: str) -> None:
+    (tmp_path / "manager.yaml").write_text(text)
+    install("es", "/bin/manager", "--config", f"{tmp_path}/manager.yaml", reading.NODE_EXECUTABLE, "/opt/5.0.11/node")
+    assert [node["db"] for node in read_record(bare, "5.0.11", {})["nodes"]] == ["/data"]
+
+
+@pytest.mark.parametrize("entries", [None, "# --db /other\n"])
+def test_a_list_without_files_adds_no_node(bare: t.Any, tmp_path: Path, entries: str | None) -> None:
+    (tmp_path / "manager.yaml").write_text(f"WatchdogConfig: {tmp_path}/list\n")
+    if entries:
+        (tmp_path / "list").write_text(entries)
+    install("es", "/bin/manager", "--config", f"{tmp_path}/manager.yaml", reading.NODE_EXECUTABLE, "/opt/5.0.11/node")
+    assert [node["db"] for node in read_record(bare, "5.0.11", {})["nodes"]] == ["/data"]
+
+
+def test_a_node_of_a_version_without_archives_has_none_whatever_is_planned(bare: t.Any) -> None:
+    Path(bare["nodes"][0]["config"]).write_text("Archive:\n  Enabled: true\n")
+    assert read_record(bare, "26.1.0", {"es": "22.10.5"})["nodes"][0]["archive"] is False

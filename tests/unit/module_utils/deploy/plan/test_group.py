@@ -119,3 +119,12 @@ def test_a_confirmation_by_the_default_name_is_warned_of(name, given, warns):
     warning = warn_of_default_name(name, given)
     assert warning.startswith(warns)
     assert bool(warning) == bool(warns)
+
+
+def test_groups_that_share_a_host_are_not_two_clusters() -> None:
+    assert several(*SIX[:5], groups={"left": SIX[:3], "right": SIX[2:5]}) == []
+
+
+def test_no_group_is_advised_unless_each_cluster_has_one() -> None:
+    (problem,) = several("a1", "b1", groups={"left": ("a1",)}, a1="a", b1="b")
+    assert not problem.get("remedies")
