@@ -66,6 +66,7 @@ def make(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Make:
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_all_updates_are_found_and_installed_but_that_of_the_database(make: Make, kind: type[Apt | Dnf]) -> None:
+    Path("/proc/1").stat()  # dnf takes its time for that of the boot, and a new /proc sets it at the first access
     names = ("glibc", "openssl", LONG)
     machine = make(kind, *names, "kurrentdb", "old")
     assert patches.find_updates(run) == patches.Updates([])
