@@ -158,6 +158,7 @@ class Progress:
     match: int = 0
     waiting: bool = False
     is_gone: bool = False
+    is_silent: bool = False  # it is sent only one entry, as each attempt reads the log again
     sent_at: float = float("-inf")
     answered_at: float = float("-inf")
 
@@ -309,6 +310,7 @@ class Raft:
         self.now = now
         if isinstance(request, Append) and peer in self.progress and request.term == self.term:
             self.progress[peer].waiting = False
+            self.progress[peer].is_silent = answer is None
         if answer is None:
             return
         if answer.term > self.term:
@@ -492,7 +494,8 @@ class Raft:
             if progress.waiting or (idle and progress.next_index > last):
                 continue
             prev = progress.next_index - 1
-            entries = tuple(self.log.read(progress.next_index, MAX_BATCH_BYTES)) if prev < last else ()
+            max_bytes = 0 if progress.is_silent else MAX_BATCH_BYTES
+            entries = tuple(self.log.read(progress.next_index, max_bytes)) if prev < last else ()
             append = Append(
                 self.term,
                 self.me,

@@ -11,6 +11,7 @@ import heapq
 import json
 import random
 import typing as t
+from unittest import mock
 
 import pytest
 
@@ -312,6 +313,20 @@ def test_a_cluster_forms_within_two_seconds() -> None:
     cluster = settled("ABC", 3, 2.0)
     assert cluster.nodes[leader_of(cluster)].is_established
     assert all(node.caught_up or node.role is Role.LEADER for node in cluster.nodes.values())
+
+
+def test_a_peer_that_is_down_is_not_sent_all_that_it_lacks() -> None:
+    cluster = settled("ABC", 3)
+    log = cluster.nodes[leader_of(cluster)].log
+    cluster.crash(min(set("ABC") - {leader_of(cluster)}))
+    cluster.write(b"missed")
+    cluster.run(5)
+    with mock.patch.object(log, "read", wraps=log.read) as read:
+        cluster.run(5)
+    assert {call.args[1] for call in read.call_args_list} == {0}  # which reads one entry
+    cluster.heal()
+    cluster.run(3)
+    cluster.check_all_there()
 
 
 def test_one_voter_alone_is_master_of_a_cluster_of_one() -> None:
