@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import multiprocessing
 import os
 import threading
@@ -16,6 +17,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import lockstep
+from tests.doubles.waited_time import WaitedTime
 
 HOSTS, STEPS = ("es1", "es2", "es3"), ("stage", "stop", "replace")
 
@@ -81,3 +83,38 @@ def test_a_worker_that_outlives_the_playbook_begins_no_step(tmp_path: Path, monk
     with pytest.raises(ServiceError, match="ansible-playbook has ended"):
         lockstep.Lockstep(RunState(str(tmp_path)), "task", "es1", ["es1"]).walk(STEPS, do)
     assert done == ["stage"]
+
+
+def test_a_slow_host_is_awaited_beyond_the_time_for_its_arrival(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(lockstep, "ARRIVAL_S", 3.0)
+    state, clock, begun = RunState(str(tmp_path)), WaitedTime(monkeypatch), dict[str, float]()
+    clock.events = {6: lambda: state.store("steps es2 task", 1), 8: lambda: state.store("steps es2 task", 2)}
+    with contextlib.ExitStack() as other:
+
+        def arrive() -> None:
+            other.enter_context(state.lock("steps es2 task"))
+            state.store("steps es2 task", 0)
+
+        clock.events[2] = arrive
+        own = lockstep.Lockstep(state, "task", "es1", HOSTS[:2])
+        assert own.walk(STEPS, lambda step: begun.update({step: clock.now}))
+    assert begun == {"stage": 0, "stop": 6, "replace": 8}
+
+
+def test_a_host_that_finishes_between_two_polls_has_not_failed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    state, done = RunState(str(tmp_path)), list[str]()
+    state.store("steps es2 task", 0)
+    monkeypatch.setattr(RunState, "is_locked", lambda _state, name: state.store(name, 1))
+    assert lockstep.Lockstep(state, "task", "es1", HOSTS[:2]).walk(STEPS[:2], done.append)
+    assert done == ["stage", "stop"]
+
+
+def test_a_worker_stops_waiting_when_the_playbook_is_killed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    playbook, clock = types.SimpleNamespace(pid=os.getppid()), WaitedTime(monkeypatch)
+    monkeypatch.setattr(multiprocessing, "parent_process", lambda: playbook)
+    clock.events[2] = lambda: setattr(playbook, "pid", -1)
+    with pytest.raises(ServiceError, match="ansible-playbook has ended"):
+        lockstep.Lockstep(RunState(str(tmp_path)), "task", "es1", HOSTS).walk(STEPS, lambda _step: None)
+    assert clock.now == 2

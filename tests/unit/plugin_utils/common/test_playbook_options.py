@@ -15,9 +15,18 @@ from types import SimpleNamespace
 import pytest
 from ansible.parsing.dataloader import DataLoader
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.options import NAMES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import PLAYBOOKS
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    ConfigError,
+    Playbook,
+    Problem,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.options import NAMES, OPTIONS
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import (
+    PLAYBOOKS,
+    list_playbooks_with,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import (
     CommandLine,
@@ -28,6 +37,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook
     Given,
     check_options,
     list_typed,
+    parse_value,
+    read_given,
 )
 
 
@@ -79,6 +90,27 @@ def check(line: str, inventory: t.Any = (), **in_file: object) -> list[str]:
         ("fetch_logs -e logs_since='2026-12-26 23:30'", '{"logs_since": "2026-12-26 23:30"}'),
         ("users -e 'eventstore_admin_password=a b'", '{"eventstore_admin_password": "VALUE"}'),
         ("restore -e restore_until=2026-12-26T23:30", "with a zone"),
+        ("clean_logs -e clean_logs_days=-1", "expected a number"),
+        ("clean_logs -e clean_logs_days=inf", "expected a number"),
+        ("clean_logs -e days=0", "Did you mean clean_logs_days?"),
+        ("clean_logs -e days=90", "Did you mean clean_logs_days?"),
+        ("fetch_logs -e logs_since=noon", "option-invalid"),
+        ("""stop -e '{"stop_cluster": ["orders"]}'""", "got a list"),
+        ("""start -e '{"start_empty": {"es1": false}}'""", "got a dictionary"),
+        ("scavenge -e dry_run=please", "Did you mean --check?"),
+        ("scavenge -e verify=false", "Did you mean scavenge_verify?"),
+        ("scavenge -e stop", "`-e scavenge_stop=true`"),
+        ("scavenge -e 'stop now'", "`-e scavenge_stop=true`"),
+        ("scavenge -e 'scavenge_every=2 stop'", "`-e scavenge_stop=true`"),
+        ("stop -e stop_cluster", "`-e stop_cluster=VALUE`"),
+        *(
+            (f"stop -e {name}=orders", "Did you mean stop_cluster?")
+            for name in ("top_cluster", "stop_clusterrrr", "cluster_stop")
+        ),
+        ("inspect -e stream_name=user-a@example.org", "Did you mean stream?"),
+        ("restore -e 'restore_until=2026-12-26 23:30Z'", '{"restore_until": "2026-12-26 23:30Z"}'),
+        ("clone -e 'clone_password=a b'", '{"clone_password": "VALUE"}'),
+        ("clone -e 'backup_name=a b token=c d'", '{"backup_name": "VALUE"}'),
     ],
 )
 def test_a_mistake_is_refused(line: str, words: str) -> None:
@@ -114,8 +146,10 @@ def test_a_wrapper_may_pass_the_options_of_other_playbooks(playbook: str) -> Non
         "restore -e restore_to=staging",
         "restore -e pitr_enabled=true",
         "site -e check=smoke",
+        "stop -e :x",
         "status -e status_mail=ops@example.org",
         "move_leader -e to=ops@example.org",
+        "start -e dead_hosts=ops@example.org",
     ],
 )
 def test_a_doubtful_variable_only_warns(line: str) -> None:
@@ -177,6 +211,9 @@ def test_a_name_in_a_file_is_refused_only_if_ignoring_it_does_harm() -> None:
         ("lost", "es1", ["es1"]),
         ("lost", {"changed": False}, []),
         ("lost", 17, []),
+        ("lost", "es1 es9", ["es1", "es9"]),
+        ("lost", "10.0.0.9", ["10.0.0.9"]),
+        ("reset_projections", ["daily totals"], ["daily totals"]),
         ("until", "90m", "90m"),
         ("before", "90m", None),
     ],
@@ -241,3 +278,70 @@ def test_a_file_with_options_is_not_added_to_another_command() -> None:
 def test_repeated_options_have_no_secret() -> None:
     variables = {"clone_password": "x", "backup_name": "b", "start_empty": ["a", "b"]}
     assert list_typed("clone", Given(variables.get, ())) == {"backup_name": "b", "start_empty": "a,b"}
+
+
+def test_repeated_options_keep_their_values_and_declare_no_host_lost() -> None:
+    variables = {"stop_cluster": "Orders", "upgrade_shortest": "yes", "lost": "es1", "eventstore_report": "a.html"}
+    repeated = list_typed("rolling_upgrade", Given(variables.get, variables))
+    assert repeated == {"stop_cluster": "Orders", "upgrade_shortest": "true"}
+
+
+@pytest.mark.parametrize("days", ["0", "0.5", "30"])
+def test_a_number_is_passed_on_as_it_was_typed(days: str) -> None:
+    assert str(parse_value("clean_logs_days", days)) == days
+
+
+def test_an_option_with_choices_takes_only_those(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(OPTIONS, "fence", OPTIONS["fence"]._replace(choices=("firewall", "network")))
+    assert parse_value("fence", "Network") == "network"
+    with pytest.raises(ConfigError, match="firewall, network"):
+        parse_value("fence", "none")
+
+
+def test_what_is_switched_off_or_registered_names_no_host() -> None:
+    assert parse_hosts([None, False, {"stdout": "is es2 down"}, "es1"]) == ["es1"]
+
+
+def test_an_option_is_traced_to_the_playbooks_that_take_it() -> None:
+    assert list_playbooks_with("restore_discard") == ["clone", "restore"]
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "scavenge -e dry_run=true --check",
+        "scavenge -e dry_run=false",
+        "scavenge -e _scavenge_stop=true",
+        "status -e stop_cluster=orders",
+        "status -e eventstore_port=2113",
+        "restore -e restore_time=",
+        "restore -e restore_time=14:05 -e restore_until=2026-12-26T23:30Z",
+        """restore -e '{"restore_time": {"took": 5}}'""",
+        "stop -e scavange_stop=true",
+    ],
+)
+def test_a_variable_that_cannot_mislead_the_operator_is_accepted(line: str) -> None:
+    assert check(line) == []
+
+
+def test_a_misnamed_point_in_a_file_does_not_restore_the_whole_backup() -> None:
+    assert check("restore", until="14:05")[0].startswith("point-misnamed")
+
+
+def test_the_command_line_of_another_playbook_is_not_held_against_an_imported_one() -> None:
+    variables = {"dry_run": "true", "backup_name": "b"}
+    for command in (parse_command_line(["own.yml", "-e", "dry_run=true"]), parse("restore -e backup_name=b")):
+        assert list(check_options("stop", Given(variables.get, variables), command)) == []
+
+
+def test_the_check_of_the_options_decrypts_no_password() -> None:
+    asked: list[str] = []
+    assert list(check_options("clone", Given(asked.append, ["clone_password"]), parse("clone"))) == []
+    assert "clone_password" not in asked
+
+
+@pytest.mark.parametrize(("host", "lost"), [("es1", []), ("es2", ["keys"]), ("localhost", ["keys"])])
+def test_an_everyday_name_is_an_option_unless_it_comes_from_the_inventory(host: str, lost: list[str]) -> None:
+    variables = {"inventory_hostname": host, "hostvars": {"es1": {"lost": "keys"}, "es2": {}}, "lost": "keys"}
+    given = read_given(variables, SimpleNamespace(template=lambda value: value))
+    assert (given.read("lost"), given.read("stop_cluster")) == (lost, None)
