@@ -1,0 +1,177 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Only a projection that is stalled under one leader is aborted, and none is left aborted in silence."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+from types import SimpleNamespace
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projections
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Change
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projections import Progress, Projection
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
+from tests.doubles.waited_time import WaitedTime
+
+BUSY = Projection("p", "Running", progress=Progress(buffered="5"))
+
+
+class Leader:
+    """Has the projections in ``states``. A command has its ``effects`` two seconds later, even if ``unanswered``."""
+
+    def __init__(self, clock: WaitedTime) -> None:
+        self.clock, self.role, self.status = clock, "leader", 200
+        self.states = {"p": "Running", "other": "Stopped"}
+        self.effects = {"abort": "Aborted/Stopped", "enable": "Running"}
+        self.unanswered = ""
+        self.commands: list[tuple[str, str]] = []  # each with the state in which it found the projection
+
+    def get(self, *_asked: object, as_user: bool, **_how: object) -> list[object]:
+        assert not as_user  # a wrong password would fail a request that is open to all
+        listed = [{"name": name, "status": state, "bufferedEvents": 5} for name, state in self.states.items()]
+        body = json.dumps({"state": self.role, "projections": listed}).encode()
+        return [SimpleNamespace(status=self.status, error="" if self.status == 200 else "status", body=body)]
+
+    def change(self, _target: object, change: Change) -> None:
+        command = change.path.removeprefix("/projection/p/command/")
+        self.commands.append((command, self.states["p"]))
+        self.clock.events[self.clock.now + 2] = lambda: self.states.update(p=self.effects[command])
+        if command == self.unanswered:
+            raise GossipError("no answer")
+
+    def connect(self, *, only_system: bool = False) -> projections.Projections:
+        return projections.Projections(t.cast("t.Any", self), t.cast("t.Any", self), only_system=only_system)
+
+
+@pytest.fixture
+def leader(monkeypatch: pytest.MonkeyPatch) -> Leader:
+    return Leader(WaitedTime(monkeypatch))
+
+
+def list_states(found: projections.Found) -> dict[str, str]:
+    return {each.name: each.status for each in found or ()}
+
+
+def make_busy(**progress: str) -> Projection:
+    return BUSY._replace(progress=BUSY.progress._replace(**progress))
+
+
+def test_a_projection_is_stalled_only_if_it_has_work_and_does_none() -> None:
+    writing = make_busy(checkpoint_status="Writing")
+    assert BUSY.is_stalled_since(BUSY)
+    assert make_busy(checkpoint_status="Writing", position="9").is_stalled_since(writing)
+    moved = [make_busy(**{field: "9"}) for field in ("checkpoint", "pending_before", "position", "processed")]
+    for other in (*moved, make_busy(buffered=""), BUSY._replace(status="Stopped")):
+        assert not other.is_stalled_since(writing)
+        assert not writing.is_stalled_since(other)
+
+
+def test_one_sign_of_progress_clears_a_projection_and_a_missed_sample_does_not(leader: Leader) -> None:
+    assert projections.watch_for_stalls([BUSY], iter([[BUSY], [make_busy(position="9")]]).__next__, 5) == []
+    assert leader.clock.now == 1
+    assert projections.watch_for_stalls([BUSY], iter([None, [BUSY, BUSY._replace(name="new")]]).__next__, 1) == [BUSY]
+    assert projections.watch_for_stalls([BUSY], lambda: None, 1) is None
+
+
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_a_stall_or_a_fault_counts_only_if_the_node_still_leads(leader: Leader, role: str) -> None:
+    leader.role, asked = role, leader.connect()
+    assert asked.find_stalled(None, 5) == []
+    assert asked.find_stalled(asked.settled(), 5) == ([BUSY] if role == "leader" else None)
+    leader.states["p"] = "Faulted"
+    assert list_states(asked.settled()) == (leader.states if role == "leader" else {})
+
+
+def test_a_node_that_stops_answering_is_not_taken_for_the_leader(
+    leader: Leader, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(leader, "get", lambda *_asked, **_how: [SimpleNamespace(status=0, error="closed", body=b"")])
+    assert leader.connect().settled() is None
+
+
+@pytest.mark.parametrize(("status", "found"), [(401, []), (404, []), (503, None)])
+def test_an_error_lists_no_projections(leader: Leader, status: int, found: object) -> None:
+    leader.status = status
+    assert leader.connect().read() == found
+
+
+def test_an_answer_of_another_form_is_not_an_empty_list(leader: Leader, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(leader, "get", lambda *_asked, **_how: [SimpleNamespace(status=200, error="", body=b"[]")])
+    assert leader.connect(only_system=True).read() is None
+
+
+def test_projections_that_the_nodes_are_not_meant_to_start_are_left_out(leader: Leader) -> None:
+    leader.states = {
+        "$streams": "Loaded",
+        "a": "Loaded",
+        "b": "Stopped (Enabled)",
+        "c": "Stopped",
+        "d": "Faulted (Enabled)",
+    }
+    assert list_states(leader.connect().read()) == leader.states
+    assert list(list_states(leader.connect(only_system=True).read())) == ["$streams", "c", "d"]
+
+
+def test_a_faulted_projection_is_enabled_without_an_abort(leader: Leader) -> None:
+    leader.states["p"] = "Faulted"
+    assert list_states(leader.connect().enable(["p"]))["p"] == "Running"
+    assert leader.commands == [("enable", "Faulted")]
+
+
+def test_a_stalled_projection_is_enabled_as_soon_as_its_abort_has_taken_effect(leader: Leader) -> None:
+    leader.status = 503
+    leader.clock.events[1] = lambda: setattr(leader, "status", 200)
+    assert list_states(leader.connect().enable(["p"], ["p"]))["p"] == "Running"
+    assert (leader.commands, leader.clock.now) == ([("abort", "Running"), ("enable", "Aborted/Stopped")], 4)
+
+
+@pytest.mark.parametrize(
+    ("unanswered", "state", "reason"),
+    [("abort", "Running", "no answer"), ("enable", "Running", "no answer"), ("", "Stopped", "not running")],
+)
+def test_a_doubtful_restart_ends_with_an_enable_and_an_error(
+    leader: Leader, unanswered: str, state: str, reason: str
+) -> None:
+    leader.unanswered, leader.effects["enable"] = unanswered, state
+    with pytest.raises(GossipError, match=reason):
+        leader.connect().enable(["p"], ["p"])
+    assert leader.commands[-1][0] == "enable"
+
+
+@pytest.mark.parametrize(
+    ("status", "reason", "codes"),
+    [
+        ("Running", "", []),
+        ("Faulted/Stopped", "a syntax error", []),
+        ("Faulted/Stopped (Enabled)", "a syntax error", ["projections-faulted"]),
+        ("Faulted", "EventReaderCoreService is stopped", ["projections-faulted"]),
+        ("Stopped (Enabled)", "", ["projections-stuck"]),
+        ("Starting", "", ["projections-unknown"]),
+    ],
+)
+def test_a_projection_that_should_run_and_does_not_is_reported_once(status: str, reason: str, codes: list[str]) -> None:
+    problems = list(projections.find_projection_problems([Projection("p", status, reason)]))
+    assert [each.code for each in problems] == codes
+    assert all(reason in each.text for each in problems)
+
+
+def test_neither_silence_nor_a_new_fault_is_reported_as_a_success() -> None:
+    for found, code in ((None, "projections-unknown"), ([Projection("p", "Faulted")], "projections-faulted")):
+        assert [each.code for each in projections.find_projection_problems(found, ["p"])] == [code]
+        assert list(projections.report_stopped(found, ["p"])) == []
+
+
+def test_the_second_engine_is_recognised_only_by_all_of_its_signs() -> None:
+    second = {"name": "p", "status": "Running", "partitionStateCacheSize": 0, "epoch": 0}
+    changes: list[dict[str, object]] = [
+        {},
+        {"position": "C:1/P:1"},
+        {"partitionStateCacheSize": None},
+        {"checkpointStatus": ""},
+        {"epoch": -1},
+        {"status": "Stopped"},
+    ]
+    found = projections.read({"projections": [{**second, **change} for change in changes]}) or []
+    assert [each.engine for each in found] == [2, 1, None, None, None, None]
