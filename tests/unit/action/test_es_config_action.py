@@ -10,7 +10,9 @@ import pytest
 from ansible.errors import AnsibleActionFail
 from ansible.plugins.shell import powershell
 
+from ansible_collections.eventstore.cluster.plugins.action import es_watchdog
 from ansible_collections.eventstore.cluster.plugins.action.es_config import ActionModule
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files
 from tests.unit.plugin_utils.windows.scripted import Scripted, Step, content
 
 PATH = "c:\\es\\database.yaml"
@@ -45,3 +47,15 @@ def test_a_watchdog_file_without_a_directory_is_refused_as_that_option() -> None
 
 def test_what_only_posix_knows_of_files_is_refused_as_such() -> None:
     assert "mode, owner: this has no effect on Windows" in refusal(mode="0644", owner="es")
+
+
+def test_a_watchdog_file_is_written_by_the_same_action_although_it_has_no_options(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    replace = MagicMock(return_value={"changed": True})
+    monkeypatch.setattr(es_watchdog.ActionModule.task, "run", replace)
+    action = object.__new__(es_watchdog.ActionModule)
+    action._task = MagicMock(args={"path": "c:\\es\\watchdog.esconfig", "nodes": []})
+    with Scripted() as host:
+        assert action.on_windows(host)["changed"]
+    assert replace.call_args.args[1] is files

@@ -7,16 +7,22 @@ import copy
 import hashlib
 import pathlib
 import time
+import typing as t
 import zipfile
+from types import SimpleNamespace
 from unittest.mock import MagicMock
 
 import pytest
 from ansible.errors import AnsibleActionFail, AnsibleError
 from ansible.plugins.shell import powershell, sh
 
+from ansible_collections.eventstore.cluster.plugins.action import es_preflight
 from ansible_collections.eventstore.cluster.plugins.action.es_preflight import ActionModule
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import EMPTY_HINT
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight as windows_preflight
 
 SECRET = "hunter2"  # noqa: S105 the word that must not get out
@@ -185,3 +191,160 @@ def test_the_advice_for_missing_data_names_the_machine(make_action, machine):
     (problem,) = action.run(task_vars={"inventory_hostname": "node1"})["problems"]
     assert problem["remedies"][0]["commands"][0]["variables"] == {"start_empty": "node1"}
     assert "<host>" not in problem["hint"]
+
+
+CLUSTER = {"tls": None, "endpoints": [{"address": "127.0.71.1:2113"}]}
+MOVED = {"tls": None, "endpoints": [{"address": "127.0.71.1:2114"}]}
+
+
+class Preflight(es_preflight.ActionModule):
+    """The action on node1, without Ansible. ``steps``: the other actions that it runs, which all give ``answer``."""
+
+    def __init__(self) -> None:
+        self._templar: t.Any = SimpleNamespace(template=lambda value: value)
+        self.variables = {"inventory_hostname": "node1", "hostvars": {}}
+        self.plan = {"cluster": CLUSTER, "hosts": {"node1": {"certificates": None}, "node2": {"certificates": None}}}
+        self.answer: Result = {"ansible_facts": {"es_gossip": {}}, "warnings": ["expires"], "keyless": []}
+        self.steps: list[Result] = []
+        self.seen: Result = {"problems": [], "nodes": [], "deployed": {"nodes": [], "managers": []}}
+        self.sent: Result = {}
+        self.deployed, self.codes, self.can_stage = dict[str, object](CLUSTER), list[str](), True
+
+    def run_step(self, name: str, arguments: Result, **how: t.Any) -> Result:
+        self.steps.append({"name": name, **arguments, **how})
+        return self.answer
+
+    def _inspect(self, plan: Result) -> Result:
+        self.sent = plan
+        return copy.deepcopy(self.seen)
+
+    def _find_needle(self, dirname: str, needle: str) -> str:
+        raise AnsibleError(f"{needle} is not in {dirname}")
+
+    def check_all(self, **together: object) -> Result:
+        self._task: t.Any = SimpleNamespace(args={"together": together}, check_mode=False)
+        return self.act()
+
+    def check_host(self, changes: Result, *, windows: bool = False, certificates: bool = True) -> Result:
+        machine = {"software": {"home": "/opt/26.1.0"}, "nodes": [], "manager": None, **changes}
+        self._task = SimpleNamespace(args={"plan": machine, "certificates": certificates})
+        return self.on_windows(t.cast("t.Any", None)) if windows else self.run_on_posix()
+
+
+@pytest.fixture
+def preflight(monkeypatch: pytest.MonkeyPatch) -> Preflight:
+    """The rules for all hosts have their own tests. Here they give ``deployed``, ``codes`` and ``can_stage``."""
+    made = Preflight()
+
+    def find_problems(*_seen: object, **_given: object) -> object:
+        return [Problem(code, "it is wrong", "").facts() for code in made.codes]
+
+    monkeypatch.setattr(es_preflight, "find_machine_problems", find_problems)
+    monkeypatch.setattr(es_preflight, "es_running_plan", lambda planned, _hostvars: planned)
+    monkeypatch.setattr(es_preflight, "follow_record", lambda *_seen: {"cluster": made.deployed})
+    monkeypatch.setattr(es_preflight.in_use, "can_stage", lambda *_seen: made.can_stage)
+    monkeypatch.setattr(es_preflight.in_use, "explain_staging", lambda *_seen, **_how: "staged")
+    monkeypatch.setattr(windows_preflight, "inspect", lambda *_given: copy.deepcopy(made.seen))
+    monkeypatch.setattr(admission, "describe_nodes", lambda _host, _plan, nodes, **how: nodes.append(how))
+    return made
+
+
+def test_a_held_node_stops_the_play_unless_it_is_released_or_its_work_is_continued(preflight: Preflight) -> None:
+    hold = {"operation": "patch", "owner": "ann@elsewhere:1", "since": "2026-12-26T23:30:00Z"}
+    preflight.preflight_results = {"node1": {"nodes": [{"name": "db", "hold": hold}]}}
+    for released, reason in (("", "held by"), ("node2", "held by"), ("node1,node9", "names node9")):
+        with pytest.raises(TaskFailure, match=reason):
+            preflight.check_all(release_hold=released)
+    assert preflight.check_all(release_hold="node1")["staging"] == preflight.check_all(hold="patch")["staging"] == ""
+
+
+@pytest.mark.parametrize(
+    "obstacle", [{}, {"deployed": MOVED}, {"can_stage": False}, {"codes": ["changes-together", "port-taken"]}]
+)
+def test_a_change_for_a_full_stop_is_staged_only_if_that_is_allowed_and_nothing_else_is_wrong(
+    preflight: Preflight, obstacle: Result
+) -> None:
+    preflight.codes = ["changes-together"]
+    assert preflight.check_all(may_stage=True)["staging"] == "staged"
+    vars(preflight).update(obstacle)
+    with pytest.raises(TaskFailure, match="changes-together"):
+        preflight.check_all(may_stage=bool(obstacle))
+
+
+def test_the_nodes_are_asked_where_their_files_say_except_in_an_upgrade(preflight: Preflight) -> None:
+    preflight.deployed.update(MOVED)
+    preflight.check_all()
+    preflight.check_all(other_version=True)
+    assert [step["cluster"] for step in preflight.steps] == [MOVED, CLUSTER]
+
+
+def test_a_query_that_fails_is_the_failure_of_the_task(preflight: Preflight) -> None:
+    preflight.deployed["tls"], preflight.answer = {"ca": "nowhere"}, {"failed": True, "msg": "no CA"}
+    assert preflight.check_all().items() >= preflight.answer.items()
+
+
+def test_certificates_are_checked_if_the_play_installs_some(preflight: Preflight) -> None:
+    assert preflight.check_all(certificates=True)["warnings"] == []
+    preflight.plan["hosts"]["node2"]["certificates"] = {"directory": "/certs"}
+    assert preflight.check_all()["warnings"] == []
+    assert preflight.check_all(certificates=True)["warnings"] == ["expires"]
+
+
+@pytest.mark.parametrize("windows", [False, True])
+def test_a_key_that_only_the_host_has_is_tried_without_writing_anything(preflight: Preflight, windows: bool) -> None:
+    def list_codes(machine: Result, *, certificates: bool = True) -> list[str]:
+        result = preflight.check_host(machine, windows=windows, certificates=certificates)
+        return [problem["code"] for problem in result["problems"]]
+
+    managed = {"certificates": {"directory": "/certs"}}
+    preflight.answer = {"keyless": ["node1"]}
+    assert list_codes(managed) == []
+    assert preflight.steps[-1] == {"name": "es_certificates", "part": "authorities", "check": True}
+    preflight.answer.update(failed=True, msg="another key")
+    assert list_codes(managed) == ["no-key"]
+    assert list_codes(managed, certificates=False) == list_codes({}) == []
+    preflight.answer["keyless"] = ["node2"]
+    assert list_codes(managed) == []
+
+
+def test_the_host_looks_for_the_certificate_files_that_the_operator_provides(preflight: Preflight) -> None:
+    secure = {"CertificateFile": "/a.crt", "CertificatePrivateKeyFile": "relative.key"}
+    machine = {"nodes": [{"options": secure}, {"options": {"Insecure": True, "CertificateFile": "/b.crt"}}]}
+    preflight.seen = {"problems": []}
+    preflight.check_host(machine)
+    assert preflight.sent["certificate_files"] == ["/a.crt"]
+    preflight.check_host(machine, certificates=False)
+    assert "certificate_files" not in preflight.sent
+    preflight.check_host({**machine, "certificates": {"directory": "/certs"}})
+    assert "certificate_files" not in preflight.sent
+
+
+def test_a_windows_host_describes_its_nodes_and_refuses_a_schedule(preflight: Preflight) -> None:
+    preflight.variables.update(services_hold="restore", eventstore_backup_schedule="daily")
+    result = preflight.check_host({}, windows=True)
+    assert result["nodes"] == [{"is_operation": True}]
+    assert [problem["code"] for problem in result["problems"]] == ["not-for-windows"]
+
+
+def test_a_host_without_servers_or_an_archive_needs_no_full_stop(preflight: Preflight) -> None:
+    preflight.seen["software_installed"] = False
+    result = preflight.check_host({})
+    assert not result["stop_all_needed"]
+    assert result["problems"] == []
+
+
+def test_the_host_learns_where_the_data_are_and_which_sections_are_off(preflight: Preflight) -> None:
+    needed = {"EVENTSTORE_DB": "/data", "EVENTSTORE_LOG": "/log"}
+    others = {"EVENTSTORE_CHUNKS_CACHE_SIZE": "1", "MY_DB": SECRET, "KURRENTDB_LOG": "${env:LOGS}"}
+    node = {"options": {"Connectors": {"Enabled": False, "Token": SECRET}}, "environment": {**needed, **others}}
+    preflight.seen = {"problems": []}
+    preflight.check_host({"nodes": [node]})
+    assert preflight.sent["nodes"] == [{"options": {"Connectors": {"Enabled": False}}, "environment": needed}]
+    preflight.check_host({"software": {"home": "/opt/4.1.4"}, "manager": {"options": {}, "service": "manager"}})
+    assert preflight.sent["manager"]["service"] == "manager"
+
+
+def test_no_other_problem_advises_to_start_without_the_data(preflight: Preflight) -> None:
+    taken = Problem("port-taken", "it is taken", "Stop it").facts()
+    preflight.seen = {"problems": [dict(taken)]}
+    assert preflight.check_host({"nodes": None, "software": None})["problems"] == [{**taken, "where": "node1"}]

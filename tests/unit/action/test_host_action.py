@@ -5,6 +5,8 @@ from __future__ import annotations
 
 import importlib
 import os
+import typing as t
+from types import SimpleNamespace
 from unittest.mock import MagicMock
 
 import pytest
@@ -14,7 +16,7 @@ from ansible.plugins.shell import powershell, sh
 from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, TaskFailure
 
 ACTIONS = ["es_config", "es_data", "es_watchdog", "es_service", "es_urlacl"]
 PACKAGE = "ansible_collections.eventstore.cluster.plugins.action"
@@ -212,3 +214,14 @@ def test_a_variable_that_a_task_has_left_out_for_an_undefined_template_is_named(
     assert warnings == []
     action.run(task_vars={"inventory_hostname": "node1", variable: "{{ vault_pasword }}"})
     assert warnings == [f"{variable} counts as not set: 'vault_pasword' is undefined"]
+
+
+@pytest.mark.parametrize(
+    ("of_task", "of_step", "is_dry"), [(True, False, True), (False, True, True), (False, False, False)]
+)
+def test_a_step_is_a_dry_run_if_either_it_or_its_task_is_one(of_task: bool, of_step: bool, is_dry: bool) -> None:
+    action: t.Any = object.__new__(Action)
+    action._task = SimpleNamespace(module_defaults=None, copy=lambda **_how: SimpleNamespace(check_mode=of_task))
+    action.variables, action.execute_action = {}, lambda task, *_more: vars(task)
+    step = action.run_step("es_data", {"state": "absent"}, check=of_step)
+    assert step == {"action": "eventstore.cluster.es_data", "args": {"state": "absent"}, "check_mode": is_dry}
