@@ -288,3 +288,17 @@ def test_now_is_written_as_servers_write_it():
     text = membership.utc_now()
     assert before - 1e-3 <= members.parse_time_stamp(text) <= datetime.now(timezone.utc).timestamp() + 1e-3
     assert not text.endswith(("0Z", ".Z")) or "." not in text
+
+
+def test_a_node_without_external_tcp_is_known_by_its_other_addresses() -> None:
+    body = body_of(internalTcpIp="10.0.0.9", internalTcpPort=65535, externalTcpIp=None, externalTcpPort=0)
+    (member,) = members.parse(body, where="here").members
+    assert member.hosts == {"10.0.0.9", member.internal_http.host, member.external_http.host}
+
+
+def test_gossip_without_members_describes_no_node() -> None:
+    assert members.parse(b'{"members": [], "serverIp": "10.0.0.1", "serverPort": 2112}', where="here").own is None
+
+
+def test_the_range_of_a_field_includes_both_ends() -> None:
+    assert list(filter(members._define_integer(0, 2).fits, range(-1, 4))) == [0, 1, 2]

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import (
@@ -13,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
     rules_reachability,
     view,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Result
 from tests.doubles.gossip.answers import (
     AWAY,
@@ -22,6 +24,7 @@ from tests.doubles.gossip.answers import (
     REFUSED,
     cluster_of,
     codes,
+    info,
     judge,
     manager,
     node,
@@ -534,3 +537,152 @@ def test_all_rules_are_in_the_table():
         if getattr(value, "__annotations__", {}).get("return") == "Findings"
     }
     assert named == set(report.RULES)
+
+
+def test_quorum_is_unknown_if_a_majority_is_not_trusted_and_no_node_says_otherwise() -> None:
+    untrusted = [node(number, failed(min(tls.MISTRUSTED), "not trusted")) for number in (2, 3)]
+    assert "quorum-unknown" in codes(judge(node(1, REFUSED), *untrusted))
+    assert "no-quorum" in codes(judge(node(1, cluster_of("Unknown", "Slave dead", "Master dead")), *untrusted))
+
+
+@pytest.mark.parametrize(
+    ("states", "expected"),
+    [
+        (("ReadOnlyReplica", "ReadOnlyLeaderless"), {"quorum-unknown"}),
+        (("ReadOnlyLeaderless", "ReadOnlyLeaderless"), {"no-quorum", "no-master"}),
+        (("ReadOnlyReplica", "Unknown"), {"no-quorum", "no-master"}),
+    ],
+)
+def test_unreached_voters_are_not_given_up_while_only_replicas_answer_and_one_has_a_leader(
+    states: tuple[str, str], expected: set[str]
+) -> None:
+    words = cluster_of(*states, "Leader", "Follower")
+    found = codes(judge(node(1, words), node(2, words), node(3, AWAY), node(4, AWAY)))
+    assert found & {"quorum-unknown", "no-quorum", "no-master"} == expected
+
+
+def test_an_unknown_quorum_is_lost_only_if_a_majority_is_known_to_be_stopped() -> None:
+    facts = judge(*(node(number, AWAY) for number in (1, 2, 3)))
+    assert rules_quorum.settle_unknown_quorum(facts, ["n1"]) == facts
+    assert codes(rules_quorum.settle_unknown_quorum(facts, ["n1", "n2"])) ^ codes(facts) == {
+        "quorum-unknown",
+        "no-quorum",
+    }
+
+
+def test_a_fourth_voter_risks_a_split_brain_unless_the_nodes_already_expect_five() -> None:
+    views = [node(number, cluster_of("Master", "Slave", "Slave", "CatchingUp")) for number in (1, 2, 3, 4)]
+    assert codes(judge(*views)) == {"cluster-size", "not-in-sync"}
+    grown = [replace(each, target=replace(each.target, cluster_size=5)) for each in views]
+    assert codes(judge(*grown)) == {"not-in-sync"}
+
+
+@pytest.mark.parametrize(("state", "code"), [("ReadOnlyLeaderless", "no-master"), ("Unknown", "never-formed")])
+def test_only_voters_that_list_no_others_show_that_a_cluster_never_formed(state: str, code: str) -> None:
+    alone = [node(number, {f"10.0.0.{number}": state}) for number in (1, 2)]
+    assert codes(judge(*alone, node(3, REFUSED))) & {"no-master", "never-formed"} == {code}
+
+
+def test_two_leaders_are_reported_although_a_member_was_not_asked() -> None:
+    words = cluster_of("Master", "Master", "Slave")
+    assert "several-masters" in codes(judge(node(1, words), node(2, words)))
+
+
+@pytest.mark.parametrize(("state", "is_flagged"), [("Initializing", True), ("ReadOnlyLeaderless", False)])
+def test_a_replica_without_a_leader_is_known_by_its_flag_or_its_state(state: str, is_flagged: bool) -> None:
+    cluster = view.ClusterView([node(number, cluster_of("Leader", "Follower", state)) for number in (1, 2, 3)], 3)
+    replica = cluster.nodes[2]
+    assert replica.own
+    replica.own = replace(replica.own, is_read_only_replica=is_flagged)
+    assert "replica-leaderless" in codes(report.report(cluster))
+
+
+def test_mixed_versions_are_to_be_upgraded_and_not_downgraded() -> None:
+    facts = judge(node(1, HEALTHY), node(2, HEALTHY, info("Slave", "4.1.4.0")), node(3, HEALTHY))
+    assert "upgrade_accept=4.1.4" in str(facts["problems"])
+
+
+def test_a_manager_that_does_not_list_itself_does_not_hide_a_clock_skew() -> None:
+    assert "clock-skew" in codes(judge(node(1, HEALTHY), node(2, HEALTHY, skew_s=90), manager(1, HEALTHY)))
+
+
+def test_a_cluster_of_one_needs_no_agreement_with_its_manager() -> None:
+    assert "disagree" not in codes(judge(node(1, cluster_of("Master")), manager(1, cluster_of("Unknown")), size=1))
+
+
+def list_codes(*views: view.View, is_modern: bool = False) -> set[str]:
+    cluster = view.ClusterView(views, 3)
+    cluster.is_modern = is_modern
+    return codes(report.report(cluster))
+
+
+@pytest.mark.parametrize("replicas", [(), ("ReadOnlyReplica",)])
+def test_a_forgotten_voter_suggests_a_promotion_only_if_a_replica_can_take_its_place(replicas: tuple[str, ...]) -> None:
+    facts = judge(node(1, cluster_of("Leader", "Follower", *replicas)))
+    assert ("promote" in str(problem(dict(facts), "node-forgotten"))) == bool(replicas)
+
+
+def test_a_node_is_called_surplus_only_if_it_is_a_voter_that_joins_a_full_cluster(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def ask(*more: str) -> list[view.View]:
+        return [node(number, cluster_of("Leader", "Follower", "Follower", *more)) for number in (1, 2, 3)]
+
+    joining = ask("Clone")
+    assert list_codes(*joining, is_modern=True) == {"surplus-node", "cluster-size"}
+    assert "surplus-node" in list_codes(*joining, node(5, REFUSED), is_modern=True)
+    assert "surplus-node" not in list_codes(*joining)
+    assert "surplus-node" not in list_codes(*joining, node(5, {"10.0.0.5": "Leader dead"}), is_modern=True)
+    with monkeypatch.context() as patch:
+        patch.setattr(view, "JUST_ENDED_S", 0)
+        assert list_codes(*ask("Clone dead"), is_modern=True) == {"old-member"}
+    monkeypatch.setattr(view.members.Member, "is_voting", property(lambda member: member.key.host != "10.0.0.4"))
+    assert "surplus-node" not in list_codes(*joining, is_modern=True)
+
+
+@pytest.mark.parametrize(
+    ("own_view", "is_modern", "code"),
+    [
+        (("Leader", "Follower dead", "Follower"), True, "dead-to-peers"),
+        (("Leader", "Follower", "Follower"), False, "cut-off"),
+        (("Leader", "Follower", "Follower dead"), True, "cut-off"),
+        (("Leader", "Follower", "Unknown"), True, "cut-off"),
+        (("Leader dead", "Manager seed", "Follower"), True, "cut-off"),
+    ],
+)
+def test_a_node_that_is_listed_as_dead_is_cut_off_unless_it_still_follows(
+    own_view: tuple[str, ...], is_modern: bool, code: str
+) -> None:
+    leader = node(1, cluster_of("Leader", "Follower dead", "Follower dead"))
+    assert list_codes(leader, node(3, cluster_of(*own_view)), is_modern=is_modern) & {"dead-to-peers", "cut-off"} == {
+        code
+    }
+
+
+def test_an_unreached_seed_is_a_dead_manager_only_if_its_port_or_its_one_user_shows_that() -> None:
+    first, second = ({**HEALTHY, f"10.0.0.{number}/seed": "Manager seed"} for number in (1, 2))
+    assert "dead-manager" in list_codes(node(1, first), node(2, second))
+    assert "dead-manager" in list_codes(node(2, {**first, "10.0.0.2/manager": "Manager"}))
+    assert "dead-manager" not in list_codes(node(1, {**first, **second}))
+    assert "dead-manager" not in list_codes(node(2, first))
+    other_port = {**HEALTHY, "10.0.0.1/seed": "Manager seed port=999"}
+    assert "dead-manager" not in list_codes(node(2, other_port), manager(2, other_port))
+
+
+def test_the_manager_of_a_dead_node_is_only_an_old_member() -> None:
+    found = list_codes(node(1, {**cluster_of("Master", "Slave", "Slave dead"), "10.0.0.3/manager": "Manager dead"}))
+    assert found & {"dead-manager", "old-member"} == {"old-member"}
+
+
+def test_an_unreached_seed_is_reported_unless_its_node_is_known_to_be_dead() -> None:
+    seeking = node(1, cluster_of("Master", "Slave", "Manager seed port=2112"))
+    assert "unresolved-seed" in list_codes(seeking, node(2, HEALTHY))
+    assert "unresolved-seed" not in list_codes(seeking, node(2, cluster_of("Master", "Slave", "Slave dead")))
+    assert "unresolved-seed" in list_codes(node(1, cluster_of("Master", "Slave", "Manager seed port=999")))
+
+
+def test_a_node_is_not_missing_from_the_gossip_if_it_is_silent_or_no_other_node_answers() -> None:
+    own = {"10.0.0.1/manager": "Manager"}
+    assert "missing-member" not in list_codes(
+        node(1, {**cluster_of("Unknown"), **own}), manager(1, own), node(2, REFUSED)
+    )
