@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import acc
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 
 _OWNER = re.compile(r"[^@]*@(?P<controller>[^:]+):(?P<pid>\d+)(?::.*)?")
+_PLAYBOOK = re.compile(r"ansible-playbook|-m ?ansible(?: |\.cli\.)playbook")
 
 
 def is_other_run_here(owner: str) -> bool:
@@ -19,7 +20,7 @@ def is_other_run_here(owner: str) -> bool:
     found = _OWNER.fullmatch(owner)
     if not found or found["controller"] != socket.gethostname() or int(found["pid"]) == os.getppid():
         return False
-    return any("ansible-playbook" in word for word in procfs.command_line(int(found["pid"])))
+    return bool(_PLAYBOOK.search(" ".join(procfs.command_line(int(found["pid"])))))
 
 
 def identify_play() -> str:

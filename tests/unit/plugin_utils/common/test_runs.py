@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import r
     ("owner", "is_other"),
     [
         pytest.param("ann@here:11:es1", True, id="another playbook"),
+        pytest.param("ann@here:14", True, id="python -m ansible playbook"),
         pytest.param("ann@here:10:es1", False, id="this playbook"),
         pytest.param("ann@here:12", False, id="a reused process id"),
         pytest.param("ann@here:13", False, id="a killed playbook"),
@@ -26,7 +27,9 @@ def test_only_a_living_playbook_on_this_controller_is_another_run(
     monkeypatch: pytest.MonkeyPatch, owner: str, is_other: bool
 ) -> None:
     playbook = ["python3", "/usr/bin/ansible-playbook", "eventstore.cluster.restore"]
-    monkeypatch.setattr(runs.procfs, "command_line", {10: playbook, 11: playbook, 12: ["vi"], 13: []}.get)
+    module = ["python3", "-m", "ansible", "playbook", "eventstore.cluster.restore"]
+    commands = {10: playbook, 11: playbook, 12: ["vi", "playbook"], 13: [], 14: module}
+    monkeypatch.setattr(runs.procfs, "command_line", commands.get)
     monkeypatch.setattr("socket.gethostname", lambda: "here")
     monkeypatch.setattr("os.getppid", lambda: 10)
     assert runs.is_other_run_here(owner) is is_other
