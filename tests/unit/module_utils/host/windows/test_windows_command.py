@@ -19,6 +19,9 @@ SPACED = "c:\\Program Files\\26.1.0\\KurrentDB.exe"
         (f'"{OLD}" -ManagerConfig "c:\\a" -x', NEW, "c:\\b", f'"{NEW}" -ManagerConfig "c:\\b" -x'),
         (f'"{OLD}" -secret', NEW, "c:\\b", f'"{NEW}" -secret'),
         (f"{SPACED} --config=c:\\a", SPACED, "c:\\a", f'"{SPACED}" --config=c:\\a'),
+        (f"{NEW} --config=c:\\a", NEW, "c:\\b", f"{NEW} --config=c:\\b"),
+        (f'"{SPACED.upper()}" --config="C:/A B"', SPACED, "c:\\a b", None),
+        (f'{NEW} --config=""', NEW, "c:\\a", f"{NEW} --config=c:\\a"),
         (f"{NEW.upper()} --config=C:/A", NEW, "c:\\a", None),
         (f"{NEW} --config=c:\\??", NEW, "c:\\\u65e5\u672c", None),
     ],
@@ -33,3 +36,7 @@ def test_only_program_and_file_change(line: str, program: str, config: str, want
 )
 def test_the_version_is_the_directory_of_the_program(line: str, version: str) -> None:
     assert command.parse_program_version(line) == version
+
+
+def test_empty_quotes_name_no_program_and_no_file() -> None:
+    assert command.parse_program('"" --config=""') == command.parse_config('"" --config=""') == ""

@@ -34,6 +34,7 @@ def test_only_a_file_named_after_its_checksum_is_the_collections() -> None:
         (r'a\\\b d"e f"g h', [r"a\\\b", "de fg", "h"]),
         (r"a\\\"b c d", [r"a\"b", "c", "d"]),
         (r'a\\\\"b c" d e', [r"a\\b c", "d", "e"]),
+        ('\\ "never closed', ["\\", "never closed"]),
         ('--db d:\\data\\  "" x\\', ["--db", "d:\\data\\", "", "x\\"]),
     ],
 )
@@ -49,6 +50,7 @@ def test_a_command_line_is_split_as_windows_does(line: str, words: list[str]) ->
         (["Own.Wrapper.exe"], True),
         (["cmd.exe", "nssm.exe"], True),
         (["cmd.exe", "jenkins.exe"], False),
+        (["java.exe", "nssm.exe"], False),
         (["svchost.exe"], False),
         (["cmd.exe", "sshd.exe"], False),
         (["cmd.exe", "cmd.exe", "nssm.exe"], False),
@@ -67,6 +69,8 @@ def test_a_service_that_only_launches_programs_does_not_own_a_node(ancestors: li
         ("es-database", "c:\\nssm.exe", LINE, False),
         ("EventStore", "c:\\nssm-0123456789ab.exe", LINE, False),
         ("es-database", "c:\\nssm-0123456789ab.exe", f"{LINE} --mem-db", False),
+        ("es-database", "c:\\nssm-0123456789ab.exe", LINE.replace(".yaml", ".conf"), False),
+        ("es-database", "c:\\nssm-0123456789ab.exe", LINE.replace("5.0.11", "bin"), False),
     ],
 )
 def test_only_what_site_would_make_counts_as_deployed(name: str, wrapper: str, line: str, is_ours: bool) -> None:
@@ -79,3 +83,20 @@ def test_a_record_is_read_back_and_a_damaged_one_is_refused() -> None:
     for damaged in (b"[]", b"{}", b"\xff"):
         with pytest.raises(ServiceError, match="is corrupt"):
             foreign.parse_record(damaged, where="file")
+
+
+def test_a_node_that_is_a_service_belongs_to_no_other_and_an_orphan_to_none() -> None:
+    own, agent, stopped = foreign.read_services(
+        [("2", "Auto", "es-database", LINE), ("1", "Auto", "a", "a.exe"), ("", "Auto", "b", "nssm.exe")]
+    )
+    node, shell = Process(2, 1, LINE), Process(1, 0, "cmd.exe")
+    assert foreign.find_owner(node, [node, shell], [own, agent]) == own
+    assert foreign.is_deployed(own, node)
+    assert foreign.find_owner(node, [node], [stopped]) is foreign.find_owner(node, [node, shell], [stopped]) is None
+
+
+def test_a_take_over_carries_the_variables_over_and_names_the_settings_that_it_drops() -> None:
+    parameters = {"AppEnvironmentExtra": "A=b=c\nno variable", "AppStdout": "c:\\out", "AppStderr": ""}
+    assert foreign.read_variables({}, parameters) == {"A": "b=c"}
+    assert foreign.list_left_behind({}, parameters) == ["AppStdout=c:\\out"]
+    assert foreign.list_left_behind({"DependOnService": "iscsi"}, {}) == ["DependOnService=iscsi"]

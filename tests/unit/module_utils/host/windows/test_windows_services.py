@@ -8,7 +8,7 @@ import struct
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import services
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import restarts, services
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import Ran
 
 ENGLISH = """
@@ -115,3 +115,14 @@ def test_an_installer_that_did_nothing_is_explained():
     error = str(services.explain_not_installed("es", "x install", Ran(0, "Cannot start service from the command line")))
     for part in ("exited with 0", "Cannot start service", "KurrentDB issue 905", "logged-on", "x install"):
         assert part in error
+
+
+def test_a_value_without_content_is_empty() -> None:
+    assert services.read_settings(Ran(0, "    ImagePath    REG_SZ")) == services.Settings()
+
+
+def test_a_restart_task_that_was_changed_or_disabled_is_not_as_planned() -> None:
+    task = restarts.render_task("es")
+    assert [restarts.is_as_planned("es", Ran(code, task)) for code in (0, 1)] == [True, False]
+    for old, new in (("PT1M", "PT1H"), ("start es", "start es2"), ("<Settings>", "<Settings><Enabled>false</Enabled>")):
+        assert not restarts.is_as_planned("es", Ran(0, task.replace(old, new, 1)))
