@@ -3,7 +3,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
+import types
+import typing as t
+from unittest.mock import MagicMock
 
 import pytest
 from ansible.errors import AnsibleError
@@ -14,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.wa
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, script
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import windows_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files
+from tests.unit.plugin_utils.windows.in_memory import MemoryHost
 from tests.unit.plugin_utils.windows.scripted import (
     Scripted,
     Step,
@@ -308,3 +313,87 @@ def test_the_scripted_host_notices_what_is_not_expected_and_what_does_not_come()
     with pytest.raises(AnsibleError, match="x"), Scripted(put(NEW, b"", error="x")) as there:
         there.action._transfer_data(NEW, b"")
     assert windows_host.ABSENT == "ABSENT"
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda host: host.run_ahead([script.remove("d:\\a")]),
+        lambda host: host.change(script.remove("d:\\a"), shown="remove"),
+        lambda host: host.run_alone(script.remove("d:\\a")),
+        lambda host: host.forget("d:\\a"),
+        lambda host: host.put("d:\\a", b"new"),
+        lambda host: host.send(__file__, "d:\\a"),
+    ],
+    ids=["run_ahead", "change", "run_alone", "forget", "put", "send"],
+)
+def test_nothing_is_decided_by_an_answer_from_before_a_change(change: t.Callable[[MemoryHost], object]) -> None:
+    host = MemoryHost({"d:\\a": b"old"})
+    host.prefetch(script.read_file("d:\\a"))
+    change(host)
+    assert host.read("d:\\a") != b"old"
+
+
+def test_a_kept_answer_is_given_until_it_is_forgotten() -> None:
+    host = MemoryHost({"d:\\a": b"old"})
+    with host.keep_answers():
+        host.read("d:\\a")
+        host.files.clear()
+        assert host.read("d:\\a") == b"old"
+        host.forget_answer(script.read_file("d:\\a"))
+        assert host.read("d:\\a") is None
+
+
+@pytest.mark.parametrize("failing", [1, 3])
+def test_nothing_is_removed_after_a_failed_step_in_whichever_script(
+    monkeypatch: pytest.MonkeyPatch, failing: int
+) -> None:
+    monkeypatch.setattr(script, "scripts", lambda parts, _steps: [parts[:2], parts[2:]])
+    paths = [f"d:\\{name}" for name in "abcde"]
+    host = MemoryHost(dict.fromkeys(paths, b""))
+    host.errors["EsRemove", paths[failing]] = 5
+    host.run_ahead([script.remove(path) for path in paths])
+    assert list(host.files) == paths[failing:]
+
+
+def test_commands_in_order_end_at_the_first_failure_and_a_dry_run_sends_none() -> None:
+    with Scripted(ran("a.exe", code=5)) as host, pytest.raises(HostError, match="exited with 5"):
+        host.change_in_order([["a.exe"], ["b.exe"]])
+    with Scripted(check_mode=True) as host:
+        host.change_in_order([["a.exe"]])
+
+
+@pytest.mark.parametrize("printed", ["", "ES1:OK"])
+def test_without_an_exit_code_it_is_not_known_what_a_program_has_done(printed: str) -> None:
+    with Scripted(Step(script.run("a.exe"), printed)) as host, pytest.raises(HostError, match="not known whether"):
+        host.run("a.exe")
+
+
+def test_an_unexpected_answer_is_not_taken_for_an_empty_list() -> None:
+    with Scripted(said("EsServices", "OK")) as host, pytest.raises(HostError, match="expected the answer ROWS"):
+        host.ask_rows("EsServices", 4, where="services")
+
+
+@pytest.mark.parametrize(
+    ("transport", "refused_for"), [("ssh", ""), ("psrp", ""), ("winrm", "pywinrm"), ("ssh", "become"), ("ssh", "async")]
+)
+def test_a_task_that_could_not_run_as_written_is_refused(
+    monkeypatch: pytest.MonkeyPatch, transport: str, refused_for: str
+) -> None:
+    only_psrp = types.SimpleNamespace(find_spec={"pypsrp": True}.get)
+    monkeypatch.setattr(windows_host, "importlib", types.SimpleNamespace(util=only_psrp))
+    action: t.Any = types.SimpleNamespace(
+        connection=types.SimpleNamespace(transport=transport),
+        play_context=types.SimpleNamespace(become=refused_for == "become"),
+        _task=types.SimpleNamespace(async_val=refused_for == "async"),
+    )
+    with pytest.raises(HostError, match=refused_for) if refused_for else contextlib.nullcontext():
+        windows_host.WindowsHost(action, "win1", check_mode=False).require_plain_task()
+
+
+def test_the_content_of_files_is_kept_out_of_a_verbose_log(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(windows_host, "Display", lambda: types.SimpleNamespace(verbosity=0, log_verbosity=3))
+    monkeypatch.setattr(Scripted, "suppress_logging", suppress := MagicMock())
+    with Scripted(content("d:\\a", "secret")) as host:
+        host.read("d:\\a")
+    suppress.return_value.__enter__.assert_called_once()

@@ -336,3 +336,44 @@ def test_a_file_that_did_not_come_whole_is_refused():
     for value in ("w6TDt", "w6TD\u00a0g==", "not base64!"):
         with pytest.raises(HostError, match="corrupt"):
             answers.decode_content(value)
+
+
+def test_an_argument_that_would_vanish_or_change_is_refused() -> None:
+    for argument in ("", " a", 'a"b'):
+        with pytest.raises(HostError, match="unchanged"):
+            script.run("a.exe", argument)
+
+
+def test_a_whole_drive_can_be_listed_and_never_removed() -> None:
+    assert "'d:\\'" in script.list_directories("d:\\")
+    with pytest.raises(HostError):
+        script.remove("d:\\")
+
+
+def test_a_replaced_file_that_is_to_be_kept_is_not_deleted() -> None:
+    files = [("d:\\new", "d:\\file", "d:\\old")]
+    assert ["EsDelete" in script.replace(files, keep=keep) for keep in (True, False)] == [False, True]
+
+
+def test_each_function_is_read_with_its_definition() -> None:
+    functions = script.read_functions.__wrapped__()
+    assert all(text.startswith(f"function {name}") for name, text in functions.items())
+
+
+def test_a_step_guards_what_follows_it_and_a_value_may_look_like_a_function() -> None:
+    assert script.together(["a", "'EsOrders'"], 2).endswith("\nEsStep { a } { EsPart { 'EsOrders' } }")
+
+
+def test_each_batch_of_steps_fits_into_a_command_line() -> None:
+    for batch in script.scripts(["a" * 90] * 60, 60):
+        assert len(script.together(batch, len(batch))) <= 3000  # 8,000 characters of base64 in UTF-16
+    assert script.encoded("a" * 3000)
+    assert list(script.scripts(["a" * 3001])) == [["a" * 3001]]
+
+
+def test_corrupt_answers_are_not_taken_for_content() -> None:
+    with pytest.raises(HostError, match="corrupt"):
+        answers.decode_content("YWJj????")
+    assert answers.parse_table(base64.b64encode(b"7 1").decode()) == []
+    assert answers.parse_rows("", 1) == answers.parse_rows(base64.b64encode(b"a").decode(), 2) == []
+    assert answers.parse_run("System.Management.Automation.RemoteException\nES1:RC:2") == (2, "")

@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""When a Windows host gets updates or is rebooted, and when the playbook may go on to the next host."""
+
+from __future__ import annotations
+
+import types
+import typing as t
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError, HostError
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
+from tests.unit.plugin_utils.windows.in_memory import MemoryHost
+
+PARAMS = {"update": False, "reboot_timeout": 0, "installed": None, "verify": False}
+OFFERED = {"updates": {"id": {"title": "KB1"}}}
+PENDING = {"reboot_required": True}
+Result = dict[str, t.Any]
+
+
+class Host(MemoryHost):
+    """``steps``: the actions of ansible.windows that were run."""
+
+    has_collection = True
+
+    def patch(self, found: Result, **params: t.Any) -> Result:
+        def run(name: str, arguments: Result) -> Result:
+            self.steps.append(
+                "reboot" if name.endswith("win_reboot") or arguments.get("reboot") else arguments["state"]
+            )
+            return found
+
+        self.steps = list[str]()
+        self.answers.setdefault("EsKey", "ABSENT")
+        return patches.install_updates(self, {**PARAMS, **params}, run)
+
+
+@pytest.fixture
+def host(monkeypatch: pytest.MonkeyPatch) -> Host:
+    made = Host()
+    util = types.SimpleNamespace(find_spec=lambda _name: made.has_collection or None)
+    monkeypatch.setattr(patches, "importlib", types.SimpleNamespace(util=util))
+    return made
+
+
+def test_only_updates_and_reboots_need_the_collection(host: Host) -> None:
+    host.has_collection = False
+    assert (patches.check_collection([]), host.patch({}, verify=True)["changed"]) == (None, False)
+    for params in ({"update": True}, {"reboot_timeout": 60}):
+        with pytest.raises(HostError, match="without the collection"):
+            host.patch({}, **params)
+
+
+def test_a_controller_without_any_collection_of_that_namespace_lacks_it_too(monkeypatch: pytest.MonkeyPatch) -> None:
+    def find_spec(name: str) -> None:
+        raise ModuleNotFoundError(name)
+
+    monkeypatch.setattr(patches, "importlib", types.SimpleNamespace(util=types.SimpleNamespace(find_spec=find_spec)))
+    assert patches.check_collection(["win1"])
+
+
+@pytest.mark.parametrize(
+    ("found", "check_mode", "steps", "updates", "later"),
+    [
+        ({}, False, [], [], []),
+        (OFFERED, False, ["installed"], ["KB1"], []),
+        (OFFERED, True, [], ["KB1"], []),
+        ({**OFFERED, **PENDING}, False, [], [], ["KB1"]),
+        ({**OFFERED, **PENDING}, True, [], ["KB1"], ["KB1"]),
+    ],
+)
+def test_updates_never_reboot_a_host_and_wait_for_a_pending_reboot(
+    host: Host, found: Result, check_mode: bool, steps: list[str], updates: list[str], later: list[str]
+) -> None:
+    host.check_mode = check_mode
+    result = host.patch(found, update=True)
+    assert (host.steps, result["updates"], result["after_reboot"]) == (["searched", *steps], updates, later)
+    assert (result["changed"], bool(result["reboot"])) == (bool(updates), bool(later))
+
+
+def test_a_dry_run_does_not_reboot(host: Host) -> None:
+    for host.check_mode, steps in ((True, []), (False, ["reboot"])):
+        assert (host.patch({}, reboot_timeout=60)["changed"], host.steps) == (True, steps)
+
+
+def test_an_update_that_the_reboot_has_undone_fails_and_a_newer_one_does_not(host: Host) -> None:
+    host.patch(OFFERED, reboot_timeout=60, installed=["KB0"])
+    with pytest.raises(DistributionError, match="KB1"):
+        host.patch(OFFERED, reboot_timeout=60, installed=["KB1"])
+
+
+def test_a_host_that_still_asks_for_a_reboot_fails_the_verification(host: Host) -> None:
+    host.answers["EsKey"] = "KEY"
+    with pytest.raises(DistributionError, match="still has to reboot"):
+        host.patch({}, verify=True)
+
+
+@pytest.mark.parametrize(
+    "found", [{"failed": True}, {"unreachable": True}, {"updates": {"id": {"title": "KB1", "failure_hresult_code": 1}}}]
+)
+def test_each_kind_of_failure_fails_the_task(host: Host, found: Result) -> None:
+    with pytest.raises(DistributionError, match="has failed"):
+        host.patch(found, update=True)
