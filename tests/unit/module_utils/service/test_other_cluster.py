@@ -9,9 +9,17 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned, process_tree, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    data,
+    packaged,
+    planned,
+    process_tree,
+    systemd,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
 
 
@@ -81,3 +89,73 @@ def test_a_node_of_another_service_is_no_orphan(
         ServiceProcesses(definition, provider, options=options, config="database.yaml", effective=None).pids()
         == stopped
     )
+
+
+def plan_orders(folder: Path) -> t.Any:
+    node = {
+        "name": "database",
+        "service": "es-orders-database",
+        "config": f"{folder}/etc/database.yaml",
+        "options": {"Db": f"{folder}/data"},
+        "environment": {},
+        "listen": ["10.0.0.1:2113"],
+    }
+    return {"nodes": [node], "manager": None, "config_dir": f"{folder}/etc"}
+
+
+def test_neither_a_former_name_nor_a_neighbour_of_our_notes_is_another_cluster(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    install("es-former", tmp_path / "etc/database.yaml", tmp_path / "data")
+    install("es-neighbour", tmp_path / "etc/neighbour.yaml", tmp_path / "data")
+    (tmp_path / "es-job.service").write_text(f"{systemd.MARK}[Service]\nExecStart=/bin/job\n")
+    (tmp_path / "data").mkdir()
+    monkeypatch.chdir(tmp_path / "data")  # which the job, without a file, must not be taken to name
+    assert list(planned.find_other_clusters(plan_orders(tmp_path), ["es-former"])) == []
+
+
+def test_a_process_of_another_cluster_is_not_taken_for_ours(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(systemd, "find_installed_service", {2: "es-orders-database", 3: "es-staging"}.get)
+    assert [planned.find_service_of_other_cluster(plan_orders(tmp_path), pid) for pid in (2, 3)] == ["", "es-staging"]
+
+
+@pytest.mark.parametrize(
+    ("directory", "ip", "is_same"), [("data", "", True), ("other", "10.0.0.1", True), ("other", "10.0.0.2", False)]
+)
+def test_a_foreign_service_is_replaced_only_if_it_has_the_data_or_a_port_of_the_node(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, directory: str, ip: str, is_same: bool
+) -> None:
+    effective = layers.effective(option_set("database", "5.0.11"), file=f"ExtIp: {ip}") if ip else None
+    service = types.SimpleNamespace(
+        unit="store.service",
+        title="store",
+        state="enabled",
+        fragment="/lib/store.service",
+        pid=None,
+        directory=f"{tmp_path}/{directory}",
+        effective=effective,
+    )
+    unrelated = types.SimpleNamespace(pid=8, directory=f"{tmp_path}/unrelated", effective=None)
+    monkeypatch.setattr(packaged, "list_services", lambda: [service, unrelated])
+    machine = plan_orders(tmp_path)
+    assert planned.find_foreign_services(machine) == ({"database": "store"} if is_same else {})
+    assert [problem.code for problem in planned.find_second_services(machine["nodes"])] == ["packaged-data"] * is_same
+    monkeypatch.setattr(data, "noted", lambda _config: f"{tmp_path}/data")
+    assert ["systemctl mask" in problem.hint for problem in planned.find_second_services(machine["nodes"])] == [
+        True
+    ] * is_same
+    service.pid = 7
+    assert planned.find_second_services(machine["nodes"]) == []
+
+
+def test_a_variable_alone_can_say_where_the_data_are(tmp_path: Path) -> None:
+    node = {**plan_orders(tmp_path)["nodes"][0], "options": {}, "environment": {"EVENTSTORE_DB": "/data"}}
+    assert planned.locate_data(node).db == "/data"
+
+
+def test_an_index_that_was_moved_is_not_left_behind(tmp_path: Path) -> None:
+    (tmp_path / "indexmap").touch()
+    now, before = (
+        data.Place("", "", str(index), in_memory=False, option="Db") for index in (tmp_path, tmp_path / "old")
+    )
+    assert planned.check_index_left_behind(now, before) == []

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A take-over stops only a service that is the node's own. The processes are real; their unit is made up."""
+"""A take-over stops only a service that is the node's own. Most processes are real; their unit is made up."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import os
 import signal
 import subprocess
 import sys
+import types
 import typing as t
 from pathlib import Path
 
@@ -16,7 +17,15 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import packaged, planned, replacement, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    data,
+    foreign_unit,
+    packaged,
+    planned,
+    replacement,
+    systemd,
+)
+from tests.unit.module_utils.service.test_process_tree import Processes
 
 NODE = "{python} {path}/eventstored"
 SUPERVISOR = "import os, subprocess, sys; subprocess.run([sys.executable, os.environ['PROGRAM']])"
@@ -108,3 +117,75 @@ def test_a_node_in_a_container_is_not_taken_for_that_of_the_service_around_it(
     text, hint = t.cast("t.Any", planned.explain_port_holder(node))
     assert "in a container" in text
     assert "a systemd service of its own first" in hint
+
+
+# -- with processes that are made up too: the node is 3, and its parent 2 ----------------------------------------------
+
+
+@pytest.fixture
+def processes(monkeypatch: pytest.MonkeyPatch) -> Processes:
+    made = Processes(monkeypatch)
+    made.add(3, "/bin/eventstored", parent=2, unit="store", files={"0": "pipe:0", "1": "pipe:1", "2": "/dev/null"})
+    made.add(9, "cron", unit="cron")
+    monkeypatch.setattr(procfs, "list_descriptors", lambda pid: made.all[pid].get("files", {}).items())
+    monkeypatch.setattr(systemd, "show", lambda *_asked: {"MainPID": "3"})
+    return made
+
+
+@pytest.mark.parametrize(
+    ("pid", "command", "facts", "stranger"),
+    [
+        (2, ["-bash"], {}, ""),
+        (2, ["timeout", "/bin/eventstored"], {}, ""),
+        (2, ["python3", __file__], {}, "test_own_service.py"),
+        (4, ["python3", "s3cret"], {}, "python3"),
+        (4, ["python3"], {}, "python3"),
+        (4, ["bash", __file__], {}, "bash"),
+        (4, [], {}, ""),
+        (4, ["createdump"], {"parent": 3}, ""),
+        (4, ["sleep"], {}, ""),
+        (4, ["logger"], {"files": {"0": "pipe:1"}}, ""),
+        (4, ["shop"], {"files": {"0": "pipe:0"}}, "shop"),
+        (4, ["shop"], {"files": {"0": "/dev/null"}}, "shop"),
+    ],
+)
+def test_a_program_that_a_stop_of_the_unit_would_take_along_is_named(
+    processes: Processes, pid: int, command: list[str], facts: dict[str, t.Any], stranger: str
+) -> None:
+    processes.add(pid, *command, unit="store", **facts)
+    assert foreign_unit.explain_sharing("store", 3).split()[-1:] == stranger.split()
+
+
+@pytest.mark.parametrize(
+    ("unit", "main", "is_own"), [("store", "2", True), ("store", "0", False), ("esdb", "", True), ("esdb", "9", False)]
+)
+def test_a_unit_whose_main_process_is_elsewhere_is_not_the_nodes(
+    processes: Processes, monkeypatch: pytest.MonkeyPatch, unit: str, main: str, is_own: bool
+) -> None:
+    processes.add(2, "sh", unit=unit)
+    monkeypatch.setattr(systemd, "show", lambda *_asked: {"MainPID": main})
+    assert (foreign_unit.explain_sharing(unit, 3) == "") is is_own
+
+
+@pytest.mark.usefixtures("processes")
+def test_only_a_node_under_systemd_has_a_service_to_take_over(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    service = types.SimpleNamespace(title="store", sharing="", directory="/planned")
+    monkeypatch.setattr(packaged, "describe_service", lambda _unit, _pid: service)
+    monkeypatch.setattr(data, "used_by", lambda _pid: "/open")
+    for booted, directory in ((tmp_path, "/planned"), (tmp_path / "absent", "/open")):
+        monkeypatch.setattr(systemd, "BOOTED", booted)
+        text, hint = planned.explain_port_holder(3) or ("", "")
+        assert (directory in text, "of its own first" in hint) == (True, directory == "/open")
+        assert planned.find_service(9) is None
+
+
+@pytest.mark.parametrize(
+    ("facts", "is_warned"), [({"program": "/bin/docker-proxy"}, True), ({"is_of_container": True}, False)]
+)
+def test_the_operator_is_told_not_to_stop_what_publishes_the_port_of_a_node(
+    processes: Processes, monkeypatch: pytest.MonkeyPatch, facts: dict[str, t.Any], is_warned: bool
+) -> None:
+    processes.add(4, "proxy", **facts)
+    monkeypatch.setattr(packaged, "list_contained_nodes", lambda: [3])
+    monkeypatch.setattr(packaged, "describe_contained_node", str)
+    assert bool(planned.explain_port_holder(4)) is is_warned
