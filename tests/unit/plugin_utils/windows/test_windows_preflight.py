@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import functools
 import itertools
 import ntpath
 import types
@@ -11,9 +12,10 @@ from unittest.mock import ANY
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network, script, urlacl
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import foreign, network, script, urlacl
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import Ran
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import windows_host as host_module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight
 from tests.unit.plugin_utils.windows.scripted import (
@@ -28,6 +30,7 @@ from tests.unit.plugin_utils.windows.scripted import (
     said,
     state,
 )
+from tests.unit.plugin_utils.windows.with_services import Service, ServiceHost
 
 NOW = 1795427490.0  # 2026-11-23T09:51:30
 IP = "192.168.1.11"
@@ -367,3 +370,152 @@ def test_with_nssm_every_version_can_be_deployed() -> None:
 def test_a_linux_plan_is_refused_before_anything_is_asked() -> None:
     with Scripted() as there, pytest.raises(HostError, match="its variables do not say so"):
         preflight.inspect(there, {**planned(), "platform": "linux"})
+
+
+# -- nodes without a manager, on a host that keeps its state -----------------------------------------------------------
+
+OWN, FILE = "es-cluster1-database", CONFIG["database.yaml"]
+DATA = {"d:\\es-data\\writer.chk": bytes(8)}
+plan_once = functools.cache(planned)
+
+
+class Host(ServiceHost):
+    def run_program(self, program: str, *arguments: str) -> Ran:
+        printed = {network.SESSION[0]: '"x","S-1-16-12288"', network.ADDRESSES[0]: ROUTES}
+        return Ran(0, printed[program]) if program in printed else super().run_program(program, *arguments)
+
+    def inspect(self, **machine: t.Any) -> dict[str, t.Any]:
+        self._known.clear()  # as in a new task
+        found = preflight.inspect(self, {**plan_once(eventstore_version="26.1.0"), **machine})
+        return {**found, "codes": [problem["code"] for problem in found["problems"]]}
+
+
+@pytest.fixture
+def host(monkeypatch: pytest.MonkeyPatch) -> Host:
+    made = Host(monkeypatch)
+    made.services, made.asked = {}, (NOW, NOW)
+    made.answers |= {"EsTime": "TIME:2026-11-23T09:51:30", "EsProfiles": "ROWS:", "EsAddresses": f"ADDRESSES:{ALL_IPS}"}
+    monkeypatch.setattr(preflight.prerequisites, "check_runtime", lambda *_given, **_how: [])
+    stopped = types.SimpleNamespace(report_stopped_services=lambda: ["store has a node"])
+    monkeypatch.setattr(preflight.search, "Machine", lambda _host: stopped)
+    return made
+
+
+@pytest.mark.parametrize(
+    ("name", "state_", "listeners_", "runs"),
+    [
+        (OWN, "RUNNING", {}, True),
+        ("es-cluster1", "RUNNING", {}, True),
+        (OWN, "STOPPED", {f"{IP}:80": 7}, False),
+        (OWN, "STOPPED", {f"{IP}:2113": 7}, True),
+    ],
+    ids=["its service", "its former manager", "stopped", "an orphan"],
+)
+def test_a_node_is_down_only_without_a_running_service_and_a_listener(
+    host: Host, name: str, state_: str, listeners_: dict[str, int], runs: bool
+) -> None:
+    host.services, host.listeners = {name: Service(state_)}, listeners_
+    host.answers["EsProcess"] = "ERROR:0|No process."
+    (node,) = preflight.inspect_nodes(host, plan_once(eventstore_version="26.1.0"))
+    assert (node["running"], node["is_down"], "reason" in node) == (runs, not runs, not runs)
+
+
+def test_data_without_a_service_of_ours_may_belong_to_a_stopped_foreign_one(host: Host) -> None:
+    assert host.inspect()["codes"] == []
+    host.add(DATA)
+    assert host.inspect()["codes"] == ["packaged-data"]
+    host.services[OWN] = Service("STOPPED", line="c:\\winsw.exe")
+    assert host.inspect()["codes"] == ["packaged-data"]
+    host.services[OWN] = Service("STOPPED")
+    assert host.inspect()["codes"] == []
+
+
+@pytest.mark.parametrize(
+    ("mode", "own", "advice"),
+    [
+        ("", "RUNNING", ""),
+        ("disabled", "RUNNING", ""),
+        ("auto", "RUNNING", "start= disabled"),
+        ("auto", "STOPPED", "take_over"),
+    ],
+)
+def test_a_replaced_service_must_not_start_a_second_node_at_boot(host: Host, mode: str, own: str, advice: str) -> None:
+    host.add({f"{FILE}.replaced": foreign.format_record(foreign.Replaced("store", "auto", "", "", ""))})
+    host.services = {OWN: Service(own), **({"store": Service("STOPPED", mode)} if mode else {})}
+    found = host.inspect()
+    assert found.get("others") == ({"database": "store"} if mode else None)
+    assert [advice in problem["hint"] for problem in found["problems"]] == [True] * bool(advice)
+
+
+def test_only_start_empty_may_leave_data_behind(host: Host) -> None:
+    host.add({FILE: b"Db: d:\\old", "d:\\old\\writer.chk": b""})
+    assert [host.inspect(start_empty=given)["codes"] for given in (False, True)] == [["data-left-behind"], []]
+
+
+def vary_node(**changes: t.Any) -> dict[str, t.Any]:
+    return {**plan_once(eventstore_version="26.1.0")["nodes"][0], **changes}
+
+
+def test_the_data_or_the_variables_of_one_of_two_nodes_count(host: Host) -> None:
+    host.add(DATA)
+    second = vary_node(name="second", options={"Db": "d:\\second"}, listen=["0.0.0.0:1", "127.0.0.1:2"])
+    assert host.inspect(nodes=[vary_node(), second], dns=None)["codes"] == ["packaged-data"]
+    assert host.inspect(nodes=[vary_node(environment={"A": "b"}), second])["codes"] == ["not-for-windows"]
+
+
+def test_a_node_runs_with_its_manager_and_only_a_new_manager_is_warned_of(host: Host) -> None:
+    host.add(DATA)
+    found = host.inspect(**plan_once())
+    assert (found["codes"], found["nodes"][0]["running"], len(found["warnings"])) == ([], False, 1)
+    host.services = {"es-cluster1": Service(line="c:\\manager.exe")}
+    found = host.inspect(**plan_once())
+    assert (found["nodes"][0]["running"], found["warnings"]) == (True, [])
+
+
+def test_the_operator_is_not_told_to_stop_a_node_that_could_get_no_service(host: Host) -> None:
+    host.services, host.listeners = {"es-cluster1": Service(line=MANAGER)}, {f"{IP}:2113": 7}
+    found = host.inspect(**plan_once(eventstore_cluster_mode="nodes"))
+    assert (found["codes"], found["running"]) == (["no-service"], [])
+
+
+@pytest.mark.parametrize(
+    ("service", "is_checked"), [(Service(), False), (Service("STOPPED"), True), (Service(line=PROGRAM), True)]
+)
+def test_the_runtime_is_checked_unless_the_planned_version_runs(
+    host: Host, monkeypatch: pytest.MonkeyPatch, service: Service, is_checked: bool
+) -> None:
+    monkeypatch.setattr(
+        preflight.prerequisites, "check_runtime", lambda *_given, **_how: [Problem("no-runtime", "", "")]
+    )
+    host.services[OWN] = service
+    assert ("no-runtime" in host.inspect()["codes"]) is is_checked
+
+
+@pytest.mark.parametrize(
+    ("state_", "mib", "codes", "notes", "full"),
+    [
+        ("STOPPED", 0, ["disk-full", "no-drive"], 0, 0),
+        ("STOPPED", 256, [], 0, 0),
+        ("RUNNING", 0, [], 1, 1),
+        ("RUNNING", 256, [], 1, 0),
+    ],
+)
+def test_installed_software_needs_no_room_and_a_start_needs_one_chunk(
+    host: Host, state_: str, mib: int, codes: list[str], notes: int, full: int
+) -> None:
+    host.add({"c:\\EventStore\\26.1.0\\KurrentDB.exe": b""})
+    host.services[OWN], host.answers["EsFree"] = Service(state_), f"FREE:{mib * 2**20}"
+    found = host.inspect(software={**plan_once(eventstore_version="26.1.0")["software"], "archive": None})
+    assert (found["codes"], len(found["full_disks"])) == (codes, full)
+    assert sum("MiB left" in note for note in found["notes"]) == notes
+
+
+def test_new_software_needs_room_beside_a_running_node(host: Host) -> None:
+    host.services[OWN], host.answers["EsFree"] = Service(), "FREE:1"
+    assert host.inspect()["codes"] == ["disk-full"]
+
+
+def test_a_clock_in_doubt_is_read_again(host: Host) -> None:
+    host.asked = (NOW - 70, NOW - 50)
+    host.inspect()
+    assert host.calls.count(["EsTime"]) == 2
