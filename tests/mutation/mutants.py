@@ -42,7 +42,7 @@ Function = t.Union[ast.FunctionDef, ast.AsyncFunctionDef]
 
 
 class Trigger(t.NamedTuple):
-    """A mutant changes what a test does only if, in that test, the expression ``node`` has this truth value."""
+    """A mutant is most likely to fail a test in which the expression ``node`` has this truth value."""
 
     node: ast.expr
     value: bool

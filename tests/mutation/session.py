@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import ast
 import contextlib
 import gc
 import json
@@ -118,9 +117,8 @@ class MutationRun:
                 continue
             affected = tests_by_trigger[name_trigger(mutant)] if mutant.trigger else usable
             names = self._sort_tests(mutant, tests_by_line[mutant.path], affected)
-            if mutant.trigger and any(isinstance(node, ast.Call) for node in ast.walk(mutant.trigger.node)):
-                # The mutant also leaves out that call, which may have an effect whatever it returns.
-                names += self._sort_tests(mutant, tests_by_line[mutant.path], usable - affected)
+            # The other tests may still need the expression's value, or the effect of a call in it.
+            names += self._sort_tests(mutant, tests_by_line[mutant.path], usable - affected)
             if self._is_killed(mutant, [items[name] for name in self._fit_into_budget(names)]):
                 self.state.record_kill(mutant.name)
             else:

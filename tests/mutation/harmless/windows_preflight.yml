@@ -28,5 +28,3 @@ Only a note about a variable without effect is missing:
   - "windows/preflight._collect_notes: never `machine['dns'] and machine['dns']['nameservers']`"
 The text of an error has no entry that lets an account change files:
   - "windows/preflight._collect_notes: without `said.kind == 'SDDL'`"
-The name is never empty, so no test is run against this mutant; test_windows_preflight.py asserts that a node runs with its manager:
-  - "windows/preflight._is_running: without `manager['service']`"

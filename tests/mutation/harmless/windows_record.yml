@@ -10,3 +10,5 @@ An empty path is refused with a HostError, which also leaves the manager without
   - "windows/record._list_watched_nodes: always `listed`"
 No version with sections has a manager, so its options are recorded as unknown either way:
   - "windows/record._describe: without `start.kind == 'database'`"
+Other variables matter only if an option refers to one; without them, such a node is recorded as unknown:
+  - "windows/record._read_environment: always `name.upper().startswith(prefixes)`"

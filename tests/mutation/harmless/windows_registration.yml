@@ -16,7 +16,5 @@ Only the wording of the diff or of the list of commands changes:
   - "windows/registration.Registration.keep_task: always `found.code`"
 A dry run only reads the unchanged service once more:
   - "windows/registration.Registration.set_launch: without `not self._host.check_mode`"
-The value is a function and never false, so no test is run against this mutant, whose call of True would fail:
-  - "windows/registration.Registration.missing_rights: always `acl.may_local_service_write if is_written else acl.is_for_local_ser...`"
 The path None is not absolute, and is left out like the empty one:
   - "windows/registration.Registration._list_directories: without `''` (2)"

@@ -35,11 +35,18 @@ def take(copies):
         raise ValueError
 
 
+def choose(is_wanted, name):
+    return is_wanted and name
+
+
 def never_called():
     print("removed", flush=True)
 """
 TESTS = """
-from toy.guard import Announcer, Guard, take
+from toy.guard import Announcer, Guard, choose, take
+
+def test_a_value_that_is_always_true():
+    assert (choose(True, "a"), choose(False, "a")) == ("a", False)
 
 def test_that_asserts_nothing():
     Announcer().announce()
@@ -88,6 +95,8 @@ def test_a_mutant_is_killed_only_by_a_test_that_passes_without_it(tmp_path: Path
         "toy/guard.Guard.may_remove: always `is_used`",
         "toy/guard.take: never `copies.pop()`",
         "toy/guard.take: always `copies.pop()`",
+        "toy/guard.choose: without `is_wanted`",
+        "toy/guard.choose: without `name`",
     ]
     assert (tmp_path / "survived").read_text().splitlines() == [
         "toy/guard.Guard.may_remove: becomes `copies >= 1`",
