@@ -31,6 +31,7 @@ PATTERNS = (
     "plugins/module_utils/cluster/admin/*.py",  # deletes users, subscriptions and projections
     "plugins/module_utils/cluster/gossip/*.py",  # says which nodes are in sync
     "plugins/module_utils/common/paths.py",  # says which directories overlap
+    "plugins/module_utils/common/playbooks/hosts.py",  # says which hosts the operator has given up
     "plugins/module_utils/common/quorum*.py",
     "plugins/module_utils/common/wait.py",  # says that a cluster has settled before the next stop
     "plugins/module_utils/config/certificates/*.py",
@@ -41,6 +42,8 @@ PATTERNS = (
     "plugins/module_utils/deploy/deployed/*.py",
     "plugins/module_utils/deploy/fence/*.py",
     "plugins/module_utils/deploy/plan/*.py",  # says which nodes leave, and which directories are in use
+    "plugins/module_utils/deploy/reports/machine_problems.py",  # says which checks stand before a change
+    "plugins/module_utils/deploy/reports/recovery.py",  # refuses a start that could lose acknowledged writes
     "plugins/module_utils/deploy/software/*.py",
     "plugins/module_utils/deploy/upgrade/*.py",
     "plugins/module_utils/host/**/*.py",

@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import base64
+import copy
+import typing as t
 
 import pytest
 
@@ -259,3 +261,59 @@ def test_a_corrupt_node_in_start_empty_is_started_when_the_others_have_quorum() 
     found = checkpoints(a=(10, 700), b=(10, 600), c=(10, 600))
     answer = plan_recovery(gossip(), PLAN, found, corrupt={"a/database": ["it is torn"]}, given_up=["a"])
     assert (answer["order"], answer["last"], answer["corrupt"]) == (["b", "c"], ["a"], [])
+
+
+def plan_with(**roles: list[str]) -> t.Any:
+    """Return PLAN with more hosts, or with other nodes on its hosts."""
+    plan: t.Any = copy.deepcopy(PLAN)
+    for host, of_nodes in roles.items():
+        plan["hosts"][host] = {
+            "nodes": [{"name": name, "role": role} for name, role in zip(("database", "second"), of_nodes)]
+        }
+    return {**plan, "quorum_size": 2}
+
+
+@pytest.mark.parametrize("is_typed", [False, True])
+def test_removing_the_last_data_is_offered_only_after_new_cluster_was_typed(is_typed: bool) -> None:
+    problem = check_new_nodes({"has_quorum": False}, plan_with(), looks(a=NEW, b=NEW, c=OFF), is_typed=is_typed)
+    assert problem
+    advice = str(problem.facts())
+    assert ("database_remove_data" in advice, "cluster.recover" in advice) == (is_typed, not is_typed)
+
+
+def test_new_cluster_starts_empty_voters_without_an_unreachable_replica() -> None:
+    plan, seen = plan_with(r=["read_only"]), looks(a=NEW, b=NEW, c=NEW)
+    assert check_new_nodes({"has_quorum": False}, plan, seen)
+    assert check_new_nodes({"has_quorum": False}, plan, seen, is_typed=True) is None
+
+
+def test_stopped_nodes_are_not_said_to_run() -> None:
+    answer = plan_recovery(gossip("a"), plan_with(), checkpoints(a=(10, 500), b=(10, 700)))
+    assert "do not find each other" not in text(answer)
+
+
+@pytest.mark.parametrize(
+    ("machines", "is_advised"),
+    [
+        ({"a": (10, 500), "r": (10, 400), "s": (10, 600)}, True),
+        ({"a": (10, 500), "b": (10, 700), "r": (10, 600)}, False),
+        ({"r": None}, False),
+    ],
+)
+def test_a_promotion_is_advised_only_if_the_best_replica_beats_every_voter(machines: t.Any, is_advised: bool) -> None:
+    plan = plan_with(d=["voting"], e=["voting"], r=["read_only"], s=["read_only"])
+    plan.update(cluster_size=5, quorum_size=3)
+    (problem,) = plan_recovery(gossip(), plan, checkpoints(**machines))["problems"]
+    assert ("cluster.promote" in problem["hint"]) == is_advised
+
+
+def test_the_voters_that_are_left_are_to_be_stopped_before_a_promotion() -> None:
+    plan = plan_with(r=["read_only"])
+    assert "stop the nodes on a" in str(plan_recovery(gossip(), plan, checkpoints(a=(10, 500), r=(10, 900))))
+    assert "stop the nodes" not in str(plan_recovery(gossip(), plan, checkpoints(r=(10, 900))))
+
+
+def test_no_start_is_advised_if_the_empty_nodes_of_one_host_are_a_majority() -> None:
+    plan = plan_with(b=["voting", "voting"], c=[])
+    (problem,) = plan_recovery(gossip(), plan, checkpoints(a=(10, 500)))["problems"]
+    assert "remedies" not in problem
