@@ -10,3 +10,5 @@ Without an index no map was downloaded, and a missing map reaches position 0:
   - "restore/stored_task._Reader.describe: always `has_index`"
 For a time, the log ends with a segment that has a record at or after it:
   - "restore/stored_task._find_cut: without `after`"
+The checksum is then verified even if all headers agree, which costs one more download:
+  - "restore/stored_task._Reader._read_last_header: without `len({*headers.values()}) == 1`"

@@ -225,3 +225,29 @@ def test_a_step_is_a_dry_run_if_either_it_or_its_task_is_one(of_task: bool, of_s
     action.variables, action.execute_action = {}, lambda task, *_more: vars(task)
     step = action.run_step("es_data", {"state": "absent"}, check=of_step)
     assert step == {"action": "eventstore.cluster.es_data", "args": {"state": "absent"}, "check_mode": is_dry}
+
+
+def make_parent(step: object) -> t.Any:
+    """Return an action that loads ``step`` under any name, and whose ``run_step`` returns what it would run."""
+    action: t.Any = object.__new__(Action)
+    action._task = SimpleNamespace(module_defaults=None, copy=lambda **_how: SimpleNamespace(check_mode=False))
+    action.variables, action.load_action = {}, lambda _name: step
+    action.execute_action = lambda task, _variables, prepare: (task.action, prepare())
+    return action
+
+
+def test_a_step_runs_the_named_action_unless_another_is_given() -> None:
+    action = make_parent("loaded")
+    action.plan = {}
+    assert action.run_step("ansible.builtin.reboot", {}) == ("ansible.builtin.reboot", "loaded")
+    assert action.run_step("ansible.builtin.reboot", {}, make=lambda: "made") == ("ansible.builtin.reboot", "made")
+
+
+def test_a_step_shares_the_plan_of_its_task_only_if_that_was_already_made() -> None:
+    step = object.__new__(Action)
+    action = make_parent(step)
+    action.run_step("es_data", {})
+    assert "plan" not in vars(step)
+    action.plan = {"cluster_name": "orders"}
+    action.run_step("es_data", {})
+    assert step.plan is action.plan

@@ -10,7 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import p
 
 def test_a_linux_path_must_be_absolute_plain_and_below_the_root() -> None:
     bad = ["", "/", "//", "/.", "/./", "data", "~/data", "/data ", "/data/../etc", "/da\x1fta", "/da\x7fta", "d:\\data"]
-    good = ["/data", "/es data/db..1/", "/data/aux"]
+    good = ["/data", "/es data/db..1/", "/data/aux", "/./data", "/\\"]
     assert [path for path in bad + good if not paths.explain_bad_path(path, windows=False)] == good
 
 

@@ -240,3 +240,13 @@ def test_a_log_that_is_corrupt_or_does_not_fit_is_not_received(stored: Stored) -
         with pytest.raises(CorruptionError, match=f"{CHUNKS[0]} of backup"):
             receive(stored, name)
     assert not stored.cluster.open_store("es1").all()
+
+
+@pytest.mark.parametrize("start", [b"\0\3\0\x08\0\0", b"\2\3\0\0\0\0"], ids=["no chunk", "size 0"])
+def test_an_invalid_header_is_blamed_on_the_backup_and_not_on_a_segment(stored: Stored, start: bytes) -> None:
+    stored.back_up_after(0)
+    stored.ship(*range(1, 10))
+    with stored.locate(CHUNKS[0]).open("r+b") as chunk:
+        chunk.write(start)
+    with pytest.raises(CorruptionError, match=CHUNKS[0]):
+        stored.plan()
