@@ -1,4 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 bugfixes:
-  - scavenge - the check for undone deletions missed stream metadata that were written in an explicit transaction.
+  - scavenge - the check for undone deletions misread stream metadata that were written in an explicit transaction.
+    It could miss an undo, or refuse a scavenge without reason.

@@ -69,12 +69,28 @@ class Writer:
         self._epoch, self._epochs = self.position, self._epochs + 1
         return self._append(struct.pack("<BBqqBBqi", 2, 0, self.position, self.time, 1, 2, 0, len(data)) + data)
 
-    def write(self, stream: bytes, number: int = 0, data: bytes = b"{}", *, flags: int = 0x127) -> int:
-        """Write a batch of one event, and return its position."""
+    def write(
+        self,
+        stream: bytes,
+        number: int = 0,
+        data: bytes = b"{}",
+        *,
+        flags: int = 0x127,
+        part_of: tuple[int, int] | None = None,
+    ) -> int:
+        """Write a batch of one event, and return its position. ``part_of``: a transaction, and the offset in it."""
         rest = _text(stream) + bytes(32) + struct.pack("<q", self.time) + _text(b"Noted")
         rest += struct.pack("<i", len(data)) + data + bytes(4)
         self._make_room(40 + len(rest))
-        return self._append(struct.pack("<BBqHqiq", 0, 1, self.position, flags, self.position, 0, number - 1) + rest)
+        place = part_of or (self.position, 0)
+        return self._append(struct.pack("<BBqHqiq", 0, 1, self.position, flags, *place, number - 1) + rest)
+
+    def commit(self, transaction: int, number: int) -> int:
+        """Commit an explicit transaction, whose first event gets this number."""
+        self._make_room(58)
+        return self._append(
+            struct.pack("<BBqqqq16xq", 1, 1, self.position, transaction, number, self.position, self.time)
+        )
 
     def fork(self, directory: Path) -> Writer:
         """Return a writer that goes on in a copy of this log."""

@@ -5,7 +5,7 @@ The scavenger's checkpoint names one point at most:
 An SQLite built with SQLITE_USE_URI reads the URI anyway; with any other, the tests kill this mutant:
   - "log/undeleted._read_scavenger_checkpoint: reverses `uri=True`"
 A stream whose first metadata follow the point has none before it, so the search only takes longer:
-  - "log/undeleted._find_relaxed: never `record.number == 0 and record.flags & COMMITTED`"
+  - "log/undeleted._find_relaxed: never `record.number == 0`"
   - "log/undeleted._find_relaxed: skips `first_set.add(stream)`"
   - "log/undeleted._find_relaxed: always `stream not in first_set`"
 The rest of the log is read although no stream is left to look for:

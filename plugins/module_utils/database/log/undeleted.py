@@ -21,7 +21,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import WINDOW_BYTES, Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
     COMMITTED,
-    DATA,
     SCAVENGE_POINTS,
     Record,
 )
@@ -113,11 +112,11 @@ def _find_relaxed(log: Log, point: Record) -> dict[bytes, _Relaxation]:
     reopened_at: dict[bytes, int] = {}
     first_set = set()
     for stream, record in _read_metadata(log, point.end, log.end):
-        if record.number == 0 and record.flags & COMMITTED:  # in an explicit transaction, the number is an offset
+        if record.number == 0:
             first_set.add(stream)
         if stream not in first_set:
-            limits = current[stream] = _read_certain_limits(record, current.get(stream))
-            if record.flags & COMMITTED and TRUNCATE_BEFORE in limits and not deletions.is_soft_delete(limits):
+            limits = current[stream] = deletions.read_limits(record)
+            if TRUNCATE_BEFORE in limits and not deletions.is_soft_delete(limits):
                 reopened_at[stream] = max(reopened_at.get(stream, 0), limits[TRUNCATE_BEFORE])
     relaxed: dict[bytes, _Relaxation] = {}
     for low, high in log.list_ranges_back(point.position):
@@ -134,19 +133,16 @@ def _find_relaxed(log: Log, point: Record) -> dict[bytes, _Relaxation]:
     return relaxed
 
 
-def _read_certain_limits(record: Record, before: Limits | None) -> Limits:
-    """Return the limits that hold after a metadata event. An explicit transaction may never have been committed."""
-    limits = deletions.read_limits(record)
-    return limits if record.flags & COMMITTED or before is None else dict(limits.items() & before.items())
-
-
 def _read_metadata(log: Log, start: int, end: int) -> t.Iterator[tuple[bytes, Record]]:
     """Yield each metadata event between two positions with the stream that it is about, except the server's own."""
+    has_transactions = False  # their events count from the commit, which has no name to search for
     for low in range(start, end, WINDOW_BYTES):
         high = min(low + WINDOW_BYTES, end)
-        for record in log.find_streams(METADATA, low, high):
+        found = list(log.find_streams(METADATA, low, high))
+        has_transactions = has_transactions or not all(record.flags & COMMITTED for record in found)
+        for record in log.read_events(low, high) if has_transactions else found:
             stream = record.stream[len(METADATA) :]
-            if record.flags & DATA and record.stream.startswith(METADATA) and not deletions.is_housekeeping(stream):
+            if record.stream.startswith(METADATA) and not deletions.is_housekeeping(stream):
                 yield stream, record
         meter.advance(high - low)
 

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import json
 import sqlite3
 from pathlib import Path
@@ -156,22 +157,43 @@ def list_endangered(writer: logs.Writer) -> list[bytes]:
     return found.streams if found else []
 
 
-@pytest.mark.parametrize(("first_visible", "endangered"), [(4, [b"s"]), (5, [])])
-def test_metadata_in_an_explicit_transaction_count(tmp_path: Path, first_visible: int, endangered: list[bytes]) -> None:
-    writer, _point = write_log(tmp_path, {"$tb": 5}, [])
-    writer.write(b"$$s", 1, b"", flags=0x02)  # its beginning
-    writer.write(b"$$s", 1, json.dumps({"$tb": first_visible}).encode(), flags=0x101)
-    writer.write(b"$$s", 1, b"", flags=0x04)  # its end
-    assert list_endangered(writer) == endangered
-
-
-@pytest.mark.parametrize(("before", "after"), [([{}], []), ([], [b"{}"])])
-def test_an_open_transaction_hides_no_undo(tmp_path: Path, before: list[object], after: list[bytes]) -> None:
-    writer, _point = write_log(tmp_path, SOFT, before)
-    writer.write(b"$$s", 1, json.dumps(SOFT if before else {"$tb": 0}).encode(), flags=0x101)
-    for metadata in after:
-        writer.write(b"$$s", 1, metadata)
-    assert list_endangered(writer) == [b"s"]
+@pytest.mark.parametrize(
+    ("history", "is_lost"),
+    [
+        ("set=5 point begin put=4 end commit", True),
+        ("set=5 point begin put=4 end wait commit", True),
+        ("set=5 point begin put=5 end commit", False),
+        ("set=5 point begin put=0", False),
+        ("set=5 point begin put=0 set=5 end commit", True),
+        ("set=9 begin put=0 point end commit", True),
+        ("set=5 begin put=0 point set=0", True),
+        ("begin put=5 end commit point set=0", True),
+        ("begin put=9 set=2 end commit point set=2", True),
+        ("begin put=5 end commit point set=6 begin put=7 end commit", False),
+    ],
+)
+def test_metadata_in_an_explicit_transaction_count_from_its_commit(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, history: str, is_lost: bool
+) -> None:
+    """``set`` writes $tb in a batch, and ``put`` in the transaction."""
+    monkeypatch.setattr(undeleted, "WINDOW_BYTES", 4096)
+    writer, numbers, begun = logs.Writer(tmp_path, chunk_size=4096), itertools.count(), 0
+    writer.elect()
+    for number in range(12):
+        writer.write(b"s", number)
+    steps = {
+        "set": lambda data: writer.write(b"$$s", next(numbers), data),
+        "begin": lambda _: writer.write(b"$$s", data=b"", flags=0x02, part_of=(begun, -1)),
+        "put": lambda data: writer.write(b"$$s", data=data, flags=0x101, part_of=(begun, 0)),
+        "end": lambda _: writer.write(b"$$s", data=b"", flags=0x04, part_of=(begun, -1)),
+        "commit": lambda _: writer.commit(begun, next(numbers)),
+        "wait": lambda _: writer.write(b"other", data=bytes(3990)),
+        "point": lambda _: (write_point(writer), writer.write(b"other")),
+    }
+    for step, _, value in (word.partition("=") for word in history.split()):
+        begun = writer.position if step == "begin" else begun
+        steps[step](b'{"$tb": %s}' % value.encode())
+    assert bool(list_endangered(writer)) == is_lost
 
 
 def encode_progress(point: int, stage: str) -> str:
