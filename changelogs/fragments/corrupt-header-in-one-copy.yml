@@ -2,4 +2,5 @@
 ---
 bugfixes:
   - restore, clone - if the repository had two copies of a backup's last chunk, a corrupt chunk size in the header of
-    one could be used to rebuild the log from segments. The size is now read from the copy with the right checksum.
+    one could be used to rebuild the log from segments. The size is now read from the copy with the right checksum,
+    and a copy that cannot be decrypted is passed over.

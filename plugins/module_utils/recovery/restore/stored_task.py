@@ -129,7 +129,13 @@ class _Reader:
         key, rclone = stored_files.find_last_chunk(self.log.manifest), self._repository.rclone
         headers = {}
         for copy in download.Downloader(self._repository, self.log.manifest).list_copies(key):
-            header = chunk_files.parse_header(rclone.run("cat", f"--count={HEADER_BYTES}", rclone.remote(copy.path)))
+            try:
+                head = rclone.run("cat", f"--count={HEADER_BYTES}", rclone.remote(copy.path))
+            except StorageError:
+                if download.hash_stored(self._repository, copy):
+                    raise
+                continue  # it cannot be decrypted
+            header = chunk_files.parse_header(head)
             if header.is_chunk and header.chunk_size > 0:
                 headers[copy] = header
         for copy, header in headers.items():

@@ -5,12 +5,18 @@ from __future__ import annotations
 
 import functools
 import os
+import shutil
 import typing as t
+from pathlib import Path
 from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    CorruptionError,
+    ServiceError,
+    StorageError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, emptiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
@@ -18,9 +24,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.blueprint import Blueprint
 from tests.doubles import corruption
+from tests.doubles.backup_repository import PASSPHRASE, needs_rclone
 from tests.doubles.database import TABLE
 from tests.doubles.logs import NOON, SECOND
-from tests.unit.action.test_restore_from_repository import CHUNK, damage, read_chunks
+from tests.doubles.restores import Cluster
+from tests.unit.action.test_restore_from_repository import CHUNK, Original, damage, read_chunks
 from tests.unit.module_utils.recovery.restore import test_stored_files
 from tests.unit.module_utils.recovery.restore.test_clone_copy import add_index
 from tests.unit.module_utils.recovery.restore.test_stored_files import CHUNKS, Stored
@@ -250,3 +258,28 @@ def test_an_invalid_header_is_blamed_on_the_backup_and_not_on_a_segment(stored: 
         chunk.write(start)
     with pytest.raises(CorruptionError, match=CHUNKS[0]):
         stored.plan()
+
+
+@needs_rclone
+def test_a_copy_that_cannot_be_decrypted_is_passed_over(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    original = Original(Cluster(tmp_path, monkeypatch), passphrase=PASSPHRASE)
+    original.write(1, 2)
+    manifest = original.repository.load_manifest(original.back_up())
+    intact = next(original.root.glob(f"objects/{manifest.objects[CHUNKS[0]].sha256}*"))
+    tag = intact.name.split(".")[1]
+    corruption.flip(shutil.copy(intact, intact.with_name(intact.name.replace(tag, "0" * len(tag)))), 300)
+    log = stored_task.StoredLog(manifest, [mock.Mock()])
+    assert stored_task._Reader(original.repository, log).chunk_size == CHUNK
+
+
+def test_a_failed_request_for_a_header_is_not_taken_for_corruption(stored: Stored) -> None:
+    log = stored_task.StoredLog(stored.repository.load_manifest(stored.back_up_after(1)), [mock.Mock()])
+    run = stored.repository.rclone.run
+
+    def fail_for_headers(*arguments: str, **options: t.Any) -> bytes:
+        if "--count=128" in arguments:
+            raise StorageError("timed out")
+        return run(*arguments, **options)
+
+    with mock.patch.object(stored.repository.rclone, "run", fail_for_headers), pytest.raises(StorageError):
+        stored_task._Reader(stored.repository, log)
