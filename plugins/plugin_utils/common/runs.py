@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import acc
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 
 _OWNER = re.compile(r"[^@]*@(?P<controller>[^:]+):(?P<pid>\d+)(?::.*)?")
-_PLAYBOOK = re.compile(r"ansible-playbook|-m ?ansible(?: |\.cli\.)playbook")
+_PLAYBOOK = re.compile(r"ansible(?:-|[./]cli[./])playbook|m ?ansible (?:.* )?playbook ")  # also with python -m
 
 
 def is_other_run_here(owner: str) -> bool:

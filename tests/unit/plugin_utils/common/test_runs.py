@@ -27,7 +27,7 @@ def test_only_a_living_playbook_on_this_controller_is_another_run(
     monkeypatch: pytest.MonkeyPatch, owner: str, is_other: bool
 ) -> None:
     playbook = ["python3", "/usr/bin/ansible-playbook", "eventstore.cluster.restore"]
-    module = ["python3", "-m", "ansible", "playbook", "eventstore.cluster.restore"]
+    module = ["python3", "-um", "ansible", "-v", "playbook", "eventstore.cluster.restore"]
     commands = {10: playbook, 11: playbook, 12: ["vi", "playbook"], 13: [], 14: module}
     monkeypatch.setattr(runs.procfs, "command_line", commands.get)
     monkeypatch.setattr("socket.gethostname", lambda: "here")
