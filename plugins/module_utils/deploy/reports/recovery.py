@@ -110,18 +110,26 @@ def check_new_nodes(
     running = [name for name in voting if has_data[name] is False and name not in empty]
     is_too_many = with_data and len(with_data + running + empty) > plan["quorum_size"]
     copy = _advise_to_copy(plan, with_data, running + empty, plan["quorum_size"]) if is_too_many else None
+    if is_typed:
+        return _check_outvoting(plan, with_data, empty, running, copy)
     if not problem or not copy:
-        return None if is_typed else problem
-    if not is_typed:
-        return Problem(problem.code, problem.text, "Bring back the missing hosts", remedies=[RECOVER_FIRST, copy])
-    return _report_outvoting(plan, with_data, empty, copy)
+        return problem
+    return Problem(problem.code, problem.text, "Bring back the missing hosts", remedies=[RECOVER_FIRST, copy])
 
 
-def _report_outvoting(plan: Plan, with_data: t.Sequence[str], empty: t.Sequence[str], copy: Remedy) -> Problem:
+def _check_outvoting(
+    plan: Plan, with_data: t.Sequence[str], empty: t.Sequence[str], running: t.Sequence[str], copy: Remedy | None
+) -> Problem | None:
+    """Refuse if there is a safer way, ``copy``, or if the stopped and the running empty nodes are a majority."""
+    if not copy and not (with_data and len(empty) + len(running) >= plan["quorum_size"]):
+        return None
     name, full = plan["cluster_name"], ", ".join(with_data)
     remove = Playbook("remove", {"stop_cluster": name, "database_remove_data": name}, _list_machines(with_data))
     give_up = Remedy("To start with an empty database", remove, Playbook("site"), discards=f"all events of {full}")
     text = f"{', '.join(empty)} would start empty, and could be elected without {full}, which would delete its events"
+    if not copy:
+        hint = "Nothing was changed. Mount their disks, or restore a backup on all hosts"
+        return Problem(EMPTY, text, hint, remedies=[give_up])
     return Problem(EMPTY, text, "Nothing was changed", remedies=[copy, give_up])
 
 
@@ -259,7 +267,7 @@ def _read_position(host: str, node: str, files: t.Mapping[str, str]) -> Position
         _decode_checkpoint(files.get(WRITER, ""), 0), _decode_checkpoint(files.get(TRUNCATE, ""), -1)
     )
     epoch = _decode_checkpoint(files.get(EPOCH, ""), -1)
-    return Position(f"{host}/{node}", host, epoch if epoch <= log_end else -1, log_end)
+    return Position(f"{host}/{node}", host, epoch if epoch < log_end else -1, log_end)
 
 
 def _decode_checkpoint(content: str, otherwise: int) -> int:

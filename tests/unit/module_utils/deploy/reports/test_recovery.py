@@ -317,3 +317,21 @@ def test_no_start_is_advised_if_the_empty_nodes_of_one_host_are_a_majority() -> 
     plan = plan_with(b=["voting", "voting"], c=[])
     (problem,) = plan_recovery(gossip(), plan, checkpoints(a=(10, 500)))["problems"]
     assert "remedies" not in problem
+
+
+@pytest.mark.parametrize(("size", "is_refused"), [(3, True), (5, False)])
+def test_new_cluster_does_not_let_the_empty_nodes_of_one_host_outvote_the_data(size: int, is_refused: bool) -> None:
+    plan = plan_with(a=["voting"] * (size // 2), b=["voting"] * 2, c=["voting"] * (size == 5))
+    plan.update(cluster_size=size, quorum_size=size // 2 + 1)
+    seen = looks(a=OFF, b=NEW)
+    for host in "b" if size == 3 else "ab":
+        seen[host]["nodes"].append({**seen[host]["nodes"][0], "name": "second"})
+    problem = check_new_nodes({"has_quorum": False}, plan, seen, is_typed=True)
+    assert bool(problem) == is_refused
+    assert not problem or "restore a backup" in problem.hint
+
+
+@pytest.mark.parametrize(("cut", "first"), [(400, "c"), (401, "a")])
+def test_an_epoch_that_begins_where_the_log_is_cut_does_not_count(cut: int, first: str) -> None:
+    found = checkpoints(a=(400, 900, cut), b=(10, 500), c=(10, 700))
+    assert plan_recovery(gossip(), PLAN, found)["order"][0] == first

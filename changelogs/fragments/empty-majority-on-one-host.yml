@@ -1,0 +1,6 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+bugfixes:
+  - site, start - with several nodes on a host, ``new_cluster`` let a majority of empty nodes pass the preflight checks
+    although another node had data, which it could lose in the election. That is now refused, as with one node per host.
+  - recover - a node that was about to truncate its log exactly at its last epoch was ranked ahead of longer logs.
