@@ -97,6 +97,13 @@
         name: eventstore.cluster.services
         tasks_from: service
 
+    # If the next host fails, the playbook ends without its summary.
+    - name: Show the progress
+      eventstore.cluster.es_report:
+        outcome: ["{{ preflight_plan.cluster_name }}: started on {{ ansible_play_hosts_all[: ansible_play_hosts_all.index(inventory_hostname) + 1]
+          | join(', ') }}"]
+      when: not ansible_check_mode and inventory_hostname != ansible_play_hosts_all | last
+
 - name: Wait until the cluster has quorum
   hosts: recover_first
   strategy: ansible.builtin.linear
