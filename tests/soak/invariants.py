@@ -94,6 +94,17 @@ def check_summary(output: str, done: t.Mapping[str, bool], failed: str) -> t.Ite
         yield Finding("summary", f"it says {line!r}, and the work is done on {', '.join(sorted(finished)) or 'none'}")
 
 
+def check_remaining_steps(output: str, done: t.Mapping[str, bool], failed: str) -> t.Iterator[Finding]:
+    """In place of a summary, scale lists its remaining steps. They start or stop just the hosts that are not done."""
+    shown = output.rpartition("Choose the next step")[2]
+    if "Show the next steps" not in shown:
+        return  # it has failed before it knew them
+    named = set(re.findall(r"^(?:start|stop) (node\d)/", shown, re.MULTILINE))
+    wrong = [host for host, is_done in done.items() if is_done == (host in named) and host != failed]
+    if wrong:
+        yield Finding("summary", f"the last list of steps is wrong about {', '.join(wrong)}")
+
+
 def check_secrets(secrets: t.Iterable[str], texts: t.Mapping[str, str]) -> t.Iterator[Finding]:
     for secret in secrets:
         places = [place for place, text in texts.items() if secret in text]

@@ -26,6 +26,7 @@ class Work(t.NamedTuple):
     arguments: tuple[str, ...] = ()
     is_done: t.Callable[[str], bool] | None = None
     machines: tuple[str, ...] = MACHINES
+    lists_steps: bool = False
 
 
 def carry_out(cluster: Cluster, work: Work, step: Step | None = None) -> None:
@@ -87,7 +88,8 @@ def _disturb(cluster: Cluster, work: Work, step: Step) -> int:
             cluster.note([Finding("exit-code", f"{work.playbook} ends with 0 although {task.name!r} has failed")])
         if code and work.is_done:
             done = {machine: work.is_done(machine) for machine in work.machines}
-            cluster.note(invariants.check_summary(run.output, done, task.machine))
+            check = invariants.check_remaining_steps if work.lists_steps else invariants.check_summary
+            cluster.note(check(run.output, done, task.machine))
         return code
     ends = troubles.cause(cluster, run, work.playbook, task.machine, step.troubles)
     run.resume()

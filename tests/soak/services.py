@@ -149,11 +149,12 @@ def scale(cluster: Cluster, step: Step) -> None:
     added = ("node4", "node5")
     with more_machines(*added):
         cluster.members.update({machine: {} for machine in added})
-        carry_out(cluster, Work("scale", (), lambda machine: cluster.clients.ask_state(machine) != DOWN, added), step)
+        work = Work("scale", (), lambda machine: cluster.clients.ask_state(machine) != DOWN, added, lists_steps=True)
+        carry_out(cluster, work, step)
         settle(cluster)
         cluster.members.update({machine: {"eventstore_leaving": True} for machine in added})
         arguments = allow_outage(cluster) if cluster.setup == "managers" else ()
-        work = Work("scale", arguments, lambda machine: not Host(machine).find_node(), added)
+        work = Work("scale", arguments, lambda machine: not Host(machine).find_node(), added, lists_steps=True)
         carry_out(cluster, work, follow_up(cluster, step))
         for machine in added:
             if units := Host(machine).shell("find /etc/systemd/system -name 'es-*' ! -type d"):

@@ -66,6 +66,15 @@ def test_a_summary_names_the_machines_that_are_done(output: str, broken: bool) -
     assert bool(rules(invariants.check_summary(output, done, "node3"))) == broken
 
 
+@pytest.mark.parametrize(("remaining", "broken"), [("5", False), ("45", True), ("", True)])
+def test_the_last_steps_of_scale_name_the_hosts_that_are_not_done(remaining: str, broken: bool) -> None:
+    output = "".join(
+        "\n".join(["TASK [Choose the next step]", *(f"start node{n}/db" for n in hosts), "TASK [Show the next steps]"])
+        for hosts in ("45", remaining)
+    )
+    assert bool(rules(invariants.check_remaining_steps(output, {"node4": True, "node5": False}, "node1"))) == broken
+
+
 def test_a_secret_is_found() -> None:
     assert rules(invariants.check_secrets(["word"], {"journal": "PASSWORD=word", "output": ""})) == ["secret"]
     assert rules(invariants.check_secrets(["word"], {"journal": "PASSWORD=***"})) == []
