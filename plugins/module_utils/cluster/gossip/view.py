@@ -283,7 +283,13 @@ class ClusterView:
 
         Nodes that restart while a cluster grows know the machines whose nodes start later.
         """
-        return self.is_modern or (len(self.in_sync) >= self.cluster_size and seed.host not in self._list_known_hosts())
+        is_vacant = seed.host not in self._list_known_hosts() or self._is_on_removed_host(seed)
+        return self.is_modern or (len(self.in_sync) >= self.cluster_size and is_vacant)
+
+    def _is_on_removed_host(self, seed: Endpoint) -> bool:
+        """Tell whether a seed is no member, and its host has only dead members that were not asked."""
+        there = [node for node in self.servers if seed.host in {endpoint.host for endpoint in node.addresses}]
+        return bool(there) and not self.node_at(seed) and not any(node.is_alive or node.target for node in there)
 
     def _find_seeds(self) -> list[Endpoint]:
         """Find the unresolved seeds. From 20.x on, those at a known machine stay listed for good, and are left out."""

@@ -402,6 +402,18 @@ def test_a_seed_that_is_nobody():
     assert "correct GossipSeed" in found["hint"]
 
 
+def test_the_seed_of_a_removed_host_is_only_advice() -> None:
+    """When a cluster grows again soon after it has shrunk, the gossip still lists the node that starts last."""
+    seeking = node(1, {**MANAGED, "10.0.0.9/m": "Manager seed dead port=30777"})
+    dead, alive = ({**MANAGED, "10.0.0.9": state} for state in ("Slave dead", "Manager port=40777"))
+    facts = judge(seeking, node(2, dead), node(3, dead))
+    assert (facts["healthy"], codes(facts)) == (True, {"old-member", "unreached-seed"})
+    assert "unreached-seed" not in codes(judge(seeking, node(2, alive), node(3, alive)))
+    assert "unreached-seed" not in codes(judge(seeking, node(2, dead), node(3, dead), node(9, REFUSED)))
+    listed = {**dead, "10.0.0.9/m": "Manager dead"}
+    assert codes(judge(seeking, node(2, listed), node(3, listed))) == {"old-member"}
+
+
 def test_a_seed_that_should_answer():
     words = {**HEALTHY, "10.0.0.1/manager": "Manager seed port=30777"}
     true = {**HEALTHY, "10.0.0.1/manager": "Manager"}
