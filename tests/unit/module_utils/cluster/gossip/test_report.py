@@ -405,7 +405,8 @@ def test_a_seed_that_is_nobody():
 def test_the_seed_of_a_removed_host_is_only_advice() -> None:
     """When a cluster grows again soon after it has shrunk, the gossip still lists the node that starts last."""
     seeking = node(1, {**MANAGED, "10.0.0.9/m": "Manager seed dead port=30777"})
-    dead, alive = ({**MANAGED, "10.0.0.9": state} for state in ("Slave dead", "Manager port=40777"))
+    dead = {**MANAGED, "10.0.0.9": "Slave dead"}
+    alive = {**dead, "10.0.0.9/other": "Manager port=40777"}
     facts = judge(seeking, node(2, dead), node(3, dead))
     assert (facts["healthy"], codes(facts)) == (True, {"old-member", "unreached-seed"})
     assert "unreached-seed" not in codes(judge(seeking, node(2, alive), node(3, alive)))

@@ -630,3 +630,10 @@ def test_a_server_is_counted_as_a_voter_unless_it_is_known_to_be_a_manager(
 ) -> None:
     cluster = view.ClusterView([node(1, MANAGED), replace(answer, target=target)])
     assert len(cluster.nodes) == cluster.count_voters() == voters
+
+
+def test_a_seed_at_the_planned_address_of_a_running_node_is_not_spare() -> None:
+    answer = node(1, {**cluster_of("Master", "Slave", "Slave"), "10.0.0.8": "Manager seed"})
+    for planned, is_spare in (("10.0.0.1:2112", True), ("10.0.0.8:999", False)):
+        cluster = view.ClusterView([replace(answer, target=target_at("10.0.0.1:2113", planned)), N2, N3], 3)
+        assert cluster.is_spare(cluster.seeds[0]) is is_spare

@@ -335,3 +335,15 @@ def test_new_cluster_does_not_let_the_empty_nodes_of_one_host_outvote_the_data(s
 def test_an_epoch_that_begins_where_the_log_is_cut_does_not_count(cut: int, first: str) -> None:
     found = checkpoints(a=(400, 900, cut), b=(10, 500), c=(10, 700))
     assert plan_recovery(gossip(), PLAN, found)["order"][0] == first
+
+
+def test_new_cluster_is_not_refused_if_it_starts_no_empty_node() -> None:
+    seen = looks(a=OFF, b=NEW, c=NEW)
+    for host in "bc":
+        seen[host]["nodes"][0]["running"] = True
+    assert check_new_nodes({"has_quorum": False}, plan_with(), seen, is_typed=True) is None
+
+
+def test_new_cluster_does_not_let_empty_nodes_elect_the_shorter_of_two_logs() -> None:
+    plan = {**plan_with(d=["voting"], e=["voting"]), "cluster_size": 5, "quorum_size": 3}
+    assert check_new_nodes({"has_quorum": False}, plan, looks(a=OFF, b=OFF, c=NEW, d=NEW), is_typed=True)
