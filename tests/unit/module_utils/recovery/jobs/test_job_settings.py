@@ -49,7 +49,7 @@ def test_a_scavenge_skips_its_backup_and_verification_only_on_request(plan: t.An
 
 def test_the_password_is_stored_only_for_a_scavenge(plan: t.Any) -> None:
     for job, stored in ((units.SCAVENGE, "hush"), (units.BACKUP, None)):
-        assert settings.build_settings(plan, "es1", expand(admin_password="hush"), jobs=[job])["password"] == stored  # noqa: S106
+        assert settings.build_settings(plan, "es1", expand(admin_password="hush"), jobs=[job])["password"] == stored  # noqa: S106 -- of a test
 
 
 def test_only_hosts_with_the_same_schedule_are_relied_on(plan: t.Any) -> None:
