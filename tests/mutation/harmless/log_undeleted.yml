@@ -16,9 +16,3 @@ The log has a last record, as it has the point:
 With one stream left, a search for its name and a walk find the same events:
   - "log/undeleted._list_losing: never `len(undecided) == 1`"
   - "log/undeleted._list_losing: becomes `max(undecided)`"
-The value is that constant already:
-  - "log/undeleted._read_metadata: never `False`"
-Reading every event finds the same metadata, only more slowly:
-  - "log/undeleted._read_metadata: always `False`"
-  - "log/undeleted._read_metadata: always `has_transactions or not all((record.flags & COMMITTED for record in...`"
-  - "log/undeleted._read_metadata: always `has_transactions`"

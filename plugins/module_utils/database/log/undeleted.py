@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import WINDOW_BYTES, Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
     COMMITTED,
+    DATA,
     SCAVENGE_POINTS,
     Record,
 )
@@ -28,6 +29,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.link
 
 Limits = t.Mapping[str, int]
 STATE = "scavenging/scavenging.db"  # in the index directory
+# The server commits an explicit transaction as soon as its last record is replicated: within this much of the log.
+_COMMIT_BYTES = 4 * 1024 * 1024
 _POSITION = re.compile(rb'"scavengePoint":\s*\{\s*"position":\s*(\d{1,18})[,}]')
 _DONE = re.compile(rb'"checkpointStage":\s*"Done"')
 
@@ -135,14 +138,19 @@ def _find_relaxed(log: Log, point: Record) -> dict[bytes, _Relaxation]:
 
 def _read_metadata(log: Log, start: int, end: int) -> t.Iterator[tuple[bytes, Record]]:
     """Yield each metadata event between two positions with the stream that it is about, except the server's own."""
-    has_transactions = False  # their events count from the commit, which has no name to search for
     for low in range(start, end, WINDOW_BYTES):
         high = min(low + WINDOW_BYTES, end)
-        found = list(log.find_streams(METADATA, low, high))
-        has_transactions = has_transactions or not all(record.flags & COMMITTED for record in found)
-        for record in log.read_events(low, high) if has_transactions else found:
+        # The events of an explicit transaction count from its commit, which has no name to search for. So a window is
+        # parsed if such a transaction is in it or just before it. The unused end of a chunk may lie between them.
+        before = log.find_previous(max(log.start, low - _COMMIT_BYTES))
+        found = list(log.find_streams(METADATA, max(log.start, before.position - _COMMIT_BYTES if before else 0), high))
+        if all(record.flags & COMMITTED for record in found):
+            events: t.Iterable[Record] = (record for record in found if record.position >= low)
+        else:
+            events = log.read_events(low, high)
+        for record in events:
             stream = record.stream[len(METADATA) :]
-            if record.stream.startswith(METADATA) and not deletions.is_housekeeping(stream):
+            if record.flags & DATA and record.stream.startswith(METADATA) and not deletions.is_housekeeping(stream):
                 yield stream, record
         meter.advance(high - low)
 

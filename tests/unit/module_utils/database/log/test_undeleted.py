@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import (
     event_selection,
     messages,
+    reader,
     summary,
     undeleted,
 )
@@ -170,30 +171,49 @@ def list_endangered(writer: logs.Writer) -> list[bytes]:
         ("begin put=5 end commit point set=0", True),
         ("begin put=9 set=2 end commit point set=2", True),
         ("begin put=5 end commit point set=6 begin put=7 end commit", False),
+        ("set=5 begin put=0 end point commit", True),
+        ("set=5 empty point set=0", True),
+        ("set=5 point empty", False),
     ],
 )
+@pytest.mark.parametrize("window", [50, 4096])
 def test_metadata_in_an_explicit_transaction_count_from_its_commit(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, history: str, is_lost: bool
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, history: str, is_lost: bool, window: int
 ) -> None:
-    """``set`` writes $tb in a batch, and ``put`` in the transaction."""
-    monkeypatch.setattr(undeleted, "WINDOW_BYTES", 4096)
+    """``set`` writes $tb in a batch, and ``put`` in the transaction. With the small window, each record has its own."""
+    for module in (undeleted, reader):
+        monkeypatch.setattr(module, "WINDOW_BYTES", window)
+    monkeypatch.setattr(undeleted, "_COMMIT_BYTES", 8192 if "wait" in history else 256)
     writer, numbers, begun = logs.Writer(tmp_path, chunk_size=4096), itertools.count(), 0
     writer.elect()
     for number in range(12):
         writer.write(b"s", number)
     steps = {
         "set": lambda data: writer.write(b"$$s", next(numbers), data),
+        "empty": lambda _: writer.write(b"$$s", 1, b"", flags=0x26),
         "begin": lambda _: writer.write(b"$$s", data=b"", flags=0x02, part_of=(begun, -1)),
         "put": lambda data: writer.write(b"$$s", data=data, flags=0x101, part_of=(begun, 0)),
         "end": lambda _: writer.write(b"$$s", data=b"", flags=0x04, part_of=(begun, -1)),
         "commit": lambda _: writer.commit(begun, next(numbers)),
         "wait": lambda _: writer.write(b"other", data=bytes(3990)),
-        "point": lambda _: (write_point(writer), writer.write(b"other")),
+        "point": lambda _: (writer.write(b"$scavengePoints"), writer._make_room(4096), writer.write(b"other")),
     }
     for step, _, value in (word.partition("=") for word in history.split()):
         begun = writer.position if step == "begin" else begun
         steps[step](b'{"$tb": %s}' % value.encode())
     assert bool(list_endangered(writer)) == is_lost
+
+
+def test_the_log_is_parsed_only_near_an_explicit_transaction(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(undeleted, "WINDOW_BYTES", 1024)
+    monkeypatch.setattr(undeleted, "_COMMIT_BYTES", 256)
+    writer, _point = write_log(tmp_path, {"$tb": 5}, [])
+    writer.commit(writer.write(b"$$s", data=b"{}", flags=0x107), 1)
+    for number in range(200):
+        writer.write(b"other", number)
+    with mock.patch.object(Log, "read_events", autospec=True, side_effect=Log.read_events) as parse:
+        assert list_endangered(writer) == [b"s"]
+    assert parse.call_count <= 2
 
 
 def encode_progress(point: int, stage: str) -> str:
