@@ -80,13 +80,21 @@ def _read(mirror: Mirror, source: Path, directory: Path) -> None:
     """Mirror the files of ``source`` as those of ``directory``. The mode of the key says whether it is private."""
     if not mirror.look(source):
         return
-    mirror.look(source / sets.FOLDER)
+    _look_below(mirror, source / sets.FOLDER)
     key = mirror.locate(source / sets.KEY)
-    mirror.pull(*(source / name for name in installed.read(str(source))))
+    paths = (*sorted((source / sets.FOLDER).rglob("*")), source / sets.BUNDLE, source / sets.KEY)
+    mirror.pull(*filter(Path.is_file, paths))
     if (source / sets.KEY).exists():
         (source / sets.KEY).chmod(0o600 if _is_private(mirror.host, key) else 0o644)
     if source != directory:
         source.rename(directory)
+
+
+def _look_below(mirror: Mirror, directory: Path) -> None:
+    """Mirror the names in a directory and in its subdirectories, where the key of a CA can be."""
+    for entry in mirror.look(directory):
+        if entry.is_directory and not entry.is_link:
+            _look_below(mirror, directory / entry.name)
 
 
 def _is_private(host: WindowsHost, path: str) -> bool:

@@ -29,6 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import refuse_planted_links
 
 _PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:PRIVATE KEY-----|\Z)", re.DOTALL)
+_KEY_SUFFIXES = (".key", ".pfx", ".p12")
 
 
 def read(directory: str) -> dict[str, str]:
@@ -120,14 +121,21 @@ def refuse_removal(directory: str, files: t.Mapping[str, str]) -> None:
     # The vendor's generator writes a CA's key next to its certificate, and that may be the only copy.
     for path in sorted(filter(Path.is_file, Path(directory, FOLDER).rglob("*"))):
         text = path.read_text("ascii", "replace")
-        if _PRIVATE_KEY.search(text) and text not in files.values():
+        if _may_have_key(path, text) and text not in files.values():
             others.append(f"a private key in {path.relative_to(directory)}")
     if others:
         raise ConfigError(
             f"holds {', '.join(others[:5])}, which would be removed",
             where=directory,
-            hint="Nothing was changed. Move these files away: the directory is for certificates of this cluster only",
+            hint="Nothing was changed. Move these files away: the directory is for certificates of this cluster only. "
+            "If a key is in the same file as a CA's certificate, save a copy elsewhere and remove only the key",
         )
+
+
+def _may_have_key(path: Path, text: str) -> bool:
+    """Tell whether a file has a key in PEM form, even as UTF-16, or may have one that is binary or encrypted."""
+    is_opaque = path.suffix.lower() in _KEY_SUFFIXES or text.startswith("$ANSIBLE_VAULT;")
+    return is_opaque or bool(_PRIVATE_KEY.search(text.replace("\0", "")))
 
 
 __all__ = [

@@ -120,3 +120,15 @@ def test_keys_stay_in_memory_where_the_controller_allows_it(monkeypatch: pytest.
         monkeypatch.setattr(certificates, "_MEMORY", str(memory))
         with certificates.open_private_mirror(MemoryHost()):
             assert len(os.listdir(tmp_path)) == mirrors
+
+
+def test_a_key_in_a_subdirectory_is_not_removed() -> None:
+    host = MemoryHost({**make_set(CERTS, b"old"), f"{CERTS}\\ca\\old\\private\\ca.pem": b"-----BEGIN PRIVATE KEY-----"})
+
+    def replace(task: certificates.Task) -> dict[str, t.Any]:
+        installed.refuse_removal(task.params["directory"], {})
+        return install_new(task)
+
+    with pytest.raises(ConfigError, match=r"ca\.pem, which would be removed"):
+        certificates.manage(host, {"directory": CERTS, "state": "present"}, replace)
+    assert not host.changed

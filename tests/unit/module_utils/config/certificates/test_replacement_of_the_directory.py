@@ -73,8 +73,26 @@ def test_the_key_of_a_ca_is_not_removed(tmp_path: Path, run_module: RunModule, n
     given = {"authorities": {}, "certificate": pair.certificate_pem.decode(), "key": "new"}
     result = run_module("es_certificates", {"directory": str(tmp_path / "certs"), **given}, check=check)
     assert f"holds a private key in {name}, which would be removed" in result["msg"]
+    assert "remove only the key" in result["msg"]
     assert key.read_bytes() == pair.pem
     installed.refuse_removal(str(tmp_path / "certs"), {name: pair.pem.decode()})  # the new set has the same file
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("CA.KEY", b"\x30\x82\x04"),
+        ("ca.pfx", b"\x30\x82\x09"),
+        ("ca.p12", b"\x30\x82\x09"),
+        ("ca-key.pem", b"$ANSIBLE_VAULT;1.1;AES256\n3031\n"),
+        ("ca-key.pem", "-----BEGIN PRIVATE KEY-----".encode("utf-16")),
+    ],
+)
+def test_a_key_that_is_not_plain_text_is_not_removed_either(tmp_path: Path, name: str, content: bytes) -> None:
+    (tmp_path / "ca").mkdir()
+    (tmp_path / "ca" / name).write_bytes(content)
+    with pytest.raises(ConfigError, match=f"ca/{name}, which would be removed"):
+        installed.refuse_removal(str(tmp_path), {})
 
 
 def test_no_key_is_part_of_a_result(tmp_path: Path, run_module: RunModule) -> None:
