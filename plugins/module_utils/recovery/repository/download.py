@@ -109,13 +109,14 @@ class Downloader:
 def hash_stored(repository: Repository, copy: Copy) -> str:
     """Return the SHA-256 of a stored copy; empty if the storage delivers it but it cannot be decrypted."""
     rclone = repository.rclone
-    with rclone.start("cat", rclone.remote(copy.path), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as cat:
-        digest = _hash_stream(t.cast("t.BinaryIO", cat.stdout))
-    if cat.returncode:
-        suffix = layout.ENCRYPTED_SUFFIX if rclone.settings.passphrase else ""
+    suffix = layout.ENCRYPTED_SUFFIX if rclone.settings.passphrase else ""
+    for _attempt in range(2):  # an outage can end between the two requests
+        with rclone.start("cat", rclone.remote(copy.path), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as cat:
+            digest = _hash_stream(t.cast("t.BinaryIO", cat.stdout))
+        if not cat.returncode:
+            return digest
         rclone.run("cat", "--discard", f"{rclone.location}/{copy.path}{suffix}")  # which fails in an outage
-        return ""
-    return digest
+    return ""
 
 
 def _take_batch(untried: t.Mapping[str, list[Copy]]) -> dict[str, Copy]:

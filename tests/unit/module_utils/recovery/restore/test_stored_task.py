@@ -283,3 +283,18 @@ def test_a_failed_request_for_a_header_is_not_taken_for_corruption(stored: Store
 
     with mock.patch.object(stored.repository.rclone, "run", fail_for_headers), pytest.raises(StorageError):
         stored_task._Reader(stored.repository, log)
+
+
+@needs_rclone
+def test_a_short_outage_is_not_taken_for_corruption(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    original = Original(Cluster(tmp_path, monkeypatch))
+    original.write(1, 2)
+    log = stored_task.StoredLog(original.repository.load_manifest(original.back_up()), [mock.Mock()])
+    start, outage = original.repository.rclone.start, ["-away"] * 2
+
+    def fail_twice(*arguments: str, **options: t.Any) -> t.Any:
+        suffix = outage.pop() if arguments[0] == "cat" and outage else ""
+        return start(*arguments[:-1], arguments[-1] + suffix, **options)
+
+    with mock.patch.object(original.repository.rclone, "start", fail_twice), pytest.raises(StorageError):
+        stored_task._Reader(original.repository, log)
