@@ -12,6 +12,7 @@ a new one with an outdated one elected the latter; the newest node then truncate
 from __future__ import annotations
 
 import base64
+import functools
 import typing as t
 from dataclasses import dataclass
 
@@ -56,7 +57,7 @@ Looks = t.Mapping[str, t.Mapping[str, t.Any]]  # machine -> what es_preflight re
 
 @dataclass(frozen=True)
 class Position:
-    """The progress of one node's files; ``epoch`` is -1 if there is none."""
+    """The progress of one node's files; ``epoch`` is -1 if there is none, or if a truncation will remove it."""
 
     name: str
     host: str
@@ -66,6 +67,12 @@ class Position:
     @property
     def has_data(self) -> bool:
         return self.writer > 0
+
+    def is_ahead_of(self, other: Position) -> bool:
+        """Compare the epochs, if both are known, and then the lengths of the logs."""
+        if min(self.epoch, other.epoch) < 0:
+            return self.writer > other.writer
+        return (self.epoch, self.writer) > (other.epoch, other.writer)
 
 
 @dataclass(frozen=True)
@@ -78,6 +85,7 @@ class Survey:
     ranked: list[Position]
     replicas: list[Position]
     missing: list[str]
+    running: t.Container[str]
 
     @property
     def with_data(self) -> list[Position]:
@@ -109,11 +117,12 @@ def check_new_nodes(
     problem = check_empty_nodes(empty, has_data, plan["cluster_name"])
     running = [name for name in voting if has_data[name] is False and name not in empty]
     is_too_many = with_data and len(with_data + running + empty) > plan["quorum_size"]
-    copy = _advise_to_copy(plan, with_data, running + empty, plan["quorum_size"]) if is_too_many else None
+    copy = _advise_to_copy(plan, with_data, running, empty, plan["quorum_size"]) if is_too_many else None
+    outvoting = _check_outvoting(plan, with_data, empty, running, copy)
     if is_typed:
-        return _check_outvoting(plan, with_data, empty, running, copy)
+        return outvoting
     if not problem or not copy:
-        return problem
+        return outvoting or problem  # the latter advises new_cluster, which the former refuses
     return Problem(problem.code, problem.text, "Bring back the missing hosts", remedies=[RECOVER_FIRST, copy])
 
 
@@ -128,7 +137,8 @@ def _check_outvoting(
     give_up = Remedy("To start with an empty database", remove, Playbook("site"), discards=f"all events of {full}")
     text = f"{', '.join(empty)} would start empty, and could be elected without {full}, which would delete its events"
     if not copy:
-        hint = "Nothing was changed. Mount their disks, or restore a backup on all hosts"
+        hint = "Nothing was changed. Mount their disks. If those are lost, save a copy of the data directory of "
+        hint += f"{full} before you restore a backup on all hosts or start empty"
         return Problem(EMPTY, text, hint, remedies=[give_up])
     return Problem(EMPTY, text, "Nothing was changed", remedies=[copy, give_up])
 
@@ -153,9 +163,9 @@ def plan_recovery(
         return {**answer, "lines": [f"{name} has quorum; there is nothing to recover"]}
     size = max(plan["cluster_size"], gossip["cluster_size"])
     needed = quorum(size)
-    survey = _survey_nodes(plan, checkpoints)
-    full = survey.with_data
     states = {member["name"]: member["state"] for member in gossip["members"] if member["answers"]}
+    survey = _survey_nodes(plan, checkpoints, states)
+    full = survey.with_data
     lines = [
         f"{name} {'may have' if is_hidden(gossip) else 'has'} no quorum: {needed} of {size} nodes must be in sync",
         *(_describe_position(position, states, survey.ranked[0]) for position in survey.ranked),
@@ -211,7 +221,7 @@ def _prefer_intact(ranked: t.Sequence[Position], corrupt: t.Container[str], need
     return intact if len(intact) >= needed else sorted(ranked, key=lambda position: position.name in corrupt)
 
 
-def _survey_nodes(plan: Plan, checkpoints: Checkpoints) -> Survey:
+def _survey_nodes(plan: Plan, checkpoints: Checkpoints, running: t.Container[str]) -> Survey:
     voting = list_voting_nodes(plan)
     positions: list[Position] = []
     for host, nodes in checkpoints.items():
@@ -223,6 +233,7 @@ def _survey_nodes(plan: Plan, checkpoints: Checkpoints) -> Survey:
         ranked=ranked,
         replicas=[position for position in positions if position.name not in voting],
         missing=[name for name in voting if name not in reached],
+        running=running,
     )
 
 
@@ -287,10 +298,10 @@ def _describe_position(position: Position, states: t.Mapping[str, str], first: P
 
 def _advise_on_replicas(plan: Plan, survey: Survey) -> tuple[str, list[Remedy]] | None:
     """Return the hint and the remedy if a replica has more than every voter that is left; else None."""
-    best = max(survey.replicas, key=lambda position: (position.epoch, position.writer), default=None)
-    left = [(position.epoch, position.writer) for position in survey.with_data]
-    if best is None or not best.has_data or (left and max(left) >= (best.epoch, best.writer)):
+    ahead = [each for each in survey.replicas if each.has_data and all(map(each.is_ahead_of, survey.with_data))]
+    if not ahead:
         return None
+    best = functools.reduce(lambda best, other: other if other.is_ahead_of(best) else best, ahead)
     kept = _list_hosts(survey.replicas)
     hint = f"{'Start these hosts' if survey.missing else 'Mount their disks'}. Of the nodes that are left, the replica "
     hint += f"{best.name} has the longest log"
@@ -305,24 +316,37 @@ def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     if not survey.with_data:
         return _advise_on_new_cluster(plan, survey, size)
     full, empty = ([position.name for position in part] for part in (survey.with_data, survey.empty))
-    copy = _advise_to_copy(plan, full, [*empty, *survey.missing], quorum(size), are_all_there=not survey.missing)
+    others = [*empty, *survey.missing]
+    running = [name for name in others if name in survey.running]
+    copy = _advise_to_copy(plan, full, running, others, quorum(size), are_all_there=not survey.missing)
     return back, [copy] if copy else []
 
 
 def _advise_to_copy(
-    plan: Plan, full: t.Sequence[str], others: t.Sequence[str], majority: int, *, are_all_there: bool = True
+    plan: Plan,
+    full: t.Sequence[str],
+    running: t.Sequence[str],
+    others: t.Sequence[str],
+    majority: int,
+    *,
+    are_all_there: bool = True,
 ) -> Remedy | None:
     """Advise to start just a majority: each election then needs all its nodes, so the one that has most wins.
 
-    None if the machines have several nodes, and no choice of them is just a majority.
+    The empty nodes that are ``running`` come before the ``others``, as they vote in any case. None if the machines have
+    several nodes, and no choice of them is just a majority.
     """
     hosts = _list_machines(full)
-    for host in _list_machines(others):
+    for host in _list_machines(running):
         if host not in hosts and _count_voters(plan, hosts) < majority:
             hosts.append(host)
-    if _count_voters(plan, hosts) != majority:
+    choices = {_count_voters(plan, hosts): hosts}
+    for host in _list_machines(others):
+        for chosen in list(choices.values()):
+            choices.setdefault(_count_voters(plan, [*chosen, host]), [*chosen, host])
+    if majority not in choices:
         return None
-    commands = [Playbook("site", {"quorum_until": "quorum", "new_cluster": plan["cluster_name"]}, hosts)]
+    commands = [Playbook("site", {"quorum_until": "quorum", "new_cluster": plan["cluster_name"]}, choices[majority])]
     commands += [Playbook("site")] if are_all_there else []
     source = ", ".join(full)
     purpose = (

@@ -347,3 +347,48 @@ def test_new_cluster_is_not_refused_if_it_starts_no_empty_node() -> None:
 def test_new_cluster_does_not_let_empty_nodes_elect_the_shorter_of_two_logs() -> None:
     plan = {**plan_with(d=["voting"], e=["voting"]), "cluster_size": 5, "quorum_size": 3}
     assert check_new_nodes({"has_quorum": False}, plan, looks(a=OFF, b=OFF, c=NEW, d=NEW), is_typed=True)
+
+
+@pytest.mark.parametrize(
+    ("logs", "longest"),
+    [
+        ({"a": (400, 900, 400), "r": (10, 100)}, ""),
+        ({"a": (400, 900, 399), "r": (10, 399)}, ""),
+        ({"a": (400, 900, 399), "r": (10, 400)}, "r"),
+        ({"a": (10, 100), "r": (400, 900, 399), "s": (10, 200)}, "r"),
+        ({"a": (10, 100), "r": (10, 200), "s": (400, 900, 399)}, "s"),
+        ({"a": (0, 900), "r": (10, 200)}, "r"),
+    ],
+)
+def test_a_log_that_loses_its_last_epoch_is_compared_by_length(logs: dict[str, tuple[int, ...]], longest: str) -> None:
+    (problem,) = plan_recovery(gossip(), plan_with(r=["read_only"], s=["read_only"]), checkpoints(**logs))["problems"]
+    assert (f"{longest}/database has the longest log" if longest else "replicate from a/database") in problem["hint"]
+
+
+def advise(*, is_typed: bool, **hosts: str) -> str:
+    """Each letter is a node: D has data, e is empty, and r is empty and runs."""
+    seen = {
+        host: {
+            "nodes": [
+                {"name": f"n{number}", "role": "voting", "has_data": state == "D", "running": state == "r"}
+                for number, state in enumerate(states)
+            ]
+        }
+        for host, states in hosts.items()
+    }
+    plan = {**PLAN, "hosts": seen, "quorum_size": len("".join(hosts.values())) // 2 + 1}
+    return check_new_nodes({"has_quorum": False}, plan, seen, is_typed=is_typed).hint
+
+
+@pytest.mark.parametrize("is_typed", [False, True])
+def test_the_advice_keeps_the_data_whenever_some_hosts_are_just_a_majority(is_typed: bool) -> None:
+    assert "--limit a,c`" in advise(a="DD", b="ee", c="e", is_typed=is_typed)
+    for hosts in ({"a": "D", "b": "ee"}, {"a": "DD", "b": "rr", "c": "e"}):  # b would vote in spite of --limit
+        hint = advise(**hosts, is_typed=is_typed)
+        assert "save a copy of the data directory of a/n0" in hint
+        assert "new_cluster" not in hint
+
+
+def test_no_second_empty_node_is_started_beside_one_that_runs() -> None:
+    (problem,) = plan_recovery(gossip("c"), PLAN, checkpoints(a=(10, 500), b=None, c=None))["problems"]
+    assert "--limit a,c`" in problem["hint"]
