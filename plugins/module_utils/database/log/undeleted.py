@@ -29,7 +29,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.link
 
 Limits = t.Mapping[str, int]
 STATE = "scavenging/scavenging.db"  # in the index directory
-# The server commits an explicit transaction as soon as its last record is replicated: within this much of the log.
+# The server commits an explicit transaction as soon as its last record is replicated. A commit that is more than
+# this far from every other record of its transaction can be missed.
 _COMMIT_BYTES = 4 * 1024 * 1024
 _POSITION = re.compile(rb'"scavengePoint":\s*\{\s*"position":\s*(\d{1,18})[,}]')
 _DONE = re.compile(rb'"checkpointStage":\s*"Done"')
@@ -140,6 +141,9 @@ def _read_metadata(log: Log, start: int, end: int) -> t.Iterator[tuple[bytes, Re
     """Yield each metadata event between two positions with the stream that it is about, except the server's own."""
     for low in range(start, end, WINDOW_BYTES):
         high = min(low + WINDOW_BYTES, end)
+        meter.advance(high - low)
+        if next(log.walk(low, high), None) is None:  # a scavenge can leave gigabytes without a record
+            continue
         # The events of an explicit transaction count from its commit, which has no name to search for. So a window is
         # parsed if such a transaction is in it or just before it. The unused end of a chunk may lie between them.
         before = log.find_previous(max(log.start, low - _COMMIT_BYTES))
@@ -152,7 +156,6 @@ def _read_metadata(log: Log, start: int, end: int) -> t.Iterator[tuple[bytes, Re
             stream = record.stream[len(METADATA) :]
             if record.flags & DATA and record.stream.startswith(METADATA) and not deletions.is_housekeeping(stream):
                 yield stream, record
-        meter.advance(high - low)
 
 
 def _list_losing(log: Log, point: Record, relaxed: t.Mapping[bytes, _Relaxation]) -> list[bytes]:

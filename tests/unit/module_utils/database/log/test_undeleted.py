@@ -216,6 +216,16 @@ def test_the_log_is_parsed_only_near_an_explicit_transaction(tmp_path: Path, mon
     assert parse.call_count <= 2
 
 
+def test_a_stretch_without_records_is_not_searched(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(undeleted, "WINDOW_BYTES", 128)
+    writer = logs.Writer(tmp_path, chunk_size=4096)
+    writer.elect()
+    write_point(writer)
+    with mock.patch.object(Log, "find_streams", autospec=True, side_effect=Log.find_streams) as search:
+        assert not list_endangered(writer)
+    assert search.call_count == 1
+
+
 def encode_progress(point: int, stage: str) -> str:
     return json.dumps({"scavengePoint": {"position": point}, "checkpointStage": stage})
 
