@@ -65,8 +65,11 @@ def manage(
         if is_between and may_change:
             mirror.rename(fresh, directory)
         _read(mirror, fresh if is_between and not may_change else directory, directory)
+        has_subdirectories = any(map(Path.is_dir, (directory / sets.FOLDER).glob("*")))
         mirrored = {**params, "directory": str(directory), "owner": None, "group": None}
         result = run(Task(mirrored, host.check_mode, str(directory.parent)))
+        if result["changed"] and params["state"] == "present" and has_subdirectories:
+            _refuse_nested_keys(host, params["directory"])
         if result["changed"] and may_change:
             _install(mirror, installed.read(str(directory)), directory, fresh, old)
         elif is_between and may_change:
@@ -80,21 +83,26 @@ def _read(mirror: Mirror, source: Path, directory: Path) -> None:
     """Mirror the files of ``source`` as those of ``directory``. The mode of the key says whether it is private."""
     if not mirror.look(source):
         return
-    _look_below(mirror, source / sets.FOLDER)
+    mirror.look(source / sets.FOLDER)
     key = mirror.locate(source / sets.KEY)
-    paths = (*sorted((source / sets.FOLDER).rglob("*")), source / sets.BUNDLE, source / sets.KEY)
-    mirror.pull(*filter(Path.is_file, paths))
+    mirror.pull(*(source / name for name in installed.read(str(source))))
     if (source / sets.KEY).exists():
         (source / sets.KEY).chmod(0o600 if _is_private(mirror.host, key) else 0o644)
     if source != directory:
         source.rename(directory)
 
 
-def _look_below(mirror: Mirror, directory: Path) -> None:
-    """Mirror the names in a directory and in its subdirectories, where the key of a CA can be."""
-    for entry in mirror.look(directory):
-        if entry.is_directory and not entry.is_link:
-            _look_below(mirror, directory / entry.name)
+def _refuse_nested_keys(host: WindowsHost, remote: str) -> None:
+    """Raise ConfigError if there is a key in a subdirectory of the CAs' directory, which ``_read`` does not fetch."""
+    with open_private_mirror(host) as mirror:
+        directory = mirror.mount_file(remote)
+        pending = [directory / sets.FOLDER]
+        while pending:
+            folder = pending.pop()
+            mirror.look(folder)
+            pending += filter(Path.is_dir, folder.glob("*"))
+        mirror.pull(*filter(Path.is_file, (directory / sets.FOLDER).rglob("*")))
+        installed.refuse_removal(str(directory), installed.read(str(directory)))  # the module has checked these
 
 
 def _is_private(host: WindowsHost, path: str) -> bool:

@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -122,13 +123,19 @@ def test_keys_stay_in_memory_where_the_controller_allows_it(monkeypatch: pytest.
             assert len(os.listdir(tmp_path)) == mirrors
 
 
-def test_a_key_in_a_subdirectory_is_not_removed() -> None:
-    host = MemoryHost({**make_set(CERTS, b"old"), f"{CERTS}\\ca\\old\\private\\ca.pem": b"-----BEGIN PRIVATE KEY-----"})
-
-    def replace(task: certificates.Task) -> dict[str, t.Any]:
-        installed.refuse_removal(task.params["directory"], {})
-        return install_new(task)
-
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_a_key_in_a_subdirectory_is_not_removed(check_mode: bool) -> None:
+    key = {f"{CERTS}\\ca\\old\\private\\ca.pem": b"-----BEGIN PRIVATE KEY-----"}
+    host = MemoryHost({**make_set(CERTS, b"old"), **key}, check_mode=check_mode)
     with pytest.raises(ConfigError, match=r"ca\.pem, which would be removed"):
-        certificates.manage(host, {"directory": CERTS, "state": "present"}, replace)
+        manage(host)
     assert not host.changed
+    assert manage(host, "tried")["fault"]
+
+
+def test_no_subdirectory_is_read_if_nothing_changes() -> None:
+    host = MemoryHost({**make_set(CERTS, b"new"), f"{CERTS}\\ca\\private\\ca.key": b""})
+    with mock.patch.object(host, "look", wraps=host.look) as read:
+        assert not manage(host)["changed"]
+    assert "node.key" in str(read.mock_calls)
+    assert "private" not in str(read.mock_calls)
