@@ -15,6 +15,8 @@ from tests.lab_site import Site, append, has_full_cluster, lose_power, stored, w
 
 SITE = "playbooks/site.yml"
 RECOVER = "playbooks/recover.yml"
+SECOND = "{'name': 'second', 'int_tcp_port': 3112, 'ext_tcp_port': 3113, 'int_http_port': 4112, 'ext_http_port': 4113}"
+FIVE_NODES = f"{{{{ [{{'name': 'database'}}, {SECOND}][:1 if inventory_hostname == 'node3' else 2] }}}}"
 
 
 def out_of_reach(site: Site, *hosts: str) -> tuple[str, str]:
@@ -110,11 +112,7 @@ def test_a_new_machine_is_not_started_where_the_one_that_it_replaces_may_return(
 @pytest.mark.slow  # unit/module_utils/service/starting/test_start_conditions.py has the decision and the note
 def test_a_manager_starts_its_empty_node_after_those_with_data(tmp_path_factory: pytest.TempPathFactory) -> None:
     """Of five nodes, two with data and an empty one next to them would be a majority."""
-    second = (
-        "{'name': 'second', 'int_tcp_port': 3112, 'ext_tcp_port': 3113, 'int_http_port': 4112, 'ext_http_port': 4113}"
-    )
-    listed = f"{{{{ [{{'name': 'database'}}, {second}][:1 if inventory_hostname == 'node3' else 2] }}}}"
-    site = Site(tmp_path_factory.mktemp("several"), "127.0.76", eventstore_nodes=listed)
+    site = Site(tmp_path_factory.mktemp("several"), "127.0.76", eventstore_nodes=FIVE_NODES)
     site.need_managers()
 
     def runs(node: str) -> bool:
@@ -131,5 +129,25 @@ def test_a_manager_starts_its_empty_node_after_those_with_data(tmp_path_factory:
         assert (runs("database"), runs("second")) == (True, False)
         assert "4 of 5 nodes in sync" in site.play("playbooks/start.yml").stdout
         assert "5 of 5 nodes in sync" in site.done("playbooks/start.yml", "-e", "start_empty=node1")
+    finally:
+        site.remove()
+
+
+@pytest.mark.slow  # unit/module_utils/deploy/reports/test_recovery.py has the choice of the hosts
+def test_the_advice_of_recover_stops_the_empty_nodes_that_run(tmp_path_factory: pytest.TempPathFactory) -> None:
+    site, event = Site(tmp_path_factory.mktemp("running"), "127.0.76", eventstore_nodes=FIVE_NODES), str(uuid.uuid4())
+    site.need_managers()
+    try:
+        site.deploy()
+        wait_for(lambda: append(site.nodes[0], event) == 201)
+        wait_for(lambda: event in stored(site.nodes[0]))
+        lose_power(site, "node1")
+        renew(site, "node2", "node3")
+        site.play(SITE, "--limit", "node2", "-e", "new_cluster=cluster1 quorum_timeout=5")
+        commands = next(advice for advice in read_advice(site.refused(RECOVER)) if advice.discards).commands
+        assert [command.playbook for command in commands] == ["stop", "site", "site"]
+        for command in commands:
+            site.done(f"playbooks/{command.playbook}.yml", *command.arguments)
+        wait_for(lambda: all(event in stored(address) for address in site.nodes))
     finally:
         site.remove()

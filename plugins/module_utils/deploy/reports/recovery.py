@@ -139,7 +139,7 @@ def _check_outvoting(
     if not copy:
         hint = "Nothing was changed. Mount their disks. If those are lost, save a copy of the data directory of "
         hint += f"{full} before you restore a backup on all hosts or start empty"
-        return Problem(EMPTY, text, hint, remedies=[give_up])
+        return Problem(EMPTY, text, hint, remedies=[RECOVER_FIRST, give_up])
     return Problem(EMPTY, text, "Nothing was changed", remedies=[copy, give_up])
 
 
@@ -316,9 +316,11 @@ def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     if not survey.with_data:
         return _advise_on_new_cluster(plan, survey, size)
     full, empty = ([position.name for position in part] for part in (survey.with_data, survey.empty))
-    others = [*empty, *survey.missing]
-    running = [name for name in others if name in survey.running]
-    copy = _advise_to_copy(plan, full, running, others, quorum(size), are_all_there=not survey.missing)
+    cut_off = _list_machines(name for name in survey.missing if name in survey.running)
+    if cut_off:
+        return f"Repair Ansible's connection to {', '.join(cut_off)}, where a node runs, and try again", []
+    running = [name for name in empty if name in survey.running]
+    copy = _advise_to_copy(plan, full, running, empty + survey.missing, quorum(size), are_all_there=not survey.missing)
     return back, [copy] if copy else []
 
 
@@ -333,20 +335,19 @@ def _advise_to_copy(
 ) -> Remedy | None:
     """Advise to start just a majority: each election then needs all its nodes, so the one that has most wins.
 
-    The empty nodes that are ``running`` come before the ``others``, as they vote in any case. None if the machines have
-    several nodes, and no choice of them is just a majority.
+    The empty nodes that are ``running`` would vote in any case, so they are chosen first, or else stopped. None if the
+    machines have several nodes, and no choice of them is just a majority.
     """
     hosts = _list_machines(full)
-    for host in _list_machines(running):
-        if host not in hosts and _count_voters(plan, hosts) < majority:
-            hosts.append(host)
     choices = {_count_voters(plan, hosts): hosts}
-    for host in _list_machines(others):
+    for host in _list_machines([*running, *others]):
         for chosen in list(choices.values()):
             choices.setdefault(_count_voters(plan, [*chosen, host]), [*chosen, host])
     if majority not in choices:
         return None
-    commands = [Playbook("site", {"quorum_until": "quorum", "new_cluster": plan["cluster_name"]}, choices[majority])]
+    outside = [host for host in _list_machines(running) if host not in choices[majority]]
+    commands = [Playbook("stop", {"stop_cluster": plan["cluster_name"]}, outside)] if outside else []
+    commands += [Playbook("site", {"quorum_until": "quorum", "new_cluster": plan["cluster_name"]}, choices[majority])]
     commands += [Playbook("site")] if are_all_there else []
     source = ", ".join(full)
     purpose = (

@@ -383,12 +383,34 @@ def advise(*, is_typed: bool, **hosts: str) -> str:
 @pytest.mark.parametrize("is_typed", [False, True])
 def test_the_advice_keeps_the_data_whenever_some_hosts_are_just_a_majority(is_typed: bool) -> None:
     assert "--limit a,c`" in advise(a="DD", b="ee", c="e", is_typed=is_typed)
-    for hosts in ({"a": "D", "b": "ee"}, {"a": "DD", "b": "rr", "c": "e"}):  # b would vote in spite of --limit
-        hint = advise(**hosts, is_typed=is_typed)
-        assert "save a copy of the data directory of a/n0" in hint
-        assert "new_cluster" not in hint
+    hint = advise(a="D", b="ee", is_typed=is_typed)
+    assert "save a copy of the data directory of a/n0" in hint
+    assert hint.index("cluster.recover") < hint.index("cluster.remove")
+    assert "new_cluster" not in hint
+
+
+@pytest.mark.parametrize(
+    ("hosts", "stopped", "started"),
+    [
+        ("DD rr e", "b", "a,c"),
+        ("De r", "b", "a"),
+        ("D D r r e", "d", "a,b,c"),
+        ("D e er r", "d", "a,c"),
+    ],
+)
+def test_empty_nodes_outside_the_advised_majority_are_stopped_first(hosts: str, stopped: str, started: str) -> None:
+    hint = advise(**dict(zip("abcde", hosts.split())), is_typed=True)
+    stop = f"cluster.stop -e stop_cluster=cluster1 --limit {stopped}`"
+    assert hint.index(stop) < hint.index(f"new_cluster=cluster1 --limit {started}`")
+
+
+def test_the_data_of_a_node_that_runs_on_an_unreachable_host_are_not_given_up() -> None:
+    (problem,) = plan_recovery(gossip("c"), PLAN, checkpoints(a=(10, 500), b=None))["problems"]
+    assert "connection to c" in problem["hint"]
+    assert "new_cluster" not in problem["hint"]
 
 
 def test_no_second_empty_node_is_started_beside_one_that_runs() -> None:
     (problem,) = plan_recovery(gossip("c"), PLAN, checkpoints(a=(10, 500), b=None, c=None))["problems"]
     assert "--limit a,c`" in problem["hint"]
+    assert "cluster.stop" not in problem["hint"]
