@@ -34,7 +34,7 @@ from tests.doubles.hosts.company import (
 from tests.watcher import Writer, trusting
 
 ADMIN_PASSWORD = "example-admin-password"  # noqa: S105 (as in the vault of examples/production)
-STATUS_S = 30.0
+HUNG_HOST_S = 25.0  # how much longer status may take if a host hangs
 FOR_THE_WRITER = "eventstore_database_options: {RunProjections: All, EnableAtomPubOverHttp: true}\n"
 CONNECTION = {
     "ansible_user": "deploy",
@@ -200,7 +200,8 @@ def operate(company: Company, inventory: str) -> None:
 
 def lose_machines(company: Company, inventory: str) -> None:
     company.firewall("reject with tcp reset")
-    assert company.play(inventory, "status").says("orders has quorum, 3 of 3 nodes in sync")
+    healthy = company.play(inventory, "status")
+    assert healthy.says("orders has quorum, 3 of 3 nodes in sync")
     company.firewall("drop")
     forced = company.play(inventory, "status", "-e", "eventstore_query_from=controller", status=2)
     assert forced.says("orders QUORUM UNKNOWN"), forced.text
@@ -213,7 +214,7 @@ def lose_machines(company: Company, inventory: str) -> None:
         assert hung.says("orders has quorum, 2 of 3 nodes in sync"), hung.text
         assert re.search(r"(machine-unreachable|not-looked-at): es1", hung.text), hung.text
         assert re.search(r"^es2 ", hung.text, re.MULTILINE), hung.text
-        assert hung.seconds < STATUS_S
+        assert hung.seconds < healthy.seconds + HUNG_HOST_S
         assert "sudo" not in run("sh", "-c", f"ps -u {OPERATOR} -o args || true")
         machine("thaw", "es1")
         until("es1 is back", is_whole)
