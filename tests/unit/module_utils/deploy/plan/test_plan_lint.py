@@ -1207,8 +1207,7 @@ def test_a_secret_of_the_environment_is_in_no_text(name, value):
 def test_every_rule_is_needed(rule, monkeypatch):
     """Without a rule at least one row of the table above would not be found."""
     monkeypatch.setattr(lint, "RULES", tuple(other for other in lint.RULES if other is not rule))
-    missed = [row for row in WRONG if [problem["code"] for problem in plan(row.values[0])["problems"]] != row.values[1]]
-    assert missed
+    assert any([problem["code"] for problem in plan(row.values[0])["problems"]] != row.values[1] for row in WRONG)
 
 
 @pytest.mark.parametrize("variable", ["eventstore_log_dir", "eventstore_data_dir"])
