@@ -53,8 +53,9 @@ def test_a_directory_of_the_operator_is_replaced_only_if_it_has_nothing_else(tmp
         installed.require_replaceable(str(directory))
     directory.parent.mkdir()
     installed.require_replaceable(str(directory))
+    installed.refuse_removal(str(directory), {})
     (directory / "ca").mkdir(parents=True)
-    for name in ("node.crt", "node.key", "admin.key"):
+    for name in ("ca/ca.crt", "node.crt", "node.key", "admin.key"):
         (directory / name).touch()
     with pytest.raises(ConfigError, match=r"holds admin\.key, which would be removed"):
         installed.refuse_removal(str(directory), {})

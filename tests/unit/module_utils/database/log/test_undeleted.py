@@ -213,7 +213,14 @@ def test_the_log_is_parsed_only_near_an_explicit_transaction(tmp_path: Path, mon
         writer.write(b"other", number)
     with mock.patch.object(Log, "read_events", autospec=True, side_effect=Log.read_events) as parse:
         assert list_endangered(writer) == [b"s"]
-    assert parse.call_count <= 2
+    assert parse.call_count == 1
+
+
+def test_an_undo_at_the_start_of_a_window_is_found(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    writer, point = write_log(tmp_path, {"$tb": 5}, [])
+    undo = writer.write(b"$$s", 1)
+    monkeypatch.setattr(undeleted, "WINDOW_BYTES", undo - Log(writer.close()).find_next(point).end)
+    assert list_endangered(writer) == [b"s"]
 
 
 def test_a_stretch_without_records_is_not_searched(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
