@@ -110,19 +110,17 @@ def test_the_ends_of_a_file_come_from_a_whole_copy_and_keep_their_places(tmp_pat
 
 @pytest.mark.parametrize(("passphrase", "suffix"), [("", ""), ("secret", ".bin")])
 def test_a_copy_counts_as_damaged_only_if_the_storage_delivers_it(passphrase: str, suffix: str) -> None:
-    def is_intact(output: bytes, code: int) -> bool:
-        files.start = lambda *_words, **_how: contextlib.nullcontext(
-            mock.Mock(stdout=io.BytesIO(output), returncode=code)
-        )
+    def is_intact(output: bytes, *codes: int) -> bool:
+        reads = [mock.Mock(stdout=io.BytesIO(output), returncode=code) for code in codes]
+        files.start = mock.Mock(side_effect=map(contextlib.nullcontext, reads))
         return bool(downloader.is_intact(KEYS[0]))
 
     downloader = prepare(b"good")
     files = downloader.repository.rclone
-    files.settings, files.run = (
-        Settings("memory:", passphrase=passphrase),
-        mock.Mock(side_effect=[b"", StorageError("outage")]),
-    )
-    assert [is_intact(b"good", 0), is_intact(b"evil", 0), is_intact(b"good", 1)] == [True, False, False]
+    files.settings, files.run = Settings("memory:", passphrase=passphrase), mock.Mock(return_value=b"")
+    assert [is_intact(b"good", 0), is_intact(b"evil", 0), is_intact(b"good", 1, 1)] == [True, False, False]
+    assert is_intact(b"good", 1, 0), "the outage ended after the first read"
+    files.run.side_effect = StorageError("outage")
     with pytest.raises(StorageError, match="outage"):
         is_intact(b"", 1)
     files.run.assert_called_with("cat", "--discard", f"memory:orders/{locate(b'good')}{suffix}")
