@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 import subprocess
 import tempfile
@@ -29,13 +30,13 @@ def until(what: str, ready: t.Callable[[], bool], timeout_s: float = SLOW_S) -> 
         time.sleep(0.02)
 
 
-def groups_of(box: int) -> list[Path]:
+def groups_of(box: str) -> list[Path]:
     """The control groups of a box, found without its help."""
     found = os.walk("/sys/fs/cgroup")  # unlike rglob, it skips a group that is removed meanwhile
-    return [Path(path) for path, _, files in found if "cgroup.events" in files and f"/lab-hosts.{box}." in path]
+    return [Path(path) for path, _, files in found if "cgroup.events" in files and box in Path(path).parts]
 
 
-def processes_of(box: int) -> set[psutil.Process]:
+def processes_of(box: str) -> set[psutil.Process]:
     ids = {int(line) for group in groups_of(box) for line in (group / "cgroup.procs").read_text().split()}
     return {psutil.Process(pid) for pid in ids}
 
@@ -62,6 +63,11 @@ class Box:
         self.process = subprocess.Popen(
             [BOX, "bash"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, preexec_fn=hear_signals
         )
+        self("true")
+        # The process ID alone would also match a box of a test run in another PID namespace.
+        children = psutil.Process(self.process.pid).children(recursive=True)
+        memberships = "".join(Path(f"/proc/{child.pid}/cgroup").read_text() for child in children)
+        (self.group,) = set(re.findall(r"lab-hosts\.\d+\.\d+", memberships))
 
     def __call__(self, command: str) -> str:
         """The command's output; its exit status must be 0."""
@@ -81,7 +87,7 @@ class Box:
     def end(self) -> None:
         self.process.kill()
         self.process.communicate()
-        until("the box is gone", lambda: not groups_of(self.process.pid))
+        until("the box is gone", lambda: not groups_of(self.group))
 
 
 @pytest.fixture(scope="module")
@@ -106,9 +112,9 @@ def test_nothing_is_left(ending: str | signal.Signals) -> None:
         box(f"{MACHINE} create one=192.168.1.11")
         box(f"{MACHINE} dns cluster1.eventstore.local=192.168.1.11")
         box(f"{MACHINE} cut one")
-        processes = processes_of(box.process.pid)
+        processes = processes_of(box.group)
         assert "systemd" in {process.name() for process in processes}
-        assert len(groups_of(box.process.pid)) > 3
+        assert len(groups_of(box.group)) > 3
         assert not Path(box("mktemp")).exists()
         assert not Path(box("echo $HOME")).exists()
         if ending == "exit":
@@ -121,8 +127,8 @@ def test_nothing_is_left(ending: str | signal.Signals) -> None:
         else:
             box.process.send_signal(ending)
         box.process.wait(SLOW_S)
-        assert ending == signal.SIGKILL or not groups_of(box.process.pid), "it ended before all was swept"
-        until("the keeper has swept", lambda: not groups_of(box.process.pid), 10)
+        assert ending == signal.SIGKILL or not groups_of(box.group), "it ended before all was swept"
+        until("the keeper has swept", lambda: not groups_of(box.group), 10)
     finally:
         box.end()
     until("the last process is buried", lambda: not any(process.is_running() for process in processes), 10)
