@@ -32,7 +32,9 @@ os.environ.pop("PYTHONUNBUFFERED", None)
 os.environ["ANSIBLE_CALLBACK_PLUGINS"] = os.path.join(os.path.dirname(__file__), "doubles", "callback_plugins")
 
 # A computer that does other things meanwhile is no defect of the code.
-settings.register_profile("patient", deadline=None, max_examples=50, suppress_health_check=[HealthCheck.too_slow])
+settings.register_profile(
+    "patient", derandomize=True, deadline=None, max_examples=50, suppress_health_check=[HealthCheck.too_slow]
+)
 settings.load_profile("patient")
 
 pytest.register_assert_rewrite("tests.lab_site")  # so that its failures show what differs

@@ -389,6 +389,14 @@ ANSWERS = st.one_of(
     (FROZEN, cluster_of("Slave", "Slave", "Master"), cluster_of("Master", "Master", "Master dead")),
     ("", "", ""),
 )
+@example(
+    (
+        cluster_of("Manager seed", "Master", "Slave"),
+        cluster_of("Slave", "Master", "Slave"),
+        cluster_of("Slave", "Master", "Slave"),
+    ),
+    ("Master", "Master", ""),
+)
 @given(st.tuples(ANSWERS, ANSWERS, ANSWERS), st.tuples(*[st.sampled_from(["", "Master", "Slave", "Unknown"])] * 3))
 def test_whatever_they_answer_quorum_means_a_majority_under_one_master(answers, infos):
     views = []
@@ -402,7 +410,9 @@ def test_whatever_they_answer_quorum_means_a_majority_under_one_master(answers, 
         ]
         assert own.count("Master") == 1
         assert own.count("Slave") >= 1
-        assert infos.count("Master") <= 1
+        # A server that is not in its own gossip is another one than was asked, so its /info does not count.
+        assert [state for state, entry in zip(infos, own) if entry != "Manager seed"].count("Master") <= 1
+        assert json.dumps(facts).count('"error": "not_itself"') == own.count("Manager seed")
     else:
         assert facts["problems"][0]["code"] == "no-quorum"
         assert facts["can_lose"] == 0
