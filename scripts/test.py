@@ -25,7 +25,7 @@ IN_FILES = "--durations 10 --dist loadfile --no-loadscope-reorder"
 ROLL = "tests/plays/test_rolling.py::test_a_changed_option_is_rolled_out_under_appends_with_the_master_last"
 LIFE_CYCLE = "tests/plays/test_life_cycle.py"
 # The unit tests of what only tests use.
-TOOLS = "tests/unit/lab tests/unit/doubles tests/unit/soak tests/unit/scripts"
+TOOLS = "tests/unit/lab tests/unit/doubles tests/unit/soak tests/unit/scripts tests/unit/test_venv.py"
 # The unit tests of the backup repository. Many start rclone, which costs a tenth of a second for each request.
 REPOSITORY = (
     "tests/unit/module_utils/recovery/repository tests/unit/module_utils/recovery/repair/test_stored_chunks.py "
@@ -35,7 +35,19 @@ REPOSITORY = (
 )
 # promtool takes half a minute to evaluate the alerts.
 ALERTS = "tests/unit/es_manager/test_metrics.py"
+# The unit tests that kill a recovery at each of its hundreds of file operations. They run with the power cuts.
+KILLS = " ".join(
+    f"tests/unit/module_utils/recovery/{test}"
+    for test in (
+        "failover/test_failback.py::test_it_keeps_the_common_part_wherever_a_run_is_killed",
+        "repair/test_repair.py::test_a_repair_that_is_killed_at_any_point_finishes_in_the_next_run",
+        "restore/test_full_copy.py::test_a_restore_that_was_killed_at_any_moment_is_finished_by_the_next_one",
+        "restore/test_full_copy.py::test_files_of_a_node_that_was_started_in_between_replace_nothing",
+        "restore/test_in_place.py::test_a_run_killed_before_any_change_is_finished_by_the_next",
+    )
+)
 NOT_QUICK = f"{TOOLS} {REPOSITORY} {ALERTS}".replace("tests/", "--ignore tests/")
+NOT_QUICK += KILLS.replace("tests/", " --deselect tests/")
 # With the vendor's server all plays are new, and each that is left out says why.
 OTHER_PLAYS = "-rs" if os.environ.get("ARCHIVE") else f"--deselect {ROLL} --ignore {LIFE_CYCLE}"
 OLDEST_CORE, NEWEST_CORE = "2.16", "2.22"
@@ -52,7 +64,7 @@ CHECKS = {
     "unit": f"{PYTEST} tests/unit {NOT_QUICK} -n 2 --dist worksteal --durations 5",
     "roll": f"{PYTEST} {ROLL}",
     "simulation": f"{PYTEST} tests/simulation",
-    "crash": f"{PYTEST} tests/crash",
+    "crash": f"{PYTEST} tests/crash {KILLS}",
     "repository": f"{PYTEST} {REPOSITORY} --durations 5",
     "alerts": f"{PYTEST} {ALERTS}",
     "tools": f"{PYTEST} {TOOLS}",
@@ -73,7 +85,7 @@ CORES = ("oldest-core", "newest-core")
 # Stages, the cheapest first. The checks of one run two at once, so that one computes while the other waits for nodes.
 QUICK = (("lint", "format"), ("types", "yaml", "complexity", "shell", "licences", "changelog"), ("unit", "roll"))
 REST = (
-    ("machines", "repository", *CORES, "ansible-lint", "docs", "galaxy", "alerts", "tools", "crash", "simulation"),
+    ("machines", "repository", *CORES, "crash", "ansible-lint", "docs", "alerts", "tools", "simulation", "galaxy"),
     ("integration",),
     ("plays",),
 )
