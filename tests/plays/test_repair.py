@@ -68,6 +68,7 @@ def change_event(db: Path) -> str:
     return corruption.flip(db / FIRST, (db / FIRST).read_bytes().index(b"MARKER"))
 
 
+@pytest.mark.slow  # test_destructive.py plays a repair, and tests/simulation has the kills and corruptions
 def test_one_chunk_of_a_running_node_is_replaced(site: Site) -> None:
     event, db = write_event(site), site.lab / "node2/data"
     change_event(db)
