@@ -90,7 +90,7 @@ BATCHES = st.builds(
 ENTRIES = st.lists(BATCHES | st.just(Entry(1, Kind.VOTERS, b'{"voters": ["a", "b"]}')) | st.just(FIRST), max_size=8)
 
 
-@settings(max_examples=25, derandomize=True)
+@settings(max_examples=25)
 @given(entries=ENTRIES, data=st.data())
 def test_a_follower_writes_the_leaders_bytes_also_after_a_truncation(entries: list[Entry], data: st.DataObject) -> None:
     with tempfile.TemporaryDirectory() as name:
