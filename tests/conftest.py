@@ -9,6 +9,7 @@ import io
 import json
 import os
 import re
+import signal
 import sys
 import typing as t
 import zlib
@@ -30,6 +31,9 @@ os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 os.environ.pop("PYTHONUNBUFFERED", None)
 # For each play of a test, unless it drops Ansible's variables.
 os.environ["ANSIBLE_CALLBACK_PLUGINS"] = os.path.join(os.path.dirname(__file__), "doubles", "callback_plugins")
+# Under nohup, the programs that tests start would ignore SIGHUP too. They do not inherit a handler.
+if signal.getsignal(signal.SIGHUP) == signal.SIG_IGN:
+    signal.signal(signal.SIGHUP, lambda _number, _frame: None)
 
 # A computer that does other things meanwhile is no defect of the code.
 settings.register_profile(
