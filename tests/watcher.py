@@ -35,9 +35,14 @@ class Watcher:
     """
 
     def __init__(
-        self, addresses: t.Sequence[str], tls: ssl.SSLContext | None = None, pause_s: float = SAMPLE_S
+        self,
+        addresses: t.Sequence[str],
+        tls: ssl.SSLContext | None = None,
+        pause_s: float = SAMPLE_S,
+        *,
+        keep_alive: bool = False,
     ) -> None:
-        self._tls = tls
+        self._client = _Client(addresses, tls, 2, keep_alive=keep_alive)
         self._pause_s = pause_s
         self.outages: list[tuple[str, float, float]] = []  # address, from, to
         self._down: dict[str, float] = {}
@@ -57,6 +62,7 @@ class Watcher:
         self._over.set()
         for thread in self._threads:
             thread.join()
+        self._client.close()
 
     def is_down(self, address: str = "") -> bool:
         with self._lock:
@@ -69,7 +75,7 @@ class Watcher:
 
     def _watch(self, address: str) -> None:
         while not self._over.wait(self._pause_s):
-            state = _state(address, self._tls)
+            state = _state(address, self._client)
             now = time.monotonic()
             with self._lock:
                 self.samples += 1
@@ -87,18 +93,43 @@ def _connect(address: str, tls: ssl.SSLContext | None, timeout_s: float = 5) -> 
     return http.client.HTTPConnection(address, timeout=timeout_s)
 
 
-def _state(address: str, tls: ssl.SSLContext | None) -> str | None:
+class _Client:
+    """Connects anew for each request, or with ``keep_alive`` only after an error.
+
+    TLS handshakes take half a core, but only they show that a node's renewed certificate is trusted.
+    """
+
+    def __init__(
+        self, addresses: t.Sequence[str], tls: ssl.SSLContext | None, timeout_s: float, *, keep_alive: bool
+    ) -> None:
+        self._connections = {address: _connect(address, tls, timeout_s) for address in addresses}
+        self._keep_alive = keep_alive
+
+    def request(self, address: str, method: str, path: str, **options: t.Any) -> tuple[int, bytes]:
+        connection = self._connections[address]
+        with contextlib.ExitStack() as closing:
+            closing.callback(connection.close)  # the next request opens it again
+            connection.request(method, path, **options)
+            response = connection.getresponse()
+            body = response.read()
+            if self._keep_alive:
+                closing.pop_all()
+            return response.status, body
+
+    def close(self) -> None:
+        for connection in self._connections.values():
+            connection.close()
+
+
+def _state(address: str, client: _Client) -> str | None:
     """What the node says it is; None if nothing listens there, empty if it says nothing in time."""
-    connection = _connect(address, tls, 2)
     try:
-        connection.request("GET", "/info")
-        return str(json.load(connection.getresponse()).get("state", ""))
+        _status, body = client.request(address, "GET", "/info")
+        return str(json.loads(body).get("state", ""))
     except (ConnectionError, http.client.HTTPException):
         return None
     except (OSError, ValueError):
         return ""
-    finally:
-        connection.close()
 
 
 class Writer:
@@ -107,7 +138,15 @@ class Writer:
     ``tls``: for nodes with certificates. Nodes that want a user get admin with the password of every new cluster.
     """
 
-    def __init__(self, addresses: t.Sequence[str], tls: ssl.SSLContext | None = None, pause_s: float = 0.02) -> None:
+    def __init__(
+        self,
+        addresses: t.Sequence[str],
+        tls: ssl.SSLContext | None = None,
+        pause_s: float = 0.02,
+        *,
+        keep_alive: bool = False,
+    ) -> None:
+        self._client = _Client(addresses, tls, 5, keep_alive=keep_alive)
         self._addresses = list(addresses)
         self._pause_s = pause_s
         self._tls = tls
@@ -126,6 +165,7 @@ class Writer:
     def __exit__(self, *_error: object) -> None:
         self._over.set()
         self._thread.join()
+        self._client.close()
 
     def _write(self) -> None:
         last = time.monotonic()
@@ -161,17 +201,13 @@ class Writer:
     def _append(self, address: str, event_id: str) -> bool:
         body = json.dumps([{"eventId": event_id, "eventType": "watched", "data": {}}])
         headers = {"Content-Type": "application/vnd.eventstore.events+json", **self._user}
-        connection = _connect(address, self._tls)
         try:
-            connection.request("POST", "/streams/watched", body, headers)
-            status = connection.getresponse().status
+            status, _answer = self._client.request(address, "POST", "/streams/watched", body=body, headers=headers)
             if status == 401:  # from 5.0.2 on
                 self._user = _ADMIN
             return status == 201
         except (OSError, http.client.HTTPException):
             return False
-        finally:
-            connection.close()
 
 
 def find_longest_pause(writers: t.Iterable[Writer]) -> float:
@@ -193,11 +229,13 @@ def main() -> None:
     parser.add_argument("output", type=Path)
     parser.add_argument("--ca", type=Path, help="folder of the CAs that are trusted")
     parser.add_argument("--append", action="store_true", help="append events, and look in the end which are lost")
+    parser.add_argument("--keep-alive", action="store_true", help="reuse connections, unless they break")
     parser.add_argument("nodes", nargs="+", metavar="IP:PORT")
     options = parser.parse_args()
     tls = trusting(options.ca) if options.ca else None
-    writer = Writer(options.nodes, tls)
-    with writer if options.append else contextlib.nullcontext(), Watcher(options.nodes, tls) as watcher:
+    writer = Writer(options.nodes, tls, keep_alive=options.keep_alive)
+    watcher = Watcher(options.nodes, tls, keep_alive=options.keep_alive)
+    with writer if options.append else contextlib.nullcontext(), watcher:
         signal.sigwait([signal.SIGTERM])
     outages = [{"node": node, "seconds": round(until - since, 1)} for node, since, until in watcher.outages]
     found = {"worst": watcher.worst, "nodes": watcher.worst_nodes, "outages": outages, "samples": watcher.samples}
