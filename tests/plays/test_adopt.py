@@ -33,6 +33,7 @@ PASSWORD = ("-e", "eventstore_admin_password=changeit")
 
 
 @pytest.mark.usefixtures("sole_user_of_all_configs")
+@pytest.mark.slow  # the take-over scenario adopts a cluster too
 def test_site_finds_the_adopted_cluster_unchanged(gossip: Site, tmp_path: Path) -> None:
     adopted = tmp_path / "adopted.yml"
     done = gossip.play("playbooks/adopt.yml", *PASSWORD, "-e", f"adopt_inventory={adopted}")
@@ -51,7 +52,7 @@ def test_site_finds_the_adopted_cluster_unchanged(gossip: Site, tmp_path: Path) 
     assert "it has quorum, 3 of 3 nodes in sync" in checked.stdout
 
 
-@pytest.mark.slow  # the one above compares, too
+@pytest.mark.slow  # unit/module_utils/deploy/plan/test_adopt.py
 def test_an_option_that_no_node_runs_with_yet_is_named(gossip: Site, tmp_path: Path) -> None:
     config = gossip.folder / ".lab/node2/config/database.yaml"
     before = config.read_text()

@@ -101,6 +101,7 @@ def node(name: str, **given: t.Any) -> Pair:
     return leaf(HOSTS[name], f"{name}.es.test", **{"signer": CA, "key": rsa_key(int(name[-1])), **given})
 
 
+@pytest.mark.slow  # test_site_over_tls.py; integration/certificates/test_es_certificates.py
 def test_the_operators_certificates_reach_their_machines_and_a_bad_one_stops_all(machines: Machines) -> None:
     for name in HOSTS:
         machines.give(name, node(name))
@@ -135,7 +136,7 @@ def test_the_operators_certificates_reach_their_machines_and_a_bad_one_stops_all
     assert changed(again.stdout) == dict.fromkeys(HOSTS, 0), again.stdout
 
 
-@pytest.mark.slow  # the test before it; unit/plugin_utils/config/test_certificates.py
+@pytest.mark.slow  # unit/plugin_utils/config/test_certificates.py
 def test_an_authority_signs_once_for_machines_without_certificates(machines: Machines) -> None:
     """Two get theirs from the CA, with the names of the plan; the key is nowhere on the controller."""
     signing = authority("signs", ends_days=4000)

@@ -141,7 +141,7 @@ def test_one_machine_with_a_new_disk_is_filled_from_the_others_when_it_is_named(
 
 
 @IN_BOTH_MODES
-@pytest.mark.slow  # test_two_databases.py has start_empty too
+@pytest.mark.slow  # integration/service/test_both_platforms.py has start_empty too
 def test_a_damaged_database_goes_aside_when_its_machine_is_named(cluster: Site, event: str) -> None:
     lose_power(cluster, "node2", "node3")
     data, note = cluster.lab / "node2/data", cluster.lab / "node2/config/database.yaml.data"

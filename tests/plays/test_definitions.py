@@ -21,7 +21,7 @@ MADE = (
 
 
 @pytest.mark.parametrize("cluster", ["modern"], indirect=True)
-@pytest.mark.slow  # test_definitions_of_files.py; integration/admin/test_definitions_checked_first.py
+@pytest.mark.slow  # integration/admin/test_definitions_checked_first.py
 def test_definitions_are_shown_made_and_made_again(cluster: Site) -> None:
     cluster.change(**DEFINED)
     assert "RunProjections" in cluster.refused("playbooks/definitions.yml")

@@ -5,6 +5,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from tests.doubles.admin import Nodes
 from tests.integration.admin.test_users import OTHER, SECRET, playbook
 
@@ -22,6 +24,7 @@ DEFINED = {
 }
 
 
+@pytest.mark.slow  # integration/admin/test_definitions.py
 def test_files_beside_the_inventory_and_slips(tmp_path: Path) -> None:
     hosts = {f"node{number}": {"eventstore_int_ip": ip} for number, ip in enumerate(STATES, 1)}
     variables = {"eventstore_cluster_mode": "nodes", "eventstore_discovery": "seeds", **DEFINED}

@@ -46,13 +46,14 @@ def others(lost: str) -> dict[str, str]:
     return {host: address for host, address in HOSTS.items() if host != lost}
 
 
-@pytest.mark.slow  # the next test waits for an election too, and test_site_over_tls.py replaces a machine
+@pytest.mark.slow  # the wait: unit/module_utils/cluster/gossip/test_election.py
 def test_the_machine_of_the_master_is_replaced(site: Site, lost: str) -> None:
     shutil.rmtree(site.lab / lost)
     site.done("playbooks/replace.yml", "-e", f"replace_lost={lost}")
     assert is_whole(site)
 
 
+@pytest.mark.slow  # the order of the steps: integration/certificates/test_es_certificates.py
 def test_nodes_trust_a_new_authority_before_they_get_its_certificates(site: Site, lost: str) -> None:
     """Only a cluster that has lost its quorum gets both at once."""
     issue(site.folder, others(lost), "new")

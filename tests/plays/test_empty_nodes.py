@@ -51,6 +51,7 @@ def test_an_empty_machine_gets_no_vote_next_to_an_outdated_node(cluster: Site) -
     wait_for(lambda: all(event in stored(address) for address in cluster.nodes))
 
 
+@pytest.mark.slow  # the test before it; unit/module_utils/service/starting/test_start_conditions.py
 def test_a_start_gives_an_emptied_node_no_vote_next_to_an_outdated_one(cluster: Site) -> None:
     """Each machine knows that by itself: playbook start makes no plan of what it starts."""
     lose_power(cluster, "node1")
@@ -70,6 +71,7 @@ def test_a_start_gives_an_emptied_node_no_vote_next_to_an_outdated_one(cluster: 
     wait_for(lambda: all(event in stored(address) for address in cluster.nodes))
 
 
+@pytest.mark.slow  # test_site.py starts a new cluster with the same roles
 def test_roles_alone_start_a_new_cluster(cluster: Site) -> None:
     cluster.done("playbooks/remove.yml", "-e", "stop_cluster=cluster1", "-e", "database_remove_data=cluster1")
     path = cluster.folder / "roles.yml"

@@ -17,13 +17,10 @@ from tests.watcher import Watcher
 
 @pytest.mark.parametrize(
     ("cluster", "machines"),
-    [
-        ("managers", HOSTS[:1]),
-        pytest.param("managers", HOSTS, marks=pytest.mark.slow),  # as the first case, which uses each entry point
-        pytest.param("nodes", HOSTS, marks=pytest.mark.slow),
-    ],
+    [("managers", HOSTS[:1]), ("managers", HOSTS), ("nodes", HOSTS)],
     indirect=["cluster"],
 )
+@pytest.mark.slow  # unit/promises/test_offered.py checks the names, and test_rolling.py the roll
 def test_roles_under_their_former_names(cluster: Site, machines: tuple[str, ...]) -> None:
     """``machines``: those that are stopped, started and restarted by themselves. The roll takes all."""
     ran = cluster.pids()

@@ -56,6 +56,7 @@ def priorities(nodes: ModernNodes, number: int) -> set[int]:
     return {each["nodePriority"] for each in nodes.ask(number, "/gossip").json()["members"]}
 
 
+@pytest.mark.slow  # unit/module_utils/service/stopping/test_handover.py; the next test runs the action
 def test_it_hands_over_to_the_wanted_node_and_says_the_cost_first(nodes: ModernNodes, tmp_path: Path) -> None:
     (tmp_path / "ca.crt").write_bytes(certificates.authority().certificate_pem)
     before, wanted = nodes.leader(), nodes.others()[-1]

@@ -95,7 +95,7 @@ def test_a_second_run_changes_nothing(deployed: Site) -> None:
     assert {process.pid for process in site.processes("")} == before
 
 
-@pytest.mark.slow  # of an adopted inventory: test_adopt.py
+@pytest.mark.slow  # of an adopted inventory: the take-over scenario
 def test_check_mode_on_deployed_machines_says_that_nothing_would_change(deployed: Site) -> None:
     site = deployed
     done = site.play("site.yml", "--check", "--diff")

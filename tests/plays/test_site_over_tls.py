@@ -173,6 +173,7 @@ def test_a_node_is_restarted_only_while_the_others_keep_quorum(site: Site) -> No
     assert states(site) == ["follower", "follower", "leader"]
 
 
+@pytest.mark.slow  # test_remove.py removes services too
 def test_port_0_removes_the_exporter_and_no_node(site: Site) -> None:
     before = {host: site.node(host).pid for host in HOSTS}
     site.change(eventstore_exporter_port=0)
@@ -183,6 +184,7 @@ def test_port_0_removes_the_exporter_and_no_node(site: Site) -> None:
     assert set(changed(site.deploy().stdout).values()) == {0}
 
 
+@pytest.mark.slow  # the refusal: integration/certificates/test_es_certificates.py
 def test_a_new_machine_starts_no_node_that_the_others_would_not_trust(site: Site) -> None:
     """Its certificate is signed by a new CA, which the nodes that run have not read yet."""
     site.change(eventstore_exporter_port=METRICS_PORT)

@@ -37,6 +37,7 @@ def part(site: Site) -> tuple[str, str]:
     return old, new
 
 
+@pytest.mark.slow  # the last test of this file; integration/service/test_other_database.py
 def test_a_node_with_another_database_is_not_started_but_in_the_place_of_its_data(cluster: Site) -> None:
     old, new = part(cluster)
     for playbook in (SITE, START):
@@ -55,7 +56,7 @@ def test_a_node_with_another_database_is_not_started_but_in_the_place_of_its_dat
     shutil.rmtree(aside)
 
 
-@pytest.mark.slow  # the refusal: the test before
+@pytest.mark.slow  # the refusal: integration/service/test_other_database.py
 def test_the_old_database_can_be_kept(cluster: Site) -> None:
     old, _new = part(cluster)
     assert OLD in cluster.refused("playbooks/status.yml")
