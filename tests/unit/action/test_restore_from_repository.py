@@ -17,7 +17,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
     StorageError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    backup_manifest,
+    history_marker,
+    move_aside,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
     catalog,
@@ -539,3 +543,59 @@ def test_corruption_that_only_the_download_finds_gets_the_same_remedy(cluster: C
         assert not any(list(db.rglob("*chunk*")) for db in cluster.db.values())
         cluster.restore(backup=str(refusal.value).split("backup_name=")[1].split("`")[0].split()[0])
     expect(cluster, *range(1, 11))
+
+
+DROPPED_TIME = "2026-12-18T12:00:08.5Z"
+
+
+@pytest.fixture
+def twice_restored(cluster: Cluster) -> t.Iterator[Original]:
+    with directory_rclone.install():
+        yield deploy_after_two_restores(cluster)
+
+
+def deploy_after_two_restores(cluster: Cluster) -> Original:
+    """The first restore has dropped events 8 and 9. The hosts know only of the second."""
+    original = Original(cluster)
+    original.write(*range(1, 7))
+    original.back_up()
+    original.ship(7)
+    fork = original.writer.fork(cluster.folder / "fork")
+    original.ship(8, 9)
+    original.writer, fork.time = fork, NOON + 21 * SECOND
+    fork.elect()
+    original.write(22)
+    original.deploy()
+    for host, db in cluster.db.items():
+        mark = history_marker.make_mark(f"second@{fork.position}@20261218T120040Z", "26.1.0")
+        history_marker.record(cluster.locate_config(host), str(db), mark)
+    return original
+
+
+@pytest.mark.usefixtures("twice_restored")
+def test_events_that_only_the_repository_has_come_back(cluster: Cluster) -> None:
+    cluster.plan(until="2026-12-18T12:00:07.5Z")
+    assert "It comes from" in str(cluster.said), "nothing is downloaded if the hosts have the same events"
+    cluster.restore(until=DROPPED_TIME)
+    expect(cluster, *range(1, 9))
+
+
+@pytest.mark.parametrize("is_down_first", [False, True])
+def test_an_outage_does_not_change_the_log_of_a_restore_that_has_begun(
+    cluster: Cluster, twice_restored: Original, is_down_first: bool
+) -> None:
+    original, away = twice_restored, twice_restored.root.with_name("away")
+    if is_down_first:
+        original.root.rename(away)
+    cluster.plan(until=DROPPED_TIME)
+    cluster.stage()
+    cluster.run("replace", ["es1"])
+    (staged,) = cluster.db["es2"].glob(".restore-*")
+    shutil.rmtree(staged)
+    if not is_down_first:
+        original.root.rename(away)
+        with pytest.raises(Failed, match="repository"):
+            cluster.plan(until=DROPPED_TIME)
+    away.rename(original.root)
+    cluster.restore(until=DROPPED_TIME)
+    expect(cluster, *range(1, 8 if is_down_first else 9))

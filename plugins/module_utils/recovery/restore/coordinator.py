@@ -29,6 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
@@ -41,6 +42,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     target_choice,
     undo,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Candidate
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.run import (
     CONTROLLER,
     Comparison,
@@ -312,7 +314,27 @@ class RestoreCoordinator:
             self._download_backup(name, is_stored=is_stored)
             downloaded.append(name)
             self.survey()
+        if request.point and request.repository and run.plan.reads_sources and not run.plan.backup:
+            self._prefer_repository_with_more()
         return {"changed": bool(downloaded)}
+
+    def _prefer_repository_with_more(self) -> None:
+        """Restore from the repository if it has events that the chosen log lacks, as those dropped by a restore."""
+        run = self._run
+        target = None if self._explain_missing_point() else self._choose_target()
+        if not (target and target.source and target.may_lack_events):
+            return
+        local = Candidate.parse(target.source["machine"], target.source)
+        if run.plan.is_resumed and RestoreName.parse(run.plan.history).fork in (None, local.cut):
+            return  # some nodes may already have the local log
+        try:
+            found = FoundPoint(**self._read_repository("find_stored_point", until=self._request.until)["found"])
+            if found.has_more_than(local):
+                run.store_plan(self._add_stored_log(run.plan, found.exact, found.warnings))
+        except ModuleFailed as failed:
+            if run.plan.is_resumed:  # some nodes may already have the repository's log
+                raise
+            run.warnings.append(f"The repository may have more events before that time, but cannot be used: {failed}")
 
     def _find_point_in_repository(self, refusal: ServiceError) -> FoundPoint:
         """Look for the point in the repository, if there is one and it can resolve the refusal of the local logs."""

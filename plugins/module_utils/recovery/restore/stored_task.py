@@ -91,7 +91,7 @@ class FoundPoint(t.NamedTuple):
     """The names of the logs that end at the point (``exact``) and just after it (``covering``), or the ``problem``.
 
     ``backups``: the names of the backups to try, since a later one may have a point that no segment has.
-    ``warnings``: lines for the preview.
+    ``warnings``: lines for the preview. ``database``, ``time_before``: of the last record before the point.
     """
 
     exact: str = ""
@@ -99,6 +99,12 @@ class FoundPoint(t.NamedTuple):
     backups: t.Sequence[str] = ()
     problem: ProblemFacts | None = None
     warnings: t.Sequence[str] = ()
+    database: str = ""
+    time_before: int = 0
+
+    def has_more_than(self, log: candidates.Candidate) -> bool:
+        """Tell whether the repository has a later record before the point than a log of the same database."""
+        return self.database == log.database and self.time_before > log.record_before.time
 
 
 class _Cut(t.NamedTuple):
@@ -106,6 +112,7 @@ class _Cut(t.NamedTuple):
 
     position: int
     warnings: list[str]
+    time_before: int
 
 
 class _Reader:
@@ -409,6 +416,7 @@ def find_stored_point(params: Params) -> Result:
         cut = _find_cut(_Reader(repository, log), point, listed)
         if cut and cut.position >= log.manifest.backup.position:  # else the backup has later events
             found = found._replace(exact=log.cut(cut.position).name, covering=log.name, warnings=cut.warnings)
+            found = found._replace(database=log.manifest.backup.database, time_before=cut.time_before)
             return {"changed": False, "found": found._asdict()}
     problem = stored_logs.report_missing_point(point, _find_latest(repository, backups, listed))
     return {"changed": False, "found": found._replace(problem=problem.facts())._asdict()}
@@ -431,7 +439,7 @@ def _find_cut(reader: _Reader, point: Point, listed: t.Sequence[segments.Segment
         warnings = []
         if point.is_time and after and reader.log.is_restored_at(after.position):
             warnings.append(losses.format_possible_gap(before.time, after.time))
-        return _Cut(search.find_cut(log, Point(position, is_time=False)), warnings)
+        return _Cut(search.find_cut(log, Point(position, is_time=False)), warnings, before.time)
 
 
 def receive(backups: store.Store, name: str, settings_path: str, as_of: str) -> None:

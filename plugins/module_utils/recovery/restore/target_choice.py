@@ -44,6 +44,7 @@ class TargetChoice(t.NamedTuple):
     lines: list[str]
     longest: NodeLog | None = None
     reasons: t.Sequence[str] = ()  # why each log was chosen or passed over, for -v
+    may_lack_events: bool = False  # nothing proves that the source has all events before the time
 
 
 def choose_target(
@@ -55,6 +56,7 @@ def choose_target(
     """
     surveys = {host: found["survey"] for host, found in logs.items()}
     reasons: list[str] = []
+    gaps: list[str] = []
     if point:
         choice = source_choice.choose_source(surveys, point, named=backup, unfinished=history)
         source, reasons = choice.offer, choice.explain()
@@ -63,14 +65,16 @@ def choose_target(
             lines += _warn_of_unread_logs(surveys)
         else:
             lines += _check_continuation(surveys, point, source, is_resumed=is_resumed)
-        lines += _warn_of_doubts(surveys, point, source)
+        if point.is_time:
+            gaps += _warn_of_missing_events(surveys, point, choice.chosen)
+        lines += [*_warn_of_doubts(surveys, point, source), *gaps]
     elif copies := source_choice.collect_offers(surveys):
         source = copies[0]
         lines = [f"{cluster} gets backup {source['name']}, which ends at position {source['kept']['end']}"]
     else:
         return TargetChoice(None, [f"What this restore discards is not known: {_explain_no_copy(surveys, backup)}"])
     lines.append(losses.format_kept(source["kept"]))
-    return add_longest_log(logs, source, lines, reasons)
+    return add_longest_log(logs, source, lines, reasons)._replace(may_lack_events=bool(gaps))
 
 
 def add_longest_log(
@@ -137,7 +141,7 @@ def _warn_of_unread_logs(surveys: t.Mapping[str, Survey]) -> t.Iterator[str]:
 
 
 def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer) -> t.Iterator[str]:
-    """Warn of a position that may be meant as a time, of corrupt logs, and of events that may be missing or return."""
+    """Warn of a position that may be meant as a time, of corrupt logs, and of events that may return."""
     if point.looks_like_time:
         yield f"Warning: {point.value} was read as a position, not as a time"
     last_faults = {}
@@ -146,8 +150,6 @@ def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer
             last_faults[offer["machine"]] = offer["faults"][-1]
     for host, fault in last_faults.items():
         yield f"Warning: corruption on {host or 'the controller'} in {fault}"
-    if point.is_time:
-        yield from _warn_of_missing_events(surveys, point, Candidate.parse(source["machine"], source))
     if source["may_revive"]:
         yield losses.format_revival(source["base"])
 
