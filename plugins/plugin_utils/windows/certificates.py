@@ -50,9 +50,16 @@ def open_private_mirror(host: WindowsHost) -> t.ContextManager[Mirror]:
 
 
 def manage(
-    host: WindowsHost, params: t.Mapping[str, t.Any], run: t.Callable[[t.Any], dict[str, t.Any]]
+    host: WindowsHost,
+    params: t.Mapping[str, t.Any],
+    run: t.Callable[[t.Any], dict[str, t.Any]],
+    *,
+    is_deep: bool = False,
 ) -> dict[str, t.Any]:
-    """Do the work of es_certificates. ``run``: the function of that module."""
+    """Do the work of es_certificates. ``run``: the function of that module.
+
+    ``is_deep``: the module also gets the subdirectories of the CAs' directory, and refuses to remove a key in them.
+    """
     if not params["directory"]:
         return run(Task(dict(params), host.check_mode, ""))  # which refuses a state that needs a plan
     with open_private_mirror(host) as mirror:
@@ -64,12 +71,13 @@ def manage(
         may_change = params["state"] == "present" and not host.check_mode
         if is_between and may_change:
             mirror.rename(fresh, directory)
-        _read(mirror, fresh if is_between and not may_change else directory, directory)
-        has_subdirectories = any(map(Path.is_dir, (directory / sets.FOLDER).glob("*")))
+        has_unread_files = _read(
+            mirror, fresh if is_between and not may_change else directory, directory, is_deep=is_deep
+        )
         mirrored = {**params, "directory": str(directory), "owner": None, "group": None}
         result = run(Task(mirrored, host.check_mode, str(directory.parent)))
-        if result["changed"] and params["state"] == "present" and has_subdirectories:
-            _refuse_nested_keys(host, params["directory"])
+        if result["changed"] and params["state"] == "present" and has_unread_files:
+            return manage(host, params, run, is_deep=True)  # the module has changed only the mirror
         if result["changed"] and may_change:
             _install(mirror, installed.read(str(directory)), directory, fresh, old)
         elif is_between and may_change:
@@ -79,30 +87,30 @@ def manage(
         return {**result, "changed": result["changed"] or (is_between and params["state"] == "present")}
 
 
-def _read(mirror: Mirror, source: Path, directory: Path) -> None:
-    """Mirror the files of ``source`` as those of ``directory``. The mode of the key says whether it is private."""
+def _read(mirror: Mirror, source: Path, directory: Path, *, is_deep: bool) -> bool:
+    """Mirror the files of ``source`` as those of ``directory``. The mode of the key says whether it is private.
+
+    Return whether subdirectories were left unread.
+    """
     if not mirror.look(source):
-        return
+        return False
     mirror.look(source / sets.FOLDER)
+    if is_deep:
+        _read_subdirectories(mirror, source / sets.FOLDER)
     key = mirror.locate(source / sets.KEY)
     mirror.pull(*(source / name for name in installed.read(str(source))))
     if (source / sets.KEY).exists():
         (source / sets.KEY).chmod(0o600 if _is_private(mirror.host, key) else 0o644)
     if source != directory:
         source.rename(directory)
+    return not is_deep and any(map(Path.is_dir, (directory / sets.FOLDER).glob("*")))
 
 
-def _refuse_nested_keys(host: WindowsHost, remote: str) -> None:
-    """Raise ConfigError if there is a key in a subdirectory of the CAs' directory, which ``_read`` does not fetch."""
-    with open_private_mirror(host) as mirror:
-        directory = mirror.mount_file(remote)
-        pending = [directory / sets.FOLDER]
-        while pending:
-            folder = pending.pop()
-            mirror.look(folder)
-            pending += filter(Path.is_dir, folder.glob("*"))
-        mirror.pull(*filter(Path.is_file, (directory / sets.FOLDER).rglob("*")))
-        installed.refuse_removal(str(directory), installed.read(str(directory)))  # the module has checked these
+def _read_subdirectories(mirror: Mirror, folder: Path) -> None:
+    for subdirectory in sorted(filter(Path.is_dir, folder.glob("*"))):
+        mirror.look(subdirectory)
+        mirror.pull(*filter(Path.is_file, subdirectory.glob("*")))
+        _read_subdirectories(mirror, subdirectory)
 
 
 def _is_private(host: WindowsHost, path: str) -> bool:

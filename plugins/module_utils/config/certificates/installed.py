@@ -30,6 +30,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.link
 
 _PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:PRIVATE KEY-----|\Z)", re.DOTALL)
 _KEY_SUFFIXES = (".key", ".pfx", ".p12")
+# In DER, a key or a PKCS #12 file begins with its version, and an encrypted key with an algorithm. No certificate does.
+_SEQUENCE = rb"\x30(?:[\x00-\x80]|\x81.|\x82..|\x83...)"
+_BINARY_KEY = re.compile(rb"%s(?:\x02\x01|%s\x06)" % (_SEQUENCE, _SEQUENCE), re.DOTALL)
 
 
 def read(directory: str) -> dict[str, str]:
@@ -135,7 +138,7 @@ def refuse_removal(directory: str, files: t.Mapping[str, str]) -> None:
 def _may_have_key(path: Path, text: str) -> bool:
     """Tell whether a file has a key in PEM form, even as UTF-16, or may have one that is binary or encrypted."""
     is_opaque = path.suffix.lower() in _KEY_SUFFIXES or text.startswith("$ANSIBLE_VAULT;")
-    return is_opaque or bool(_PRIVATE_KEY.search(text.replace("\0", "")))
+    return is_opaque or bool(_PRIVATE_KEY.search(text.replace("\0", "")) or _BINARY_KEY.match(path.read_bytes()))
 
 
 __all__ = [

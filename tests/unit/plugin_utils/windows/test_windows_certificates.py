@@ -33,6 +33,8 @@ def install_new(task: certificates.Task) -> dict[str, t.Any]:
     }
     if task.params["state"] != "present":
         return {**result, "fault": f"{directory}/node.key"}
+    if result["changed"]:
+        installed.refuse_removal(directory, dict.fromkeys(NAMES, "new"))
     Path(directory, "ca").mkdir(parents=True, exist_ok=True)
     for name in NAMES:
         Path(directory, name).write_text("new")
@@ -139,3 +141,12 @@ def test_no_subdirectory_is_read_if_nothing_changes() -> None:
         assert not manage(host)["changed"]
     assert "node.key" in str(read.mock_calls)
     assert "private" not in str(read.mock_calls)
+
+
+@pytest.mark.parametrize("place", [CERTS, FRESH])
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_a_nested_key_is_removed_only_if_the_new_set_has_it(place: str, check_mode: bool) -> None:
+    files, key = {**make_set(place, b"old"), **make_set(OLD, b"older")}, f"{place}\\ca\\saved\\ca.key"
+    with pytest.raises(ConfigError, match=r"ca\.key, which would be removed"):
+        manage(MemoryHost({**files, key: b"old"}, check_mode=check_mode))
+    assert manage(MemoryHost({**files, key: b"new"}, check_mode=check_mode))["changed"]

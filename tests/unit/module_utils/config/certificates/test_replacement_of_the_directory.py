@@ -9,6 +9,10 @@ from pathlib import Path
 from unittest import mock
 
 import pytest
+from cryptography import x509
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_and_certificates
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, pkcs12
@@ -94,6 +98,23 @@ def test_a_key_that_is_not_plain_text_is_not_removed_either(tmp_path: Path, name
     (tmp_path / "ca" / name).write_bytes(content)
     with pytest.raises(ConfigError, match=f"ca/{name}, which would be removed"):
         installed.refuse_removal(str(tmp_path), {})
+
+
+def test_a_binary_key_is_recognized_under_any_name_and_a_binary_certificate_is_no_key(tmp_path: Path) -> None:
+    key, der, formats = ec.generate_private_key(ec.SECP256R1()), serialization.Encoding.DER, serialization.PrivateFormat
+    path = tmp_path / "ca/saved.bak"
+    path.parent.mkdir()
+    for content in (
+        key.private_bytes(der, formats.TraditionalOpenSSL, serialization.NoEncryption()),
+        key.private_bytes(der, formats.PKCS8, serialization.NoEncryption()),
+        key.private_bytes(der, formats.PKCS8, serialization.BestAvailableEncryption(os.urandom(8).hex().encode())),
+        serialize_key_and_certificates(b"ca", key, None, None, serialization.NoEncryption()),
+    ):
+        path.write_bytes(content)
+        with pytest.raises(ConfigError, match="which would be removed"):
+            installed.refuse_removal(str(tmp_path), {})
+    path.write_bytes(x509.load_pem_x509_certificate(leaf("node1").certificate_pem).public_bytes(der))
+    installed.refuse_removal(str(tmp_path), {})
 
 
 def test_no_key_is_part_of_a_result(tmp_path: Path, run_module: RunModule) -> None:
