@@ -62,7 +62,7 @@
 
     - name: Decide which hosts are started first
       ansible.builtin.set_fact:
-        recover_order: "{{ ansible_facts.es_gossip | eventstore.cluster.es_recovery(preflight_plan, recover_read, hostvars) }}"
+        recover_order: "{{ ansible_facts.es_gossip | eventstore.cluster.es_recovery(preflight_plan, recover_read, hostvars, asked=ansible_play_hosts_all) }}"
       vars:
         recover_read: "{{ dict(ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, ['recover_checkpoints', 'results']))) }}"
       run_once: true

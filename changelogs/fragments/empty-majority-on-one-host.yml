@@ -7,3 +7,7 @@ bugfixes:
   - recover - with a pending truncation on the last voting node, the advice could be to promote a shorter replica.
   - recover - the advised ``--limit`` could leave out an empty node that was running, so that empty nodes became a
     majority. With several nodes on a host, a safe choice of hosts could be overlooked.
+  - site, start - with ``new_cluster`` and ``--limit``, nodes that ran on other hosts were not counted, so an empty
+    node could be elected and erase the last copy of the database. That is now refused.
+  - recover - hosts outside of ``--limit`` were called unreachable, and the advice was to give up their data.
+  - recover - if a majority of the hosts had lost only their data disks, ``site`` refused the advised commands.

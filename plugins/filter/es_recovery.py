@@ -8,10 +8,12 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
     collect_preflight_results,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import recovery
 
 DOCUMENTATION = r"""
@@ -34,6 +36,12 @@ options:
       checkpoints, and they are taken from there.
     type: dict
     version_added: 2.1.0
+  asked:
+    description: The hosts of the play, reachable or not. No advice gives up the data of other hosts, unless they were
+      declared lost. By default, all hosts.
+    type: list
+    elements: str
+    version_added: 2.6.0
 """
 
 EXAMPLES = r"""
@@ -56,6 +64,7 @@ def es_recovery(
     plan: Plan,
     results: t.Mapping[str, t.Sequence[t.Mapping[str, t.Any]]],
     hostvars: t.Mapping[str, t.Mapping[str, t.Any]] | None = None,
+    asked: t.Sequence[str] | None = None,
 ) -> dict[str, t.Any]:
     """Choose the machines to start in a cluster without quorum. ``results``: the checkpoints of each machine."""
     checkpoints: dict[str, dict[str, dict[str, str]]] = {}
@@ -76,7 +85,16 @@ def es_recovery(
         if node.get("corruption")
     }
     given_up = [host for host in looks if host in parse_hosts((hostvars or {})[host].get("start_empty"))]
-    return recovery.plan_recovery(gossip, plan, checkpoints, replicas, corrupt, given_up)
+    emptied = [name for name, node in index_seen_nodes(looks).items() if node.get("is_data_missing")]
+    excluded = [] if asked is None else _list_excluded(plan, asked)
+    return recovery.plan_recovery(
+        gossip, plan, checkpoints, replicas, corrupt, given_up, excluded=excluded, emptied=emptied
+    )
+
+
+def _list_excluded(plan: Plan, asked: t.Sequence[str]) -> list[str]:
+    covered = {*asked, *list_lost(plan)}
+    return [host for host, machine in plan["hosts"].items() if machine["nodes"] and host not in covered]
 
 
 class FilterModule:

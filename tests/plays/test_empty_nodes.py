@@ -4,7 +4,9 @@
 from __future__ import annotations
 
 import json
+import shlex
 import shutil
+import subprocess
 import uuid
 
 import pytest
@@ -153,3 +155,20 @@ def test_the_advice_of_recover_stops_the_empty_nodes_that_run(tmp_path_factory: 
         wait_for(lambda: all(event in stored(address) for address in site.nodes))
     finally:
         site.remove()
+
+
+@pytest.mark.slow  # unit/filter/test_recovery_filters.py has the advice
+def test_the_advice_of_recover_works_after_two_data_disks_are_lost(cluster: Site) -> None:
+    event = str(uuid.uuid4())
+    wait_for(lambda: append(cluster.nodes[0], event) == 201)
+    wait_for(lambda: event in stored(cluster.nodes[0]))
+    lose_power(cluster, "node1", "node2", "node3")
+    for host in ("node2", "node3"):
+        shutil.rmtree(cluster.lab / host / "data")
+        (cluster.lab / host / "data").mkdir()
+    assert "--limit leaves out node1" in cluster.refused(RECOVER, "--limit", "node2,node3")
+    removal, *plays = next(advice for advice in read_advice(cluster.refused(RECOVER)) if advice.discards).commands
+    subprocess.run(shlex.split(removal.line), check=True)
+    for command in plays:
+        cluster.done(f"playbooks/{command.playbook}.yml", *command.arguments)
+    wait_for(lambda: all(event in stored(address) for address in cluster.nodes))

@@ -128,7 +128,7 @@ MUTATIONS = [
     (UPGRADE, "mode=like.st_mode & own.st_mode & 0o7777", "mode=own.st_mode & 0o7777"),
     (UPGRADE, "                    self.disk.copy(path, _add_suffix(path, self._kept))\n", ""),
     (UPGRADE, "self.disk.copy(kept, path)", "pass"),
-    (RECOVERY, "    if len(full) < needed:", "    if not full:"),
+    (RECOVERY, " or len(full) < needed:", " or not full:"),
     (RECOVERY, "        return self.writer > 0", "        return True"),
     (RECOVERY, "(-position.epoch, -position.writer, position.name)", "(-position.writer, position.name)"),
     (RECOVERY, 'if gossip["has_quorum"]:', "if False:"),

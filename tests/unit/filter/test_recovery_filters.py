@@ -11,6 +11,7 @@ from ansible.errors import AnsibleFilterError
 from ansible_collections.eventstore.cluster.plugins.filter.es_backup_node import es_backup_node
 from ansible_collections.eventstore.cluster.plugins.filter.es_recovery import es_recovery
 from ansible_collections.eventstore.cluster.plugins.filter.es_restore_step import es_restore_step
+from tests.advice import Command, read_advice
 from tests.unit.module_utils.deploy.reports.test_recovery import HOSTS, PLAN, checkpoints, gossip
 
 FILES = checkpoints(a=(10, 500), b=(10, 700), c=(10, 600))
@@ -37,6 +38,37 @@ def test_the_longest_log_starts_first_however_the_checkpoints_were_read() -> Non
         ]
     assert es_recovery(gossip(), MADE, results)["order"] == ["b", "c", "a"]
     assert recover()["order"] == recover(role=None)["order"] == ["b", "c", "a"]
+
+
+def recover_with_lost_disks(asked: str, emptied: str, lost: str = "") -> dict[str, t.Any]:
+    """Each letter is a host. Those that are ``emptied`` still have the record of their data."""
+    plan: t.Any = {**PLAN, "hosts": {"spare": {"nodes": []}}, "lost": list(lost)}
+    hostvars = {}
+    for host in HOSTS:
+        node = {"name": "database", "role": "voting", "config": "/etc/es db.yaml", "is_data_missing": host in emptied}
+        node["checkpoints"] = {"writer.chk": ""} if host in emptied else FILES[host]["database"]
+        plan["hosts"][host], hostvars[host] = {"nodes": [node]}, {"preflight_look": {"nodes": [node]}}
+    return es_recovery(gossip(), plan, dict.fromkeys(asked, ()), hostvars, asked=list(asked))
+
+
+def test_the_data_of_a_host_outside_of_the_limit_are_given_up_only_if_it_is_lost() -> None:
+    found = recover_with_lost_disks("ab", emptied="b")
+    assert "c/database: MISSING, its host is outside of --limit" in found["lines"]
+    assert found["problems"][0]["hint"] == "To check every host: the same command without `--limit`"
+    assert "new_cluster" in recover_with_lost_disks("ab", emptied="b", lost="c")["problems"][0]["hint"]
+    assert recover_with_lost_disks("ab", emptied="")["order"] == ["b", "a"]
+
+
+@pytest.mark.parametrize(
+    ("emptied", "lost", "forgotten", "last"),
+    [("bc", "", "b", "site -e start_empty=c"), ("abc", "", "abc", "site"), ("ab", "c", "ab", "-e lost=c")],
+)
+def test_only_the_hosts_that_start_first_forget_their_data(emptied: str, lost: str, forgotten: str, last: str) -> None:
+    hint = recover_with_lost_disks("abc".removesuffix(lost), emptied, lost)["problems"][0]["hint"]
+    removals = [command for command in read_advice(hint)[-1].commands if command.line]
+    assert removals == [Command(machine=host, line="rm '/etc/es db.yaml.data'") for host in forgotten]
+    assert hint.endswith(f"{last}`")
+    assert "mount" in hint.lower()
 
 
 def test_a_deployed_replica_is_not_started_as_a_voter() -> None:

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import base64
 import functools
+import shlex
 import typing as t
 from dataclasses import dataclass
 
@@ -22,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Playbook,
     Problem,
     Remedy,
+    Shell,
     format_problem_lines,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
@@ -30,7 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     list_voting_nodes,
     map_node_roles,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, history_marker, identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
     EPOCH,
     TRUNCATE,
@@ -41,10 +43,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.pro
     PUT_LOST_BACK,
     advise_promotion,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.sizes import ON_ALL_MACHINES
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import is_hidden
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
     EMPTY,
     RECOVER_FIRST,
+    HasData,
     check_empty_nodes,
     report_corruption,
 )
@@ -79,13 +83,15 @@ class Position:
 class Survey:
     """The nodes of a cluster by their files.
 
-    ``ranked``: the voting nodes, the most advanced first. ``missing``: the voting nodes of unreachable machines.
+    ``ranked``: the voting nodes, the most advanced first. ``missing``: the voting nodes that were not read.
+    ``emptied``: the nodes whose hosts have a record of data that are gone, and so keep them down.
     """
 
     ranked: list[Position]
     replicas: list[Position]
     missing: list[str]
     running: t.Container[str]
+    emptied: t.Container[str]
 
     @property
     def with_data(self) -> list[Position]:
@@ -114,6 +120,14 @@ def check_new_nodes(
     with_data = [name for name in voting if has_data[name]]
     if not empty or gossip["has_quorum"] or len(with_data) >= plan["quorum_size"]:  # these elect first
         return None
+    return _check_unseen_voters(gossip, plan, has_data, empty) or _check_seen_voters(
+        plan, has_data, empty, is_typed=is_typed
+    )
+
+
+def _check_seen_voters(plan: Plan, has_data: HasData, empty: list[str], *, is_typed: bool) -> Problem | None:
+    voting = list_voting_nodes(plan)
+    with_data = [name for name in voting if has_data[name]]
     problem = check_empty_nodes(empty, has_data, plan["cluster_name"])
     running = [name for name in voting if has_data[name] is False and name not in empty]
     is_too_many = with_data and len(with_data + running + empty) > plan["quorum_size"]
@@ -124,6 +138,23 @@ def check_new_nodes(
     if not problem or not copy:
         return outvoting or problem  # the latter advises new_cluster, which the former refuses
     return Problem(problem.code, problem.text, "Bring back the missing hosts", remedies=[RECOVER_FIRST, copy])
+
+
+def _check_unseen_voters(
+    gossip: t.Mapping[str, t.Any], plan: Plan, has_data: HasData, empty: t.Sequence[str]
+) -> Problem | None:
+    """Refuse if nodes that run outside of the play make an election possible without one that has data."""
+    answering = {member["name"] for member in gossip.get("members", ()) if member["answers"]}
+    voters = [name for name in list_voting_nodes(plan) if has_data[name] is not None or name in answering]
+    unseen = [name for name in voters if has_data[name] is None]
+    full = ", ".join(name for name in voters if has_data[name])
+    if not (unseen and full) or len(voters) <= plan["quorum_size"]:
+        return None
+    text = (
+        f"{', '.join(empty)} would start empty, and could elect a leader with {', '.join(unseen)} (running, but not "
+        f"checked), so that {full} could lose events"
+    )
+    return Problem(EMPTY, text, "Nothing was changed", remedies=[RECOVER_FIRST])
 
 
 def _check_outvoting(
@@ -150,12 +181,16 @@ def plan_recovery(
     replicas: t.Collection[str] = (),
     corrupt: t.Mapping[str, t.Sequence[str]] | None = None,
     given_up: t.Container[str] = (),
+    *,
+    excluded: t.Sequence[str] = (),
+    emptied: t.Container[str] = (),
 ) -> dict[str, t.Any]:
     """Plan a recovery from the ``checkpoints`` of all machines that could be reached.
 
     The result has ``lines`` that explain it, the machines to start before there is quorum (``order``) and after it
     (``last``), and ``problems``, with which none is started. ``replicas``: the nodes that are deployed without a vote.
     ``corrupt``: the corrupt files, by node. ``given_up``: the hosts in ``start_empty``.
+    ``excluded``: the hosts outside of ``--limit``. ``emptied``: as in ``Survey``.
     """
     name = plan["cluster_name"]
     answer: dict[str, t.Any] = {"lines": [], "order": [], "last": [], "problems": []}
@@ -164,22 +199,21 @@ def plan_recovery(
     size = max(plan["cluster_size"], gossip["cluster_size"])
     needed = quorum(size)
     states = {member["name"]: member["state"] for member in gossip["members"] if member["answers"]}
-    survey = _survey_nodes(plan, checkpoints, states)
+    survey = _survey_nodes(plan, checkpoints, states, emptied)
     full = survey.with_data
     lines = [
         f"{name} {'may have' if is_hidden(gossip) else 'has'} no quorum: {needed} of {size} nodes must be in sync",
         *(_describe_position(position, states, survey.ranked[0]) for position in survey.ranked),
-        *(f"{node}: MISSING, its host is unreachable" for node in survey.missing),
+        *(_describe_missing(node, excluded) for node in survey.missing),
     ]
     lines += [
         f"{_describe_position(replica, states, replica)}; a replica, which may be missing acknowledged writes"
         for replica in survey.replicas
     ]
     promoted = [each.name for each in survey.ranked if each.name in replicas or states.get(each.name) in READ_ONLY]
-    if promoted:
-        return {**answer, "lines": lines, "problems": [_report_replicas(plan, promoted, checkpoints).facts()]}
-    if len(full) < needed:
-        return {**answer, "lines": lines, "problems": [_report_writes_at_risk(plan, survey, size).facts()]}
+    if promoted or len(full) < needed:
+        risk = _report_replicas(plan, promoted, checkpoints) if promoted else _report_writes_at_risk(plan, survey, size)
+        return {**answer, "lines": lines, "problems": [(_report_excluded(excluded) or risk).facts()]}
     later = [*survey.empty, *survey.replicas]
     if corrupt:
         full = _prefer_intact(full, corrupt, needed)
@@ -221,7 +255,7 @@ def _prefer_intact(ranked: t.Sequence[Position], corrupt: t.Container[str], need
     return intact if len(intact) >= needed else sorted(ranked, key=lambda position: position.name in corrupt)
 
 
-def _survey_nodes(plan: Plan, checkpoints: Checkpoints, running: t.Container[str]) -> Survey:
+def _survey_nodes(plan: Plan, checkpoints: Checkpoints, running: t.Container[str], emptied: t.Container[str]) -> Survey:
     voting = list_voting_nodes(plan)
     positions: list[Position] = []
     for host, nodes in checkpoints.items():
@@ -234,6 +268,7 @@ def _survey_nodes(plan: Plan, checkpoints: Checkpoints, running: t.Container[str
         replicas=[position for position in positions if position.name not in voting],
         missing=[name for name in voting if name not in reached],
         running=running,
+        emptied=emptied,
     )
 
 
@@ -243,6 +278,18 @@ def _list_hosts(positions: t.Iterable[Position]) -> list[str]:
 
 def _list_machines(nodes: t.Iterable[str]) -> list[str]:
     return list(dict.fromkeys(node.partition("/")[0] for node in nodes))
+
+
+def _describe_missing(node: str, excluded: t.Container[str]) -> str:
+    return (
+        f"{node}: MISSING, its host is {'outside of --limit' if node.partition('/')[0] in excluded else 'unreachable'}"
+    )
+
+
+def _report_excluded(hosts: t.Sequence[str]) -> Problem | None:
+    """Return the problem that replaces all advice to give up data, as long as some hosts were not even asked."""
+    text = f"nothing was started: --limit leaves out {', '.join(hosts)}, which may have the only copy of a write"
+    return Problem("writes-at-risk", text, "", remedies=[ON_ALL_MACHINES]) if hosts else None
 
 
 def _report_replicas(plan: Plan, names: t.Sequence[str], reached: t.Container[str]) -> Problem:
@@ -320,7 +367,15 @@ def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     if cut_off:
         return f"Repair Ansible's connection to {', '.join(cut_off)}, where a node runs, and try again", []
     running = [name for name in empty if name in survey.running]
-    copy = _advise_to_copy(plan, full, running, empty + survey.missing, quorum(size), are_all_there=not survey.missing)
+    copy = _advise_to_copy(
+        plan,
+        full,
+        running,
+        empty + survey.missing,
+        quorum(size),
+        are_all_there=not survey.missing,
+        emptied=survey.emptied,
+    )
     return back, [copy] if copy else []
 
 
@@ -332,6 +387,7 @@ def _advise_to_copy(
     majority: int,
     *,
     are_all_there: bool = True,
+    emptied: t.Container[str] = (),
 ) -> Remedy | None:
     """Advise to start just a majority: each election then needs all its nodes, so the one that has most wins.
 
@@ -346,31 +402,49 @@ def _advise_to_copy(
     if majority not in choices:
         return None
     outside = [host for host in _list_machines(running) if host not in choices[majority]]
-    commands = [Playbook("stop", {"stop_cluster": plan["cluster_name"]}, outside)] if outside else []
+    commands: list[Playbook | Shell] = []
+    commands += [Playbook("stop", {"stop_cluster": plan["cluster_name"]}, outside)] if outside else []
+    commands += _advise_to_forget(plan, choices[majority], emptied)
     commands += [Playbook("site", {"quorum_until": "quorum", "new_cluster": plan["cluster_name"]}, choices[majority])]
-    commands += [Playbook("site")] if are_all_there else []
+    refilled = ",".join(
+        each.machine for each in _advise_to_forget(plan, plan["hosts"], emptied) if each not in commands
+    )
+    commands += [Playbook("site", {"start_empty": refilled} if refilled else {})] if are_all_there else []
     source = ", ".join(full)
     purpose = (
         f"If their data is permanently lost, the other nodes can replicate from {source}. new_cluster keeps that "
         "data, and --limit prevents an election without it"
     )
+    purpose += f", once the empty nodes on {', '.join(outside)} are stopped" if outside else ""
     return Remedy(purpose, *commands, discards=f"the last writes, if {source} had not received them")
+
+
+def _advise_to_forget(plan: Plan, hosts: t.Iterable[str], emptied: t.Container[str]) -> list[Shell]:
+    """Return the commands after which the emptied nodes of these hosts count as new, and may start by themselves."""
+    commands = []
+    for host in hosts:
+        nodes = [node for node in plan["hosts"][host]["nodes"] if f"{host}/{node['name']}" in emptied]
+        notes = [str(history_marker.locate_directory_note(node["config"])) for node in nodes]
+        commands += [Shell(host, shlex.join(["rm", *notes]))] if notes else []
+    return commands
 
 
 def _advise_on_new_cluster(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     """Return the hint and the remedies if no machine that answers has data."""
     hint = f"{Playbook('backups')} lists the backups. A restore needs a cluster, which can be a new one"
     name, hosts, cost = plan["cluster_name"], _list_hosts(survey.empty), "all events that no backup has"
+    forget = _advise_to_forget(plan, _list_hosts([*survey.empty, *survey.replicas]), survey.emptied)
+    mount = "If the data disks are not mounted, mount them. " if forget else ""
     if not survey.missing:
-        return hint, [Remedy("To start a new cluster", Playbook("site"), discards=cost)]
+        return mount + hint, [Remedy("To start a new cluster", *forget, Playbook("site"), discards=cost)]
     if _count_voters(plan, hosts) < quorum(size):
         return "Start these hosts, or reinstall them under the same names, until a majority is reachable", []
     site = Playbook("site", {"quorum_until": "quorum", "new_cluster": name}, hosts)
     lost = ",".join(_list_machines(survey.missing))
     restore = Playbook("restore", {"backup_name": "latest", "stop_cluster": name, "lost": lost})
     purpose = "If they are permanently lost, to start a new cluster without them and restore the latest backup"
-    remedy = Remedy(purpose, site, restore, discards=f"the data on {lost}, and {cost}")
-    return "Start these hosts, or restore a backup", [remedy]
+    remedy = Remedy(purpose, *forget, site, restore, discards=f"the data on {lost}, and {cost}")
+    return f"{mount}Start these hosts, or restore a backup", [remedy]
 
 
 def _count_voters(plan: Plan, hosts: t.Collection[str]) -> int:

@@ -215,7 +215,7 @@ OFF, NEW, UP = (True, False), (False, False), (True, True)
 )
 def test_new_nodes_of_a_plan(machines, quorum, refused):
     plan = {**PLAN, "quorum_size": 2}
-    problem = check_new_nodes({"has_quorum": quorum}, plan, looks(**machines))
+    problem = check_new_nodes(gossip(quorum=quorum), plan, looks(**machines))
     assert bool(problem) == refused
 
 
@@ -224,7 +224,7 @@ def test_new_nodes_of_a_plan(machines, quorum, refused):
 def test_two_empty_nodes_never_start_together_beside_the_last_one_with_data(is_typed, second, limit):
     """The operator forgets the --limit of the command that recover has named."""
     seen = looks(a=NEW, b=second, c=OFF)
-    problem = check_new_nodes({"has_quorum": False}, {**PLAN, "quorum_size": 2}, seen, is_typed=is_typed)
+    problem = check_new_nodes(gossip(), {**PLAN, "quorum_size": 2}, seen, is_typed=is_typed)
     assert problem
     commands = [command.facts() for remedy in problem.remedies for command in remedy.commands]
     assert [command["limit"] for command in commands if "new_cluster" in command["variables"]] == [limit]
@@ -233,7 +233,7 @@ def test_two_empty_nodes_never_start_together_beside_the_last_one_with_data(is_t
 @pytest.mark.parametrize("machines", [{"a": NEW, "c": OFF}, {"a": NEW, "b": NEW}, {"a": NEW, "b": NEW, "c": NEW}])
 def test_new_cluster_starts_nodes_that_cannot_elect_without_the_data_that_are_there(machines):
     plan = {**PLAN, "quorum_size": 2}
-    assert check_new_nodes({"has_quorum": False}, plan, looks(**machines), is_typed=True) is None
+    assert check_new_nodes(gossip(), plan, looks(**machines), is_typed=True) is None
 
 
 def test_a_majority_of_new_machines_is_led_to_the_restore():
@@ -275,7 +275,7 @@ def plan_with(**roles: list[str]) -> t.Any:
 
 @pytest.mark.parametrize("is_typed", [False, True])
 def test_removing_the_last_data_is_offered_only_after_new_cluster_was_typed(is_typed: bool) -> None:
-    problem = check_new_nodes({"has_quorum": False}, plan_with(), looks(a=NEW, b=NEW, c=OFF), is_typed=is_typed)
+    problem = check_new_nodes(gossip(), plan_with(), looks(a=NEW, b=NEW, c=OFF), is_typed=is_typed)
     assert problem
     advice = str(problem.facts())
     assert ("database_remove_data" in advice, "cluster.recover" in advice) == (is_typed, not is_typed)
@@ -283,8 +283,8 @@ def test_removing_the_last_data_is_offered_only_after_new_cluster_was_typed(is_t
 
 def test_new_cluster_starts_empty_voters_without_an_unreachable_replica() -> None:
     plan, seen = plan_with(r=["read_only"]), looks(a=NEW, b=NEW, c=NEW)
-    assert check_new_nodes({"has_quorum": False}, plan, seen)
-    assert check_new_nodes({"has_quorum": False}, plan, seen, is_typed=True) is None
+    assert check_new_nodes(gossip(), plan, seen)
+    assert check_new_nodes(gossip(), plan, seen, is_typed=True) is None
 
 
 def test_stopped_nodes_are_not_said_to_run() -> None:
@@ -326,7 +326,7 @@ def test_new_cluster_does_not_let_the_empty_nodes_of_one_host_outvote_the_data(s
     seen = looks(a=OFF, b=NEW)
     for host in "b" if size == 3 else "ab":
         seen[host]["nodes"].append({**seen[host]["nodes"][0], "name": "second"})
-    problem = check_new_nodes({"has_quorum": False}, plan, seen, is_typed=True)
+    problem = check_new_nodes(gossip(), plan, seen, is_typed=True)
     assert bool(problem) == is_refused
     assert not problem or "restore a backup" in problem.hint
 
@@ -341,12 +341,12 @@ def test_new_cluster_is_not_refused_if_it_starts_no_empty_node() -> None:
     seen = looks(a=OFF, b=NEW, c=NEW)
     for host in "bc":
         seen[host]["nodes"][0]["running"] = True
-    assert check_new_nodes({"has_quorum": False}, plan_with(), seen, is_typed=True) is None
+    assert check_new_nodes(gossip(), plan_with(), seen, is_typed=True) is None
 
 
 def test_new_cluster_does_not_let_empty_nodes_elect_the_shorter_of_two_logs() -> None:
     plan = {**plan_with(d=["voting"], e=["voting"]), "cluster_size": 5, "quorum_size": 3}
-    assert check_new_nodes({"has_quorum": False}, plan, looks(a=OFF, b=OFF, c=NEW, d=NEW), is_typed=True)
+    assert check_new_nodes(gossip(), plan, looks(a=OFF, b=OFF, c=NEW, d=NEW), is_typed=True)
 
 
 @pytest.mark.parametrize(
@@ -377,7 +377,7 @@ def advise(*, is_typed: bool, **hosts: str) -> str:
         for host, states in hosts.items()
     }
     plan = {**PLAN, "hosts": seen, "quorum_size": len("".join(hosts.values())) // 2 + 1}
-    return check_new_nodes({"has_quorum": False}, plan, seen, is_typed=is_typed).hint
+    return check_new_nodes(gossip(), plan, seen, is_typed=is_typed).hint
 
 
 @pytest.mark.parametrize("is_typed", [False, True])
@@ -414,3 +414,17 @@ def test_no_second_empty_node_is_started_beside_one_that_runs() -> None:
     (problem,) = plan_recovery(gossip("c"), PLAN, checkpoints(a=(10, 500), b=None, c=None))["problems"]
     assert "--limit a,c`" in problem["hint"]
     assert "cluster.stop" not in problem["hint"]
+
+
+@pytest.mark.parametrize("is_typed", [False, True])
+def test_a_node_that_runs_outside_of_the_play_counts_as_a_vote(is_typed: bool) -> None:
+    problem = check_new_nodes(gossip("c"), plan_with(), looks(a=OFF, b=NEW), is_typed=is_typed)
+    assert problem
+    assert "with c/database (running, but not checked), so that a/database could lose events" in problem.text
+    assert "new_cluster" not in problem.hint
+
+
+def test_a_node_outside_of_the_play_is_no_obstacle_if_it_cannot_outvote_the_data() -> None:
+    five = {**plan_with(d=["voting"], e=["voting"]), "cluster_size": 5, "quorum_size": 3}
+    for plan in (five, plan_with(c=["read_only"], d=["voting"])):
+        assert check_new_nodes(gossip("c"), plan, looks(a=OFF, b=NEW), is_typed=True) is None
