@@ -17,7 +17,7 @@
   gather_facts: false
   any_errors_fatal: true # without one of its machines, the inventory would be that of another cluster
   vars:
-    adopt_path: "{{ adopt_inventory | default('adopted.yml') | realpath }}"
+    adopt_path: "{{ adopt_inventory | default('adopted.yml') | expanduser | realpath }}"
     adopt_name: "{{ adopt_path | basename | splitext | first | regex_replace('[^A-Za-z0-9-]+', '-') if adopt_inventory is defined else 'cluster1' }}"
     adopt_authorities: "{{ ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten | map(attribute='authorities', default='')
       | select | unique | join }}"

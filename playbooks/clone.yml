@@ -125,7 +125,7 @@
     - name: Remove them from the controller
       ansible.builtin.import_tasks: tasks/remove_copies.yml
       vars:
-        clone_directory: "{{ eventstore_backup_fetch | default('backups') | realpath }}"
+        clone_directory: "{{ eventstore_backup_fetch | default('backups') | expanduser | realpath }}"
         ansible_python_interpreter: "{{ ansible_playbook_python }}"
       delegate_to: localhost
       become: false

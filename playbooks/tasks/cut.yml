@@ -22,4 +22,5 @@
     version: "{{ preflight_plan.version }}"
     # Without Db, this does not count as the machine's last verification.
     options: "{{ preflight_plan.hosts[inventory_hostname].nodes[0].options | dict2items | rejectattr('key', 'eq', 'Db') | items2dict }}"
+    environment: "{{ preflight_plan.hosts[inventory_hostname].nodes[0].environment }}"
     timeout: "{{ backup_timeout | default(omit) }}"

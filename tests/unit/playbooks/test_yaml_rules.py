@@ -17,6 +17,7 @@ ARGUMENTS = {
     "es_backup": {**NODE, **STORE, "keep": "eventstore_backup_keep"},
     "es_backup event=": {"current": "True", "fetch": "eventstore_backup_fetch", "repository": "repository.json"},
     "es_backup_import": STORE,
+    "es_backup_proof path=": {"environment": "environment"},
     "es_clone": {**STORE, "source": "eventstore_clone_of", "users": "eventstore_users", "backup": "__clone_cut"},
     "es_cut step=derive": {**STORE, "target": "plan.cluster_name"},
     "es_data clean_logs": {"content": "logs", "days": "clean_logs_days"},
@@ -188,3 +189,7 @@ def test_clone_removes_only_its_own_backups() -> None:
     names = ["20260102T030405Z-clone", "20260102T030405Z", "20260102T030405Z-clone-kept", "my-clone"]
     patterns = find("tasks/remove_copies", "find").args["patterns"]
     assert [name for name in names if any(re.match(pattern, name) for pattern in patterns)] == names[:1]
+
+
+def test_a_path_on_the_controller_may_begin_with_a_tilde() -> None:
+    assert [key for key, value in PAIRS if re.search(r"(?<!expanduser) \| realpath", str(value))] == []
