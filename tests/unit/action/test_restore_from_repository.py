@@ -554,13 +554,20 @@ def twice_restored(cluster: Cluster) -> t.Iterator[Original]:
         yield deploy_after_two_restores(cluster)
 
 
-def deploy_after_two_restores(cluster: Cluster) -> Original:
-    """The first restore has dropped events 8 and 9. The hosts know only of the second."""
+def deploy_after_two_restores(cluster: Cluster, *, is_promoted: bool = False) -> Original:
+    """The first restore has dropped events 8 and 9. The hosts know only of the second.
+
+    ``is_promoted``: instead, a promoted site has written event "new" before the old site wrote those.
+    """
     original = Original(cluster)
     original.write(*range(1, 7))
     original.back_up()
     original.ship(7)
     fork = original.writer.fork(cluster.folder / "fork")
+    if is_promoted:
+        fork.elect()
+        fork.write(b"event-new")
+        original.writer.time = NOON + 14 * SECOND
     original.ship(8, 9)
     original.writer, fork.time = fork, NOON + 21 * SECOND
     fork.elect()
@@ -580,6 +587,32 @@ def test_events_that_only_the_repository_has_come_back(cluster: Cluster) -> None
     expect(cluster, *range(1, 9))
 
 
+def test_the_uploads_of_an_old_site_do_not_replace_the_events_of_the_promoted_one(cluster: Cluster) -> None:
+    with directory_rclone.install():
+        deploy_after_two_restores(cluster, is_promoted=True)
+        cluster.restore(until="2026-12-18T12:00:14.5Z")
+    expect(cluster, *range(1, 8), "new")
+    assert "possibly of the old site" in str(cluster.said)
+
+
+def interrupt_and_lose_staged_files(cluster: Cluster) -> None:
+    cluster.plan(until=DROPPED_TIME)
+    cluster.stage()
+    cluster.run("replace", ["es1"])
+    (staged,) = cluster.db["es2"].glob(".restore-*")
+    shutil.rmtree(staged)
+
+
+@pytest.mark.usefixtures("twice_restored")
+def test_a_restore_from_the_repository_is_not_finished_with_another_log(cluster: Cluster) -> None:
+    interrupt_and_lose_staged_files(cluster)
+    cluster.repository = ""
+    with pytest.raises(ServiceError, match="nodes would get different events"):
+        cluster.plan(until=DROPPED_TIME)
+    cluster.restore(until="2026-12-18T12:00:06.5Z")
+    expect(cluster, *range(1, 7))
+
+
 @pytest.mark.parametrize("is_down_first", [False, True])
 def test_an_outage_does_not_change_the_log_of_a_restore_that_has_begun(
     cluster: Cluster, twice_restored: Original, is_down_first: bool
@@ -587,11 +620,7 @@ def test_an_outage_does_not_change_the_log_of_a_restore_that_has_begun(
     original, away = twice_restored, twice_restored.root.with_name("away")
     if is_down_first:
         original.root.rename(away)
-    cluster.plan(until=DROPPED_TIME)
-    cluster.stage()
-    cluster.run("replace", ["es1"])
-    (staged,) = cluster.db["es2"].glob(".restore-*")
-    shutil.rmtree(staged)
+    interrupt_and_lose_staged_files(cluster)
     if not is_down_first:
         original.root.rename(away)
         with pytest.raises(Failed, match="repository"):

@@ -29,7 +29,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
@@ -325,16 +324,27 @@ class RestoreCoordinator:
         if not (target and target.source and target.may_lack_events):
             return
         local = Candidate.parse(target.source["machine"], target.source)
-        if run.plan.is_resumed and RestoreName.parse(run.plan.history).fork in (None, local.cut):
-            return  # some nodes may already have the local log
-        try:
-            found = FoundPoint(**self._read_repository("find_stored_point", until=self._request.until)["found"])
-            if found.has_more_than(local):
-                run.store_plan(self._add_stored_log(run.plan, found.exact, found.warnings))
-        except ModuleFailed as failed:
-            if run.plan.is_resumed:  # some nodes may already have the repository's log
-                raise
-            run.warnings.append(f"The repository may have more events before that time, but cannot be used: {failed}")
+        if not run.plan.is_resumed:
+            try:
+                self._plan_with_later_events(local)
+            except ModuleFailed as error:
+                run.warnings.append(f"The repository may have more events up to that time, but cannot be used: {error}")
+        elif target.is_begun_otherwise:
+            self._plan_with_later_events(local)
+
+    def _plan_with_later_events(self, local: Candidate) -> None:
+        """Make the repository the source if its events follow those of a local log."""
+        run = self._run
+        found = FoundPoint(**self._read_repository("find_stored_point", until=self._request.until)["found"])
+        if not found.has_more_than(local):
+            return
+        if found.follows(local):
+            run.store_plan(self._add_stored_log(run.plan, found.exact, found.warnings))
+        else:
+            run.warnings.append(
+                "The repository has other events before that time, possibly of the old site after a promotion. To "
+                f"restore those instead, use backup_name={found.exact} without restore_until"
+            )
 
     def _find_point_in_repository(self, refusal: ServiceError) -> FoundPoint:
         """Look for the point in the repository, if there is one and it can resolve the refusal of the local logs."""
@@ -374,6 +384,7 @@ class RestoreCoordinator:
             return
         try:
             target = self._choose_target()
+            target.require_same_log(run.plan.history)
         except EventStoreError:
             if run.is_first_host:
                 raise

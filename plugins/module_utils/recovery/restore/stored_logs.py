@@ -71,6 +71,11 @@ class StoredLog(t.NamedTuple):
         time = max(backup.time, re.sub("[-:]", "", format_second(self.last_ticks)))
         return str(LogName(time, self.end, self.segments[-1].epoch_id[:EPOCH_DIGITS], backup.name))
 
+    def list_epochs(self) -> dict[str, int]:
+        """Return the positions of the backup's last epoch and of all later ones, by ID."""
+        first = {self.manifest.epoch_id: self.manifest.backup.epoch} if self.manifest.epoch_id else {}
+        return first | {segment.epoch_id: segment.epoch_position for segment in self.segments}
+
     def is_restored_at(self, position: int) -> bool:
         """Tell whether the epoch at this position of the log is the first after a restore or a promotion."""
         began = History.parse(self.manifest.backup.history).began

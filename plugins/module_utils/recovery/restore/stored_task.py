@@ -91,7 +91,8 @@ class FoundPoint(t.NamedTuple):
     """The names of the logs that end at the point (``exact``) and just after it (``covering``), or the ``problem``.
 
     ``backups``: the names of the backups to try, since a later one may have a point that no segment has.
-    ``warnings``: lines for the preview. ``database``, ``time_before``: of the last record before the point.
+    ``warnings``: lines for the preview. ``database``, ``time_before``, ``history_began``: of the last record before the
+    point. ``epochs``: the positions of those that are known to lead to it, by ID.
     """
 
     exact: str = ""
@@ -101,10 +102,18 @@ class FoundPoint(t.NamedTuple):
     warnings: t.Sequence[str] = ()
     database: str = ""
     time_before: int = 0
+    history_began: int = 0
+    epochs: t.Mapping[str, int] = {}
 
     def has_more_than(self, log: candidates.Candidate) -> bool:
         """Tell whether the repository has a later record before the point than a log of the same database."""
         return self.database == log.database and self.time_before > log.record_before.time
+
+    def follows(self, log: candidates.Candidate) -> bool:
+        """Tell whether these records continue a log or have replaced it, unlike an old site's after a promotion."""
+        last, start = log.record_before, self.epochs.get(log.epoch_id)
+        is_contained = start is not None and not any(start < each <= last.position for each in self.epochs.values())
+        return is_contained or last.time < self.history_began <= self.time_before
 
 
 class _Cut(t.NamedTuple):
@@ -280,9 +289,7 @@ class _Reader:
 
     def _describe_kept(self, db: Path) -> tuple[candidates.CutFacts, str]:
         """Return the lineage and the last events of the log whose end is in a directory, and the line about them."""
-        manifest, end = self.log.manifest, self.log.end
-        positions = {manifest.epoch_id: self._backup.epoch} if manifest.epoch_id else {}
-        positions |= {segment.epoch_id: segment.epoch_position for segment in self.log.segments}
+        end, positions = self.log.end, self.log.list_epochs()
         epochs = tuple(EpochStart(position, epoch_id) for epoch_id, position in positions.items())
         kept: candidates.CutFacts = {
             **Lineage(end, epochs, self._backup.database).facts(),
@@ -412,11 +419,13 @@ def find_stored_point(params: Params) -> Result:
         return {"changed": False, "found": {}}
     backups, listed = repository.list_backups().backups, segments.list_segments(repository)
     found = FoundPoint(backups=stored_logs.list_witnesses(backups))
-    for log in stored_logs.list_logs_through(point, backups, listed):
+    logs = stored_logs.list_logs_through(point, backups, listed)
+    for log in logs:
         cut = _find_cut(_Reader(repository, log), point, listed)
         if cut and cut.position >= log.manifest.backup.position:  # else the backup has later events
             found = found._replace(exact=log.cut(cut.position).name, covering=log.name, warnings=cut.warnings)
             found = found._replace(database=log.manifest.backup.database, time_before=cut.time_before)
+            found = found._replace(history_began=log.segments[-1].history_began, epochs=logs[-1].list_epochs())
             return {"changed": False, "found": found._asdict()}
     problem = stored_logs.report_missing_point(point, _find_latest(repository, backups, listed))
     return {"changed": False, "found": found._replace(problem=problem.facts())._asdict()}

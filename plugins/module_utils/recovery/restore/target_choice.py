@@ -6,7 +6,9 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import losses, source_choice
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import (
     Candidate,
@@ -45,6 +47,18 @@ class TargetChoice(t.NamedTuple):
     longest: NodeLog | None = None
     reasons: t.Sequence[str] = ()  # why each log was chosen or passed over, for -v
     may_lack_events: bool = False  # nothing proves that the source has all events before the time
+    is_begun_otherwise: bool = False  # an interrupted run of this restore has taken a log with later events
+
+    def require_same_log(self, history: str) -> None:
+        """Raise ServiceError if this log would give the remaining nodes of an interrupted restore fewer events."""
+        if self.may_lack_events and self.is_begun_otherwise:
+            raise ServiceError(
+                f"the interrupted restore {history} began with a log that is no longer available, so the "
+                "nodes would get different events",
+                hint="If it came from the repository, set eventstore_backup_repository as it was. Otherwise, give an "
+                "earlier restore_until, which begins a new restore on all nodes",
+                codes=[source_choice.NOT_IN_LOG],
+            )
 
 
 def choose_target(
@@ -57,6 +71,7 @@ def choose_target(
     surveys = {host: found["survey"] for host, found in logs.items()}
     reasons: list[str] = []
     gaps: list[str] = []
+    is_begun_otherwise = False
     if point:
         choice = source_choice.choose_source(surveys, point, named=backup, unfinished=history)
         source, reasons = choice.offer, choice.explain()
@@ -67,6 +82,7 @@ def choose_target(
             lines += _check_continuation(surveys, point, source, is_resumed=is_resumed)
         if point.is_time:
             gaps += _warn_of_missing_events(surveys, point, choice.chosen)
+            is_begun_otherwise = is_resumed and _is_begun_otherwise(surveys, choice.chosen, history)
         lines += [*_warn_of_doubts(surveys, point, source), *gaps]
     elif copies := source_choice.collect_offers(surveys):
         source = copies[0]
@@ -74,7 +90,15 @@ def choose_target(
     else:
         return TargetChoice(None, [f"What this restore discards is not known: {_explain_no_copy(surveys, backup)}"])
     lines.append(losses.format_kept(source["kept"]))
-    return add_longest_log(logs, source, lines, reasons)._replace(may_lack_events=bool(gaps))
+    target = add_longest_log(logs, source, lines, reasons)
+    return target._replace(may_lack_events=bool(gaps), is_begun_otherwise=is_begun_otherwise)
+
+
+def _is_begun_otherwise(surveys: t.Mapping[str, Survey], chosen: Candidate, history: str) -> bool:
+    """Compare a log with those that the interrupted restore has put in place, or else with the end in its name."""
+    if times := [log.record_before.time for log in list_candidates(surveys) if log.history.name == history]:
+        return max(times) > chosen.record_before.time
+    return RestoreName.parse(history).fork not in (None, chosen.cut)
 
 
 def add_longest_log(
