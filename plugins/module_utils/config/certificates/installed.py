@@ -30,9 +30,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.link
 
 _PRIVATE_KEY = re.compile(r"-----BEGIN [A-Z ]*PRIVATE KEY-----.*?(?:PRIVATE KEY-----|\Z)", re.DOTALL)
 _KEY_SUFFIXES = (".key", ".pfx", ".p12")
-# In DER, a key or a PKCS #12 file begins with its version, and an encrypted key with an algorithm. No certificate does.
+# In DER, a key or a PKCS #12 file begins with its version, and an encrypted key with its cipher. No certificate does.
 _SEQUENCE = rb"\x30(?:[\x00-\x80]|\x81.|\x82..|\x83...)"
-_BINARY_KEY = re.compile(rb"%s(?:\x02\x01|%s\x06)" % (_SEQUENCE, _SEQUENCE), re.DOTALL)
+_PASSWORD_CIPHER = rb"\x06.\x2a\x86\x48\x86\xf7\x0d\x01[\x05\x0c]"  # an identifier of PKCS #5 or #12
+_BINARY_KEY = re.compile(rb"%s(?:\x02\x01|%s%s)" % (_SEQUENCE, _SEQUENCE, _PASSWORD_CIPHER), re.DOTALL)
 
 
 def read(directory: str) -> dict[str, str]:

@@ -114,6 +114,8 @@ def test_a_binary_key_is_recognized_under_any_name_and_a_binary_certificate_is_n
         with pytest.raises(ConfigError, match="which would be removed"):
             installed.refuse_removal(str(tmp_path), {})
     path.write_bytes(x509.load_pem_x509_certificate(leaf("node1").certificate_pem).public_bytes(der))
+    public = key.public_key().public_bytes(der, serialization.PublicFormat.SubjectPublicKeyInfo)
+    path.with_name("public.der").write_bytes(public)
     installed.refuse_removal(str(tmp_path), {})
 
 
