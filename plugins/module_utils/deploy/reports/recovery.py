@@ -360,12 +360,13 @@ def _advise_on_replicas(plan: Plan, survey: Survey) -> tuple[str, list[Remedy]] 
 def _advise(plan: Plan, survey: Survey, size: int) -> tuple[str, list[Remedy]]:
     """Return the hint and the remedies for too few nodes with data. If some have data, none is a new cluster."""
     back = f"{'Start these hosts' if survey.missing else 'Mount their disks'}, or restore a backup on all hosts"
-    if not survey.with_data:
-        return _advise_on_new_cluster(plan, survey, size)
-    full, empty = ([position.name for position in part] for part in (survey.with_data, survey.empty))
     cut_off = _list_machines(name for name in survey.missing if name in survey.running)
     if cut_off:
         return f"Repair Ansible's connection to {', '.join(cut_off)}, where a node runs, and try again", []
+    if not survey.with_data:
+        return _advise_on_new_cluster(plan, survey, size)
+    full, empty = ([position.name for position in part] for part in (survey.with_data, survey.empty))
+    empty.sort(key=lambda name: name in survey.emptied)  # first those that could start by themselves
     running = [name for name in empty if name in survey.running]
     copy = _advise_to_copy(
         plan,

@@ -404,8 +404,17 @@ def test_empty_nodes_outside_the_advised_majority_are_stopped_first(hosts: str, 
     assert hint.index(stop) < hint.index(f"new_cluster=cluster1 --limit {started}`")
 
 
-def test_the_data_of_a_node_that_runs_on_an_unreachable_host_are_not_given_up() -> None:
-    (problem,) = plan_recovery(gossip("c"), PLAN, checkpoints(a=(10, 500), b=None))["problems"]
+def test_no_second_empty_node_is_allowed_to_start_by_itself() -> None:
+    plan = plan_with()
+    plan["hosts"]["b"]["nodes"][0]["config"] = "/etc/database.yaml"
+    found = plan_recovery(gossip(), plan, checkpoints(a=(10, 500), b=None, c=None), emptied=["b/database"])
+    assert "--limit a,c`" in found["problems"][0]["hint"]
+    assert "`rm " not in found["problems"][0]["hint"]
+
+
+@pytest.mark.parametrize("first", [(10, 500), None])
+def test_the_data_of_a_node_that_runs_on_an_unreachable_host_are_not_given_up(first: tuple[int, int] | None) -> None:
+    (problem,) = plan_recovery(gossip("c"), PLAN, checkpoints(a=first, b=None))["problems"]
     assert "connection to c" in problem["hint"]
     assert "new_cluster" not in problem["hint"]
 
