@@ -28,6 +28,8 @@ def lose_every_host(world: World) -> None:
         uploads.upload_log(world)
         uploads.upload(world)
         may_lack_events |= storage.count_torn_manifests() > 0
+    if target.kind == "backup" and target.options["backup_name"] not in storage.backups:
+        target = latest  # it has just expired, and the upload has checked that it was due
     outcome = restores.insist(world, target)
     if outcome.end is End.REFUSED and target is not latest:
         require(outcome.codes & restores.list_excuses_for_time(world, target), f"not restorable: {outcome.message}")
