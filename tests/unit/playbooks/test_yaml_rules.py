@@ -193,3 +193,7 @@ def test_clone_removes_only_its_own_backups() -> None:
 
 def test_a_path_on_the_controller_may_begin_with_a_tilde() -> None:
     assert [key for key, value in PAIRS if re.search(r"(?<!expanduser) \| realpath", str(value))] == []
+
+
+def test_a_removal_checks_every_node_of_the_host() -> None:
+    assert not re.search(r"\[|first|last", find("remove", "es_data __services_host").vars["services_nodes"])
