@@ -70,8 +70,7 @@ def choose_target(
     """
     surveys = {host: found["survey"] for host, found in logs.items()}
     reasons: list[str] = []
-    gaps: list[str] = []
-    is_begun_otherwise = False
+    may_lack_events = is_begun_otherwise = False
     if point:
         choice = source_choice.choose_source(surveys, point, named=backup, unfinished=history)
         source, reasons = choice.offer, choice.explain()
@@ -81,9 +80,9 @@ def choose_target(
         else:
             lines += _check_continuation(surveys, point, source, is_resumed=is_resumed)
         if point.is_time:
-            gaps += _warn_of_missing_events(surveys, point, choice.chosen)
+            may_lack_events = any(_warn_of_missing_events(surveys, point, choice.chosen))
             is_begun_otherwise = is_resumed and _is_begun_otherwise(surveys, choice.chosen, history)
-        lines += [*_warn_of_doubts(surveys, point, source), *gaps]
+        lines += _warn_of_doubts(surveys, point, source)
     elif copies := source_choice.collect_offers(surveys):
         source = copies[0]
         lines = [f"{cluster} gets backup {source['name']}, which ends at position {source['kept']['end']}"]
@@ -91,7 +90,7 @@ def choose_target(
         return TargetChoice(None, [f"What this restore discards is not known: {_explain_no_copy(surveys, backup)}"])
     lines.append(losses.format_kept(source["kept"]))
     target = add_longest_log(logs, source, lines, reasons)
-    return target._replace(may_lack_events=bool(gaps), is_begun_otherwise=is_begun_otherwise)
+    return target._replace(may_lack_events=may_lack_events, is_begun_otherwise=is_begun_otherwise)
 
 
 def _is_begun_otherwise(surveys: t.Mapping[str, Survey], chosen: Candidate, history: str) -> bool:
@@ -165,7 +164,7 @@ def _warn_of_unread_logs(surveys: t.Mapping[str, Survey]) -> t.Iterator[str]:
 
 
 def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer) -> t.Iterator[str]:
-    """Warn of a position that may be meant as a time, of corrupt logs, and of events that may return."""
+    """Warn of a position that may be meant as a time, of corrupt logs, and of events that may be missing or return."""
     if point.looks_like_time:
         yield f"Warning: {point.value} was read as a position, not as a time"
     last_faults = {}
@@ -174,6 +173,8 @@ def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer
             last_faults[offer["machine"]] = offer["faults"][-1]
     for host, fault in last_faults.items():
         yield f"Warning: corruption on {host or 'the controller'} in {fault}"
+    if point.is_time:
+        yield from _warn_of_missing_events(surveys, point, Candidate.parse(source["machine"], source))
     if source["may_revive"]:
         yield losses.format_revival(source["base"])
 
