@@ -3,3 +3,5 @@
 bugfixes:
   - restore - ``restore_until`` could use a host's log that lacked events before that time, with only a warning,
     although the repository's segments covered that time. It now restores from the repository in that case.
+  - restore - a chunk that ``verify_data`` had found corrupt could come back from an older ``before-restore-TIME``
+    directory after ``restore_discard``. Chunks that were set aside before the last restore are now verified.

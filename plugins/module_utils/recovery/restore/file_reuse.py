@@ -24,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     chunk_files,
     data_directory,
+    history_marker,
     index_rewind,
     move_aside,
     scavenge_safety,
@@ -31,7 +32,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import read_chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import read_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, DataDirectories
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import file_checks, losses
@@ -64,13 +67,18 @@ class Delta(t.NamedTuple):
 
 
 class _Database(t.NamedTuple):
-    """The node's live data, or data that a restore has set aside. Their log equals the target up to ``shared``."""
+    """The node's live data, or data that a restore has set aside. Their log equals the target up to ``shared``.
+
+    ``is_stale``: another restore has followed. What verify_data had found in the files that these data shared with
+    their successor may have been deleted with it.
+    """
 
     directories: DataDirectories
     is_live: bool
     shared: int = 0
     log: Log | None = None
     map: index_rewind.IndexMap | None = None
+    is_stale: bool = False
 
 
 class _Range(t.NamedTuple):
@@ -86,6 +94,7 @@ def compare(data_dirs: DataDirectories, blueprint: Blueprint, *, verify: bool, k
     ``verify``: keep no chunk without reading it. ``keeps_index``: False if the node's own index has proved unusable.
     """
     databases = [_open_database(place, blueprint, is_live=place is data_dirs) for place in list_places(data_dirs)]
+    databases = _mark_stale(databases)
     live, known = databases[0], _read_known_corruption(databases)
     indexed = known.with_intact_index if keeps_index else []
 
@@ -116,7 +125,7 @@ def _decide_to_keep(key: FileKey, own: Piece, wanted: Piece, database: _Database
         states_same_md5 = own.has_ends_of(wanted) and wanted.ends_with_md5
         if is_source or states_same_md5 or _has_same_records(own, wanted, database):
             # A file may have been set aside because it is corrupt.
-            return Match(own, needs_check=verify or not (database.is_live or is_source))
+            return Match(own, needs_check=verify or not (database.is_live or (is_source and not database.is_stale)))
     if wanted.is_from_backup and (key.is_log or own.has_ends_of(wanted)):
         return Match(own, needs_check=True)  # against the CRC in the backup's manifest
     return None
@@ -306,6 +315,15 @@ def _open_database(directories: DataDirectories, blueprint: Blueprint, *, is_liv
         return _Database(directories, is_live, losses.compare_with(log, blueprint.kept).position, log, index_map)
     except (FormatError, OSError):  # unreadable data are a reason to restore
         return _Database(directories, is_live)
+
+
+def _mark_stale(databases: t.Sequence[_Database]) -> list[_Database]:
+    """Mark the data that were set aside before the last restore began. The live data come first."""
+    live, *asides = databases
+    mark = history_marker.read_mark(str(live.directories[DB]))
+    began = History.parse(mark.history if mark else "").began
+    times = (read_time(each.directories[DB].name.removeprefix(data_directory.ASIDE)) or 0 for each in asides)
+    return [live, *(each._replace(is_stale=time < began) for each, time in zip(asides, times))]
 
 
 class _KnownCorruption(t.NamedTuple):
