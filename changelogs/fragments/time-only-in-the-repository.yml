@@ -5,3 +5,4 @@ bugfixes:
     although the repository's segments covered that time. It now restores from the repository in that case.
   - restore - a chunk that ``verify_data`` had found corrupt could come back from an older ``before-restore-TIME``
     directory after ``restore_discard``. Chunks that were set aside before the last restore are now verified.
+  - restore - if its source had changed, a resumed restore to a time could give the nodes different events.

@@ -604,13 +604,16 @@ def interrupt_and_lose_staged_files(cluster: Cluster) -> None:
 
 
 @pytest.mark.usefixtures("twice_restored")
-def test_a_restore_from_the_repository_is_not_finished_with_another_log(cluster: Cluster) -> None:
+def test_a_restore_from_the_repository_is_not_finished_with_another_log(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(transfer, "copy_pieces", COPY_PIECES)
     interrupt_and_lose_staged_files(cluster)
     cluster.repository = ""
-    with pytest.raises(ServiceError, match="nodes would get different events"):
+    with pytest.raises(ServiceError, match="nodes would get different events") as refusal:
         cluster.plan(until=DROPPED_TIME)
-    cluster.restore(until="2026-12-18T12:00:06.5Z")
-    expect(cluster, *range(1, 7))
+    cluster.restore(until=refusal.value.remedies[0].commands[0].facts()["variables"]["restore_until"])
+    expect(cluster, *range(1, 9))
 
 
 @pytest.mark.parametrize("is_down_first", [False, True])
@@ -628,3 +631,53 @@ def test_an_outage_does_not_change_the_log_of_a_restore_that_has_begun(
     away.rename(original.root)
     cluster.restore(until=DROPPED_TIME)
     expect(cluster, *range(1, 8 if is_down_first else 9))
+
+
+@pytest.mark.usefixtures("twice_restored")
+def test_a_restore_from_the_hosts_is_not_finished_with_a_longer_log(cluster: Cluster) -> None:
+    cluster.repository = ""
+    interrupt_and_lose_staged_files(cluster)
+    shutil.copytree(cluster.folder / "log", cluster.db["es3"] / "before-restore-20261218T120020Z")
+    with pytest.raises(ServiceError, match="nodes would get different events"):
+        cluster.plan(until=DROPPED_TIME)
+
+
+@pytest.mark.parametrize("has_event", [False, True])
+def test_the_repository_replaces_a_lagging_old_log_only_for_an_event(cluster: Cluster, has_event: bool) -> None:
+    with directory_rclone.install():
+        original = Original(cluster)
+        original.write(*range(1, 8))
+        original.back_up()
+        shutil.copytree(original.writer.close(), cluster.db["es3"] / "before-restore-20261218T120020Z")
+        fork = original.writer.fork(cluster.folder / "fork")
+        original.write(8) if has_event else original.writer.elect()
+        original.ship(9)
+        original.writer, fork.time = fork, NOON + 21 * SECOND
+        mark = history_marker.make_mark(f"first@{fork.position}@20261218T120020Z", "26.1.0")
+        fork.elect()
+        original.deploy()
+        for host, db in cluster.db.items():
+            history_marker.record(cluster.locate_config(host), str(db), mark)
+        cluster.restore(until=DROPPED_TIME)
+    expect(cluster, *range(1, 8 + has_event))
+    assert ("To restore only what they have" in str(cluster.said)) == has_event
+
+
+@pytest.mark.parametrize("has_marker", [False, True])
+def test_a_corrupt_chunk_of_an_earlier_restore_does_not_come_back(
+    cluster: Cluster, original: Original, monkeypatch: pytest.MonkeyPatch, has_marker: bool
+) -> None:
+    cluster.repository, name = "", "chunk-000001.000000"
+    original.write(*range(7, 15))
+    original.deploy()
+    undo = cluster.restore(until="2026-12-18T12:00:03.5Z")
+    monkeypatch.setattr(move_aside, "now", lambda: "20261218T140000Z")
+    cluster.restore(until="2026-12-18T12:00:02.5Z")
+    intact = (cluster.db["es1"] / undo / name).read_bytes()
+    (cluster.db["es1"] / undo / name).write_bytes(intact[:700] + b"!" + intact[701:])
+    if not has_marker:
+        (cluster.db["es1"] / "log-history").unlink()
+    monkeypatch.setattr(move_aside, "now", lambda: "20261218T150000Z")
+    monkeypatch.setattr(transfer, "copy_pieces", COPY_PIECES)
+    cluster.restore(until=undo)
+    assert (cluster.db["es1"] / name).read_bytes() == intact

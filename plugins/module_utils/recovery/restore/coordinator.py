@@ -22,6 +22,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
     Playbook,
+    Problem,
     Remedy,
     ServiceError,
     read_problem,
@@ -29,6 +30,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
@@ -321,30 +324,48 @@ class RestoreCoordinator:
         """Restore from the repository if it has events that the chosen log lacks, as those dropped by a restore."""
         run = self._run
         target = None if self._explain_missing_point() else self._choose_target()
-        if not (target and target.source and target.may_lack_events):
+        if not (target and target.source):
             return
-        local = Candidate.parse(target.source["machine"], target.source)
-        if not run.plan.is_resumed:
+        if run.plan.is_resumed:
+            if self._check_same_log(target):
+                name = LogName.parse(self._find_stored_point().exact)
+                if name and name.end == RestoreName.parse(run.plan.history).fork:
+                    run.store_plan(self._add_stored_log(run.plan, str(name)))
+        elif target.may_lack_events:
             try:
-                self._plan_with_later_events(local)
+                self._plan_with_later_events(Candidate.parse(target.source["machine"], target.source))
             except ModuleFailed as error:
                 run.warnings.append(f"The repository may have more events up to that time, but cannot be used: {error}")
-        elif target.is_begun_otherwise:
-            self._plan_with_later_events(local)
 
     def _plan_with_later_events(self, local: Candidate) -> None:
         """Make the repository the source if its events follow those of a local log."""
-        run = self._run
-        found = FoundPoint(**self._read_repository("find_stored_point", until=self._request.until)["found"])
+        run, found = self._run, self._find_stored_point()
         if not found.has_more_than(local):
             return
-        if found.follows(local):
-            run.store_plan(self._add_stored_log(run.plan, found.exact, found.warnings))
-        else:
+        if not found.follows(local):
             run.warnings.append(
-                "The repository has other events before that time, possibly of the old site after a promotion. To "
-                f"restore those instead, use backup_name={found.exact} without restore_until"
+                "The repository has other events before that time: dropped by a restore, or possibly of the old site "
+                f"after a promotion. To restore those instead, use backup_name={found.exact} without restore_until"
             )
+            return
+        end = format_time(local.record_before.time + 1)
+        fallback = f"The hosts lack the last of these events. To restore only what they have, use restore_until={end}"
+        plan = self._add_stored_log(run.plan, found.exact, [*found.warnings, fallback])
+        if run.read_stored_log()["kept"]["last"] != local.offer["kept"]["last"]:  # else it has only more elections
+            run.store_plan(plan)
+
+    def _check_same_log(self, target: target_choice.TargetChoice) -> Problem | None:
+        """Return a problem if a resumed restore to a time would go on with other events."""
+        run, point = self._run, self._request.point
+        if not (run.plan.is_resumed and point and point.is_time and (target.source or run.plan.stored_log)):
+            return None
+        kept = (target.source or run.read_stored_log())["kept"]
+        surveys = {host: report.logs["survey"] for host, report in run.read_reports().items() if report.logs}
+        return target_choice.check_same_log(surveys, run.plan.history, kept, is_in_doubt=target.may_lack_events)
+
+    def _find_stored_point(self) -> FoundPoint:
+        """Look for the point in the segments of the repository."""
+        return FoundPoint(**self._read_repository("find_stored_point", until=self._request.until)["found"])
 
     def _find_point_in_repository(self, refusal: ServiceError) -> FoundPoint:
         """Look for the point in the repository, if there is one and it can resolve the refusal of the local logs."""
@@ -352,7 +373,7 @@ class RestoreCoordinator:
         may_help = {source_choice.NOT_IN_LOG, source_choice.SCAVENGED}.intersection(refusal.codes)
         if not (request.repository and may_help and request.point) or request.point.aside:
             return FoundPoint()
-        return FoundPoint(**self._read_repository("find_stored_point", until=request.until)["found"])
+        return self._find_stored_point()
 
     def _pick_download(self, refusal: ServiceError, point: Point, found: FoundPoint, downloaded: list[str]) -> str:
         """Return the off-site backup to try next, or "". If none is left, raise why the repository lacks the point."""
@@ -384,7 +405,8 @@ class RestoreCoordinator:
             return
         try:
             target = self._choose_target()
-            target.require_same_log(run.plan.history)
+            if problem := self._check_same_log(target):
+                raise ServiceError.of(problem)
         except EventStoreError:
             if run.is_first_host:
                 raise

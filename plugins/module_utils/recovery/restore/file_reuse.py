@@ -318,12 +318,12 @@ def _open_database(directories: DataDirectories, blueprint: Blueprint, *, is_liv
 
 
 def _mark_stale(databases: t.Sequence[_Database]) -> list[_Database]:
-    """Mark the data that were set aside before the last restore began. The live data come first."""
+    """Mark the data that may have been set aside before the last restore began. The live data come first."""
     live, *asides = databases
     mark = history_marker.read_mark(str(live.directories[DB]))
     began = History.parse(mark.history if mark else "").began
     times = (read_time(each.directories[DB].name.removeprefix(data_directory.ASIDE)) or 0 for each in asides)
-    return [live, *(each._replace(is_stale=time < began) for each, time in zip(asides, times))]
+    return [live, *(each._replace(is_stale=not began or time < began) for each, time in zip(asides, times))]
 
 
 class _KnownCorruption(t.NamedTuple):

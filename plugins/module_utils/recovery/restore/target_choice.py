@@ -6,12 +6,13 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import losses, source_choice
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import (
     Candidate,
+    CutFacts,
     list_candidates,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import ASIDE, NODE
@@ -47,18 +48,6 @@ class TargetChoice(t.NamedTuple):
     longest: NodeLog | None = None
     reasons: t.Sequence[str] = ()  # why each log was chosen or passed over, for -v
     may_lack_events: bool = False  # nothing proves that the source has all events before the time
-    is_begun_otherwise: bool = False  # an interrupted run of this restore has taken a log with later events
-
-    def require_same_log(self, history: str) -> None:
-        """Raise ServiceError if this log would give the remaining nodes of an interrupted restore fewer events."""
-        if self.may_lack_events and self.is_begun_otherwise:
-            raise ServiceError(
-                f"the interrupted restore {history} began with a log that is no longer available, so the "
-                "nodes would get different events",
-                hint="If it came from the repository, set eventstore_backup_repository as it was. Otherwise, give an "
-                "earlier restore_until, which begins a new restore on all nodes",
-                codes=[source_choice.NOT_IN_LOG],
-            )
 
 
 def choose_target(
@@ -70,7 +59,7 @@ def choose_target(
     """
     surveys = {host: found["survey"] for host, found in logs.items()}
     reasons: list[str] = []
-    may_lack_events = is_begun_otherwise = False
+    may_lack_events = False
     if point:
         choice = source_choice.choose_source(surveys, point, named=backup, unfinished=history)
         source, reasons = choice.offer, choice.explain()
@@ -80,8 +69,7 @@ def choose_target(
         else:
             lines += _check_continuation(surveys, point, source, is_resumed=is_resumed)
         if point.is_time:
-            may_lack_events = any(_warn_of_missing_events(surveys, point, choice.chosen))
-            is_begun_otherwise = is_resumed and _is_begun_otherwise(surveys, choice.chosen, history)
+            may_lack_events = not source["reaches"] or any(_warn_of_missing_events(surveys, point, choice.chosen))
         lines += _warn_of_doubts(surveys, point, source)
     elif copies := source_choice.collect_offers(surveys):
         source = copies[0]
@@ -89,15 +77,28 @@ def choose_target(
     else:
         return TargetChoice(None, [f"What this restore discards is not known: {_explain_no_copy(surveys, backup)}"])
     lines.append(losses.format_kept(source["kept"]))
-    target = add_longest_log(logs, source, lines, reasons)
-    return target._replace(may_lack_events=may_lack_events, is_begun_otherwise=is_begun_otherwise)
+    return add_longest_log(logs, source, lines, reasons)._replace(may_lack_events=may_lack_events)
 
 
-def _is_begun_otherwise(surveys: t.Mapping[str, Survey], chosen: Candidate, history: str) -> bool:
-    """Compare a log with those that the interrupted restore has put in place, or else with the end in its name."""
-    if times := [log.record_before.time for log in list_candidates(surveys) if log.history.name == history]:
-        return max(times) > chosen.record_before.time
-    return RestoreName.parse(history).fork not in (None, chosen.cut)
+def check_same_log(
+    surveys: t.Mapping[str, Survey], history: str, kept: CutFacts, *, is_in_doubt: bool
+) -> Problem | None:
+    """Return a problem if the rest of an interrupted restore to a time would not get the events that it began with.
+
+    Without a restored node to compare with, only a log that ``is_in_doubt`` is judged, by the end in the name.
+    """
+    restored = [log for log in list_candidates(surveys) if log.history.name == history and not log.faults]
+    remedies = []
+    if restored:
+        if not kept["last"] or any(log.offer["kept"]["last"] == kept["last"] for log in restored):
+            return None
+        again = Again({"restore_until": format_time(restored[0].record_before.time + 1)})
+        remedies.append(Remedy(f"To begin a new restore, up to the last record on {restored[0].machine}", again))
+    elif not is_in_doubt or RestoreName.parse(history).fork in (None, kept["end"]):
+        return None
+    text = f"the interrupted restore {history} began with another log, so the nodes would get different events"
+    hint = "Make its source available again, such as the repository, or restore to another point"
+    return Problem(source_choice.NOT_IN_LOG, text, hint, remedies=remedies)
 
 
 def add_longest_log(
@@ -191,4 +192,4 @@ def _warn_of_missing_events(surveys: t.Mapping[str, Survey], point: Point, log: 
         yield losses.format_possible_successor(log.record_before.time, point.value)
 
 
-__all__ = ["HostLogs", "NodeLog", "TargetChoice", "add_longest_log", "choose_target"]
+__all__ = ["HostLogs", "NodeLog", "TargetChoice", "add_longest_log", "check_same_log", "choose_target"]

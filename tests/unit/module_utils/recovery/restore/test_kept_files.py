@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_rewind import IndexMap, Table
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import file_reuse
@@ -331,7 +332,10 @@ def test_the_source_of_the_restore_is_not_copied_onto_itself(pair: Pair) -> None
     first.write_bytes(first.read_bytes()[:-16] + bytes(16))
     pair.set_aside()
     wanted = pair.describe_cut()
-    assert pair.decide(wanted) == "keep keep keep copy"
+    assert pair.decide(wanted) == "read read read copy", "it is not known which restore has set it aside"
+    for time, decided in (("120001", "read read read copy"), ("120000", "keep keep keep copy")):
+        history_marker.record("", str(pair.db), history_marker.make_mark(f"night@20261218T{time}Z", "26.1.0"))
+        assert pair.decide(wanted) == decided
     assert pair.decide(wanted, verify=True) == "read read read copy"
 
 
