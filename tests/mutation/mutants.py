@@ -2,8 +2,8 @@
 """Makes the mutants of a file, and puts one into the running process without touching the file.
 
 The mutations are the mistakes that lose data: a check that never or always applies, a forgotten part of a condition,
-a boundary that is off by one, a call that is left out, and an option such as ``verify=True`` that is reversed. Code
-that only words a message is not mutated.
+a check that looks at only one of its items, a boundary that is off by one, a call that is left out, and an option such
+as ``verify=True`` that is reversed. Code that only words a message is not mutated.
 """
 
 from __future__ import annotations
@@ -35,6 +35,7 @@ _BOUNDARIES: dict[type[ast.cmpop], ast.cmpop] = {
     ast.GtE: ast.Gt(),
 }
 _OPPOSITES = {"min": "max", "max": "min", "any": "all", "all": "any"}
+_ONE_ITEM = {"first": "__import__('itertools').islice({}, 1)", "last": "[*({})][-1:]"}
 _FUTURE = ast.parse("from __future__ import annotations").body
 
 Node = t.Union[ast.expr, ast.stmt]
@@ -140,8 +141,17 @@ def _mutate(node: ast.AST) -> t.Iterator[_Change]:
     elif isinstance(node, ast.Call) and isinstance(node.func, ast.Name) and node.func.id in _OPPOSITES:
         opposite = ast.Call(ast.Name(_OPPOSITES[node.func.id], ast.Load()), node.args, node.keywords)
         yield _Change(node, opposite, f"becomes {_quote(opposite)}")
+        yield from _narrow_to_one_item(node)
     elif isinstance(node, ast.keyword) and isinstance(node.value, ast.Constant) and type(node.value.value) is bool:
         yield _Change(node.value, ast.Constant(not node.value.value), f"reverses {_quote(node)}")
+
+
+def _narrow_to_one_item(call: ast.Call) -> t.Iterator[_Change]:
+    """Make ``any`` or ``all`` see only its first item, and only its last. No test with a single item notices that."""
+    if ast.unparse(call.func) in ("any", "all"):
+        for word, template in _ONE_ITEM.items():
+            item = ast.parse(template.format(ast.unparse(call.args[0])), mode="eval").body
+            yield _Change(call, ast.Call(call.func, [item], []), f"sees only the {word} of {_quote(call)}")
 
 
 def _list_conditions(node: ast.AST) -> list[ast.expr]:

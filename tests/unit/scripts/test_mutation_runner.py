@@ -39,11 +39,19 @@ def choose(is_wanted, name):
     return is_wanted and name
 
 
+def is_corrupt(faults, limit):
+    return any(fault == limit for fault in faults)
+
+
+def is_intact(chunks):
+    return all(chunks)
+
+
 def never_called():
     print("removed", flush=True)
 """
 TESTS = """
-from toy.guard import Announcer, Guard, choose, take
+from toy.guard import Announcer, Guard, choose, is_corrupt, is_intact, take
 
 def test_a_value_that_is_always_true():
     assert (choose(True, "a"), choose(False, "a")) == ("a", False)
@@ -60,6 +68,12 @@ def test_what_is_used_stays():
 
 def test_a_spare_copy_goes():
     assert Guard().may_remove(False, 3)
+
+def test_the_first_item_decides():
+    assert is_corrupt([1, 0], 1) and not is_corrupt([], 1)
+
+def test_the_last_item_decides():
+    assert not is_intact([True, False]) and is_intact([])
 
 def test_that_always_fails():
     assert Guard().may_remove(False, 0)
@@ -97,10 +111,16 @@ def test_a_mutant_is_killed_only_by_a_test_that_passes_without_it(tmp_path: Path
         "toy/guard.take: always `copies.pop()`",
         "toy/guard.choose: without `is_wanted`",
         "toy/guard.choose: without `name`",
+        "toy/guard.is_corrupt: becomes `all((fault == limit for fault in faults))`",
+        "toy/guard.is_corrupt: sees only the last of `any((fault == limit for fault in faults))`",
+        "toy/guard.is_intact: becomes `any(chunks)`",
+        "toy/guard.is_intact: sees only the first of `all(chunks)`",
     ]
     assert (tmp_path / "survived").read_text().splitlines() == [
         "toy/guard.Guard.may_remove: becomes `copies >= 1`",
         "toy/guard.Announcer.announce: skips `super().may_remove(True, 0)`",  # which has no closure of its own
+        "toy/guard.is_corrupt: sees only the first of `any((fault == limit for fault in faults))`",
+        "toy/guard.is_intact: sees only the last of `all(chunks)`",
         "toy/guard.never_called: skips `print('removed', flush=True)`",
         "toy/guard.never_called: reverses `flush=True`",
     ]
