@@ -117,6 +117,15 @@ def test_each_cut_through_overlapping_transactions_leaves_the_committed_events(
         assert index_rewind.read_map(staged)[:4] == ("2", reach, reach, ["12"]), cut
 
 
+def test_the_last_indexed_transaction_goes_if_the_cut_drops_its_commit(writer: RecordWriter) -> None:
+    """The map's two positions differ after an explicit transaction, and only the second reaches its commit."""
+    single, event = writer.write(b"orders"), writer.prepare(ENDS)
+    commit = writer.commit(event)
+    index = write_index(writer, commit, encode_table([event, single]))
+    (index / "indexmap").write_bytes(index_rewind.read_map(index)._replace(prepare=event).encode())
+    assert read_tables(stage(index, commit)) == [encode_table([single])]
+
+
 def test_an_index_that_ends_before_the_cut_stays_as_it_is(writer: RecordWriter) -> None:
     at = write_events(writer, 3)
     index = write_index(writer, at[0], encode_table(at[:1]))

@@ -320,6 +320,18 @@ def test_the_index_goes_only_if_it_may_have_wrong_or_lost_events(node: Node, cha
     assert [path.exists() for path in others] == [change != "stream", True]
 
 
+@pytest.mark.parametrize(("name", "stream"), [(FIRST, b"event-1"), (SECOND, b"event-4")])
+def test_the_index_goes_if_any_replaced_chunk_had_a_wrong_stream(node: Node, name: str, stream: bytes) -> None:
+    write_index(node.db / "index", node.at[7])
+    flip(node.db / name, (node.db / name).read_bytes().index(stream))
+    renew_checksum(node.db / name)
+    plan, second = map(node.plan_replacement, (FIRST, SECOND))
+    plan.transfers += second.transfers
+    plan.replaced += second.replaced
+    node.run("apply", node.stage(plan))
+    assert not (node.db / "index/indexmap").exists()
+
+
 def join_batch(node: Node, events: range, *, is_complete: bool = True) -> None:
     """Make one batch of these events, on the node and on its peer. Up to 23.6, a batch can span chunks."""
     for db in (node.db, node.peer):

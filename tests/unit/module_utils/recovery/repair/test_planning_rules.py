@@ -228,6 +228,8 @@ DONORS: dict[str, tuple[Copy, list[Copy], str]] = {
     "missed an election": (node("a", chunk(1, bad=BAD), **LATER_EPOCH), [node("b")], NO_COPY),
     "older backup": (node("a", chunk(1, bad=BAD), **LATER_EPOCH), [node("b", backup="night")], "b"),
     "has the corrupt records": (CORRUPT, [node("b", DIFFERS)], NO_COPY),
+    "has the corrupt records of a peer": (node("a", GONE), [node("b", chunk(1, bad=BAD)), node("c", DIFFERS)], NO_COPY),
+    "has those that a peer had": (node("a", GONE), [node("b", DIFFERS), node("c", repaired=[(1, WRONG)])], "c"),
     "disagree": (CORRUPT, [node("b"), node("c", chunk(1, digest=THIRD))], NO_COPY),
     "disagree with the original": (CORRUPT, [node("b", chunk(1, digest=THIRD)), node("c", **PROVEN)], "c"),
     "original before a scavenged one": (CORRUPT, [node("b", scavenged(1, 40)), node("c", **PROVEN)], "c"),
