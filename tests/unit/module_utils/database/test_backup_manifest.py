@@ -49,7 +49,7 @@ def test_any_name_survives() -> None:
         None,
         {"format": 2},
         {"position": None},
-        *({"files": {**BACKUP.files, name: [1, 1, 1]}} for name in ("/file", "db/../../file")),
+        *({"files": {**BACKUP.files, name: [1, 1, 1], "db/last": [1, 1, 1]}} for name in ("/file", "db/../../file")),
     ],
 )
 def test_another_format_and_files_outside_the_backup_are_refused(change: dict[str, object] | None) -> None:

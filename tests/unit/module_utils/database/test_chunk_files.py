@@ -28,6 +28,7 @@ FILES = {
     "a checksum that ends like a length": (UNSIGNED[:-4] + struct.pack("<i", 20), None, 50),
     "active": (HEAD + bytes(500), None, UNKNOWN),
     "an event that looks like a footer": (HEAD + frame(UNSIGNED[128:-4]), None, UNKNOWN),
+    "such an event of 256 bytes": (HEAD + frame(complete(HEAD + bytes(132))[128:-16] + bytes(12)), None, UNKNOWN),
     "a later chunk": (header(2, 2, 1000), Kind.FOREIGN_HEADER, UNKNOWN),
     "begins earlier": (header(0, 1, 1000), Kind.FOREIGN_HEADER, UNKNOWN),
     "merged without a scavenge": (header(1, 2, 1000), Kind.FOREIGN_HEADER, UNKNOWN),

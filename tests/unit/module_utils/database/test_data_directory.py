@@ -84,7 +84,12 @@ def test_no_single_header_hides_or_condemns_other_chunks(
 
 @pytest.mark.parametrize(
     ("flags", "records", "expected"),
-    [([0, 1], RECORD, "0-0 1-1!"), ([0, 1], b"cipher", "0-0 1-1"), ([1], RECORD, "0-0")],
+    [
+        ([0, 1], RECORD, "0-0 1-1!"),
+        ([0, 1], b"cipher", "0-0 1-1"),
+        ([1], RECORD, "0-0"),
+        pytest.param([0, 1], b"\0\1\0\0" + bytes(256) + b"\0\1\0\0", "0-0 1-1!", id="a record of 256 bytes"),
+    ],
 )
 def test_a_lone_encryption_flag_before_plain_records_is_corruption(
     tmp_path: Path, flags: list[int], records: bytes, expected: str

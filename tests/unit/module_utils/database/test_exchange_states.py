@@ -52,6 +52,7 @@ STATES = {
     "a start has left another": ([WRITER, f"{OLD}/{WRITER}~", *STAGED], "sealed begun", f"{NEW}/{CHUNK}"),
     "old data are deleted": ([f"{OLD}/proposal.chk", *STAGED], "sealed begun", f"{NEW}/{CHUNK}"),
     "chunk has arrived": ([CHUNK, f"{OLD}/{WRITER}", f"{NEW}/{WRITER}"], "sealed begun", CHUNK),
+    "a start after that": ([WRITER, CHUNK, f"{OLD}/{WRITER}", f"{NEW}/{WRITER}"], "sealed begun", CHUNK),
     "all have arrived": ([WRITER, CHUNK, f"{OLD}/{WRITER}"], "begun arrived", CHUNK),
     "new writer.chk is lost": ([CHUNK, f"{OLD}/{WRITER}"], "begun", CHUNK),
 }

@@ -192,13 +192,13 @@ def test_a_backup_of_another_node_gives_the_chunks_that_were_never_rewritten(tmp
     assert history.list_origins(history.at[10]) == "base db db db"
 
 
-@pytest.mark.parametrize(("redacted", "may_revive"), [(1, True), (2, False)])
+@pytest.mark.parametrize(("scavenged", "redacted", "may_revive"), [(0, 1, True), (1, 0, True), (0, 2, False)])
 def test_one_redacted_chunk_is_revived_if_it_comes_from_the_base(
-    tmp_path: Path, redacted: int, may_revive: bool
+    tmp_path: Path, scavenged: int, redacted: int, may_revive: bool
 ) -> None:
     history = History(tmp_path, backed_up=8)
-    rewrite(history.base.directory, 0)
-    rewrite(history.db, 0)
+    rewrite(history.base.directory, scavenged)
+    rewrite(history.db, scavenged)
     rewrite(history.db, redacted, is_scavenged=False)
     assert history.list_origins(history.at[10]) == "base base db db"
     assert scavenge_safety.may_revive(history.open_base(), Log(history.db), history.at[10]) is may_revive

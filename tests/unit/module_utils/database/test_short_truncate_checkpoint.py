@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import truncation
+from tests.unit.module_utils.database.listings import sort_listings
 
 
 @pytest.mark.parametrize(
@@ -15,8 +16,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     [(0, True, True), (7, True, True), (8, True, False), (None, True, False), (0, False, False)],
 )
 def test_only_a_short_file_next_to_a_log_is_dangerous(
-    tmp_path: Path, size: int | None, has_log: bool, is_dangerous: bool
+    tmp_path: Path, size: int | None, has_log: bool, is_dangerous: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    sort_listings(monkeypatch)
+    (tmp_path / "chaser.chk").touch()
     if size is not None:
         (tmp_path / "truncate.chk").write_bytes(b"\xff" * size)
     if has_log:

@@ -100,6 +100,7 @@ def test_only_the_records_that_both_nodes_must_have_are_sampled(other: Chunk, en
     [
         (FILTER, [[FILTER._replace(bits=1)]], True),
         (FILTER, [[FILTER._replace(bits=1), FILTER]], False),
+        (FILTER, [[FILTER, FILTER._replace(bits=1)]], False),
         (FILTER, [[FILTER._replace(md5="merged")]], False),
         (FILTER, [], False),
         (FILTER._replace(name=FILTER.name.replace("-4", "-5")), [[]], True),
@@ -124,6 +125,7 @@ SECOND_CHUNK = GOOD._replace(name="chunk-000001.000000", first=1, last=1)
     [
         ([make_node("a", GOOD)], "no other node was read"),
         ([make_node("a", GOOD), make_node("b", GOOD), make_node("c", end=0)], ""),
+        ([make_node("a", GOOD), make_node("b", end=0), make_node("c", GOOD)], ""),
         ([make_node("a", GOOD), make_node("b"), make_node("c", end=0)], f"{NAME} (no other node"),
         ([make_node("a", *[GOOD] * 3), make_node("b")], f"{NAME} (no other node"),
         ([make_node("a", *[GOOD] * 4), make_node("b")], "and 1 more"),

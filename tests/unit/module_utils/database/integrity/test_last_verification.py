@@ -135,7 +135,7 @@ def test_the_facts_show_corruption_even_if_the_run_did_not_finish(db: Path) -> N
     blame(db)
     with mock.patch.object(last_verification.time, "time", return_value=1060):
         assert last_verification.describe(db) == {"verification": {"age": 60, "faults": {}}}
-    for names in ([TABLE], [TABLE, CHUNK]):
+    for names in ([TABLE], [TABLE, CHUNK], [CHUNK, TABLE]):
         blame(db, *names, time=0)
         facts = last_verification.describe(db)
         assert (facts["verification"]["age"], last_verification.has_corrupt_log(facts)) == (None, CHUNK in names)
@@ -144,6 +144,7 @@ def test_the_facts_show_corruption_even_if_the_run_did_not_finish(db: Path) -> N
 def test_a_repair_is_advised_with_a_condition_if_this_copy_may_be_the_right_one() -> None:
     for kind in (Kind.MISSING, Kind.UNDECIDED):
         findings = {TABLE: Finding(TABLE, Kind.MISSING), CHUNK: Finding(CHUNK, kind)}
+        findings["writer.chk"] = Finding("writer.chk", Kind.MISSING)
         assert ("Only if" in last_verification.report_findings("es1/database", findings).hint) == (
             kind is Kind.UNDECIDED
         )

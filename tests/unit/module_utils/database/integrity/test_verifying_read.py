@@ -63,9 +63,9 @@ def test_a_file_says_where_its_checksum_is() -> None:
 
 
 def test_only_a_checksum_of_all_zeros_is_blank() -> None:
-    for last, is_blank in ((b"\0", True), (b"\1", False)):
+    for middle, is_blank in ((b"\0", True), (b"\1", False)):
         checksums = Checksums(len(BODY) + 16, ServerChecksum.AT_END)
-        checksums.add_all([BODY, bytes(15), last])
+        checksums.add_all([BODY, bytes(8), middle, bytes(7)])
         assert (checksums.has_blank_checksum, checksums.is_valid) == (is_blank, False)
 
 

@@ -71,6 +71,7 @@ def write_log(
         ({"$maxAge": 25}, [{"$maxAge": 28}], True),
         ({"$maxAge": 25}, [{"$maxAge": 27}], False),
         ({"$maxCount": 2, "$maxAge": 100}, [{"$maxAge": 100}], True),
+        ({"$maxCount": 100, "$maxAge": 10}, [{"$maxCount": 100}], True),
         (SOFT, [{}], True),
     ],
 )
@@ -172,6 +173,7 @@ def list_endangered(writer: logs.Writer) -> list[bytes]:
         ("begin put=9 set=2 end commit point set=2", True),
         ("begin put=5 end commit point set=6 begin put=7 end commit", False),
         ("set=5 begin put=0 end point commit", True),
+        ("set=5 point begin put=0 end set=5 commit", True),
         ("set=5 empty point set=0", True),
         ("set=5 point empty", False),
     ],
