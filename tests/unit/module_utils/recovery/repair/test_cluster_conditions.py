@@ -260,8 +260,9 @@ def test_files_may_be_left_unread_only_while_another_node_needs_a_repair(
 ) -> None:
     repair = Repair(tmp_path, node("node3"), [], cluster)
     verified = {"name": "db", "verification": {"faults": faults}}
-    repair.examine({"node1": {"nodes": [{"name": "db"}]}, "node2": {"nodes": [verified]}})
-    assert repair.steps["examine"]["is_urgent"] == expected
+    for first, second in (({"name": "db"}, verified), (verified, {"name": "db"})):
+        repair.examine({"node1": {"nodes": [first]}, "node2": {"nodes": [second]}})
+        assert repair.steps["examine"]["is_urgent"] == expected
 
 
 def test_a_chunk_from_the_repository_is_kept_until_it_is_staged(tmp_path: Path) -> None:

@@ -231,3 +231,8 @@ def test_backups_offer_only_the_corrupt_files_and_each_version_once(node: Node, 
     assert offer() == [("03", [SECOND]), ("01", [SECOND, TABLE])]
     shorten(node.db / "index/indexmap")  # an older map would not fit the node's tables
     assert offer() == [("03", [SECOND]), ("01", [SECOND])]
+
+
+def test_a_rewritten_chunk_shows_a_scavenge_even_if_later_ones_are_untouched(node: Node) -> None:
+    (node.db / "chunk-000000.000000").rename(node.db / "chunk-000000.000001")
+    assert describe(node.db).was_scavenged

@@ -525,6 +525,18 @@ def test_the_files_of_an_interrupted_exchange_without_a_journal_are_kept(node: N
     assert only_copy.exists()
 
 
+def test_an_interrupted_restore_is_found_among_the_remains_of_repairs(node: Node) -> None:
+    data_dirs = {"db": node.db, "index": node.db / "index"}
+    for day, purpose in enumerate(("repair", "a backup", "repair"), start=1):
+        found = exchange.Exchange(data_dirs, f"2026010{day}T000000Z")
+        found.record(exchange.Journal(purpose))
+        found.aside["db"].mkdir()
+        (found.aside["db"] / "writer.chk").touch()
+    with pytest.raises(ServiceError, match="a restore of this node was interrupted"):
+        executor.resume(data_dirs)
+    assert len(list(node.db.glob(".restore-*"))) == 3
+
+
 def write_tables(node: Node, reach: int) -> list[Path]:
     """Index the events of each chunk in a table of its own."""
     tables = [index_rewind.Table(0, number, str(uuid.UUID(int=number))) for number in range(3)]

@@ -92,6 +92,7 @@ CUTS: dict[str, tuple[dict[str, t.Any], list[Copy], dict[str, t.Any], str]] = {
     "peer has a bad checkpoint": ({}, [node("b", faults=report("writer.chk"))], B_LEADS, LOSS),
     "peer is corrupt before the cut": (TORN_AT_200, [node("b", chunk(1, bad=BAD))], {}, "peer 200"),
     "peer is corrupt after the cut": ({"end": 150}, [node("b", chunk(1, bad=BAD))], {}, LOSS),
+    "peer is corrupt in a later chunk": ({"end": 150}, [node("b", chunk(2, bad=BAD))], {}, LOSS),
     "leader is intact": ({}, [node("b", end=310, written=310)], B_LEADS, "quorum 320"),
     "leader was not read": ({}, [node("c", runs=False)], B_LEADS, LOSS),
     "one possible leader was not read": ({}, [node("b", runs=False)], {"leaders": ["b/db", "c/db"]}, LOSS),
@@ -193,6 +194,7 @@ def test_a_chunk_with_a_valid_checksum_is_replaced_only_on_the_word_of_comparabl
 
 
 CORRUPT = node("a", chunk(1, bad=BAD))
+MERGED = node("a", chunk(0, 2, bad=BAD))
 ERASED = node("a", scavenged(1, 40, bad=BAD), was_scavenged=True)
 GONE = chunk(1, bad=MISSING, used=UNKNOWN, digest=UNKNOWN)
 ERASED_AND_GONE = node("a", scavenged(0, 40), GONE, scavenged(2, 40), was_scavenged=True)
@@ -290,6 +292,15 @@ DONORS: dict[str, tuple[Copy, list[Copy], str]] = {
     "original merged with the next": (CORRUPT, [node("b", chunk(1, 2), history=RESTORED, **PROVEN)], NO_COPY),
     "original of one part": (node("a", chunk(1, 2, bad=BAD)), [node("b", history=RESTORED, **PROVEN)], NO_COPY),
     "disagree on one part": (node("a", chunk(1, 2, bad=BAD)), [node("b"), node("c", chunk(2, digest=THIRD))], NO_COPY),
+    "first part is unread": (MERGED, [node("b", chunk(0, digest=UNKNOWN))], NO_COPY),
+    "disagree on the first part": (MERGED, [node("b"), node("c", chunk(0, digest=THIRD))], NO_COPY),
+    "original of the last part": (node("a", chunk(0, 1, bad=BAD)), [node("b", history=RESTORED, **PROVEN)], NO_COPY),
+    "first part is not scavenged": (
+        node("a", scavenged(0, 200, last=1, bad=BAD)),
+        [node("b", scavenged(1, 40))],
+        NO_COPY,
+    ),
+    "gone, merged with the one before": (node("a", GONE, was_scavenged=True), [node("b", chunk(0, 1))], NO_COPY),
     "own epoch is unreadable": (node("a", chunk(1, bad=BAD), epoch=-1, epoch_id=""), [node("b")], "b"),
     "ID of its epoch is unreadable": (CORRUPT, [node("b", epoch_id="")], "b"),
     "gone, merged and as far": (
@@ -309,6 +320,14 @@ DONORS: dict[str, tuple[Copy, list[Copy], str]] = {
 def test_a_corrupt_chunk_is_replaced_only_by_a_copy_with_the_same_events(case: str) -> None:
     own, others, expected = DONORS[case]
     assert summarize(own, others) == expected
+
+
+@pytest.mark.parametrize(("lacks", "expected"), [([], "b b b b"), ([1], NO_COPY), ([2], NO_COPY)])
+def test_a_merged_chunk_is_not_replaced_by_files_with_a_gap(lacks: list[int], expected: str) -> None:
+    longer: dict[str, t.Any] = {"active": chunk(4), "end": 450, "written": 450}
+    assert (
+        summarize(node("a", chunk(0, 3, bad=BAD), **longer), [node("b", chunk(3), lacks=lacks, **longer)]) == expected
+    )
 
 
 def test_only_a_replacement_that_is_not_the_original_is_checked_for_erased_events() -> None:
@@ -333,6 +352,11 @@ def test_a_chunk_is_not_replaced_by_two_overlapping_files() -> None:
     own = node("a", chunk(0, bad=BAD), chunk(2, bad=BAD))
     others = [node("b", chunk(0, 1), lacks=[2]), node("c", chunk(1, 2), lacks=[0])]
     assert summarize(own, others) == NO_COPY
+
+
+def test_a_merged_file_does_not_cover_a_chunk_that_is_already_replaced() -> None:
+    own = node("a", chunk(1, bad=BAD), chunk(2, bad=BAD))
+    assert summarize(own, [node("b", lacks=[2], **PROVEN), node("c", chunk(0, 2))]) == NO_COPY
 
 
 def index_file(name: str = TABLE, *, bad: bool = False, **fields: t.Any) -> IndexFile:
