@@ -59,7 +59,12 @@ def test_a_node_that_cannot_read_the_backup_is_refused(settings: Settings, prese
 
 @pytest.mark.parametrize(
     ("needed", "present", "warnings"),
-    [({"1": "a"}, {"1": "a", "2": "b"}, 0), ({"1": "a"}, None, 1), ({"1": "a", "2": ""}, {"1": "a", "2": "b"}, 1)],
+    [
+        ({"1": "a"}, {"1": "a", "2": "b"}, 0),
+        ({"1": "a"}, None, 1),
+        ({"1": "a", "2": ""}, {"1": "a", "2": "b"}, 1),
+        ({"1": "", "2": "b"}, {"1": "a", "2": "b"}, 1),
+    ],
 )
 def test_keys_that_cannot_be_compared_give_a_warning(
     needed: keys.Keys, present: keys.Keys | None, warnings: int

@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import UNFINISHED, Store
 from tests.doubles.corruption import flip, point
 from tests.doubles.database import TABLE, Database
+from tests.unit.module_utils.database.listings import sort_listings
 
 FIRST, SECOND, ACTIVE = (f"db/chunk-{number:06}.000000" for number in range(3))
 TABLE_FILE, FILTER, MAP = f"index/{TABLE}", f"index/{TABLE}.bloomfilter", "index/indexmap"
@@ -97,7 +98,9 @@ def test_a_copy_that_has_lost_a_file_is_not_published(node: Node, name: str) -> 
     node.refuse(CorruptionError, "incomplete")
 
 
-def test_tables_without_a_map_start_the_copy_over(node: Node) -> None:
+def test_tables_without_a_map_start_the_copy_over(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    sort_listings(monkeypatch)
+    (node.path / "index/.restore-1").mkdir()
     (node.path / MAP).unlink()
     (node.path / "index/stream-existence").mkdir()
     node.refuse(node_copy.Moved, "replaces the map")
@@ -306,3 +309,11 @@ def test_a_resumed_backup_keeps_no_records_after_the_end_of_the_log(node: Node) 
     for name in ("writer.chk", "chaser.chk"):
         point(node.path / name, 1500)
     assert not any((node.back_up(resumes=True).path / SECOND).read_bytes()[128 + 500 :])
+
+
+def test_an_index_that_was_copied_corrupt_does_not_excuse_a_corrupt_chunk(node: Node) -> None:
+    made = node.back_up()
+    made.corrupt = [TABLE_FILE]
+    flip(made.path / FIRST, 200)
+    with pytest.raises(CorruptionError):
+        node_copy.require_sound(made, needs_index=False)

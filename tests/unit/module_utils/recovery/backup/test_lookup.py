@@ -155,6 +155,7 @@ def test_a_backup_is_received_only_if_that_can_give_a_better_copy() -> None:
     assert on_host(listed(NEW)).must_receive(OLD)
     assert on_host(bad, stored=stored).must_receive(OLD)
     assert on_host(bad, can_receive=True).must_receive(OLD)
+    assert on_host({**bad, "corrupt_files": ["db/writer.chk", "index/indexmap"]}, can_receive=True).must_receive(OLD)
     assert not on_host(listed(OLD), stored=stored).must_receive(OLD)
     assert not on_host(bad, stored=lookup.Stored([NEW])).must_receive(OLD)
     assert not on_host({**bad, "sent": None}, can_receive=True).must_receive(OLD)
@@ -164,6 +165,7 @@ def test_a_backup_is_received_only_if_that_can_give_a_better_copy() -> None:
 def test_only_the_hosts_with_the_named_backup_are_its_sources() -> None:
     places = Places({"es1": [listed(OLD)], "es2": [listed(OLD), listed(NEW)]})
     assert (places.find_machines(NEW), places.find_machines(AHEAD)) == (["es2"], [])
+    assert places.find_machines(OLD) == ["es1", "es2"]
 
 
 def test_a_short_encrypted_backup_is_doubted_only_after_an_earlier_copy_of_a_node() -> None:
@@ -262,3 +264,14 @@ def test_a_backup_that_only_an_intact_repository_has_is_accepted() -> None:
     places = on_host(stored=lookup.Stored([OLD], OLD))
     assert lookup.check_exists(OLD, places, is_check=True) is None
     assert lookup.check_repository(OLD, places) is None
+
+
+def test_an_import_comes_before_the_repository_if_any_backup_does() -> None:
+    places = Places(
+        {"es1": [listed(OLD), listed(NEW), listed(IMPORT)], "es2": [listed(AHEAD)]}, stored=lookup.Stored([OLD], OLD)
+    )
+    assert lookup.prefer_repository(IMPORT, places, NOW) == IMPORT
+
+
+def test_a_backup_on_one_host_is_enough_to_choose_the_latest() -> None:
+    assert lookup.check_latest(Places({"es1": [], "es2": [listed(OLD)], "es3": []}, can_receive=True)) is None

@@ -98,6 +98,7 @@ def test_the_log_ends_with_the_last_batch_that_the_copy_has_whole(
 @pytest.mark.parametrize(
     ("files", "text"),
     [
+        ("0 Ew encrypted, 0.1 Ew, writer 4", "is encrypted"),
         ("0 Ew, 0.1 Ew encrypted, writer 4", "is encrypted"),
         ("0 Ew, 1 w resized active, writer 5", "chunk-000001.000000 is corrupt"),
         ("0 Ew, 1 w blank", "chunk-000001.000000 is corrupt"),

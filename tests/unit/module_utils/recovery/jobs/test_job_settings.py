@@ -83,7 +83,7 @@ def test_a_scheduled_verification_of_backups_needs_a_repository(plan: t.Any) -> 
 
 @pytest.mark.parametrize("change", [{}, {"role": "archiver"}, {"options": {"Archive": {}}}])
 def test_a_verification_knows_of_an_archive_on_any_host(plan: t.Any, change: dict[str, object]) -> None:
-    plan["hosts"]["es3"]["nodes"][0].update(change)
+    plan["hosts"]["es2"]["nodes"][0].update(change)
     assert build(plan, verify_schedule="weekly")["archive"] == bool(change)
     assert "archive" not in build(plan)
 
