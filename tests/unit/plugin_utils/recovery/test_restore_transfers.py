@@ -232,3 +232,10 @@ def test_a_host_keeps_the_backup_only_if_it_has_room(site: Site) -> None:
         is_kept = site.on().keep_backup(site.open().nodes[0])
         assert is_kept == (site.folder / "backups/orders" / name).exists() == (not obstacle) == (not site.warnings)
         assert site.calls[-1]["check"]
+
+
+def test_no_index_is_given_up_while_a_chunk_is_corrupt_too(site: Site) -> None:
+    site.offer("es2", TABLE, SECOND, keys=KEYS[::-1])
+    with pytest.raises(ServiceError, match="no intact copy"):
+        site.on().stage(is_relayed=False)
+    assert f"{site.folder}/es2-table" in site.open().read_report("es1").missed_files["es2"]

@@ -149,7 +149,11 @@ def test_an_ordinary_election_is_no_restore() -> None:
 
 
 NEWEST = {
-    "a corrupt log": (change(LATER, corrupt=["index/indexmap", "db/chunk-000000.000000"]), [], (100, 100, None)),
+    "a corrupt log": (
+        change(LATER, corrupt=["index/indexmap", "db/chunk-000000.000000", "index/table"]),
+        [],
+        (100, 100, None),
+    ),
     "a corrupt index": (change(LATER, corrupt=["index/indexmap"]), [], (200, 200, None)),
     "a cut log": (change(LATER, cut_of="another"), [], (100, 100, None)),
     "another database": (LATER, [FOREIGN], (200, 200, None)),

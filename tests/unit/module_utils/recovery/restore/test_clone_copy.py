@@ -156,7 +156,7 @@ def test_a_draft_gets_the_new_end_of_the_log_and_a_new_name(host: Host, tmp_path
     assert (host.db / LAST).read_text() == "live"
 
 
-@pytest.mark.parametrize("lost", ["indexmap", TABLE])
+@pytest.mark.parametrize("lost", ["indexmap", TABLE, TABLE.replace("e", "f")])
 def test_a_draft_goes_on_without_an_incomplete_index_and_into_a_new_chunk(host: Host, lost: str) -> None:
     add_index(host.original.path, [TABLE, TABLE.replace("e", "f")])
     (host.stage().staging["index"] / lost).unlink()

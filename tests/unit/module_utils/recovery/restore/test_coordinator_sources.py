@@ -184,7 +184,8 @@ def test_off_site_storage_is_listed_if_it_may_have_a_newer_or_better_backup(
     begin: Begin, asked: Result, has_failed: bool, listed: list[str]
 ) -> None:
     restore = begin(**{**REPOSITORY, **COMMANDS, **asked})
-    restore.report("es2", backups=[{"name": BACKUP, "failed": has_failed}])
+    older, newer = ({"name": f"{year}0101T000000Z-es2-database", "failed": False} for year in (2020, 2030))
+    restore.report("es2", backups=[older, {"name": BACKUP, "failed": has_failed}, newer])
     restore.step("decide")
     assert [name for name in ("away", "stored") if restore.calls[-1][name]] == listed
 

@@ -321,7 +321,8 @@ def test_a_redacted_chunk_that_goes_beyond_the_point_is_not_kept_whole(pair: Pai
 
 def test_an_index_that_lacks_one_of_its_tables_is_not_kept(pair: Pair) -> None:
     write_index(pair.db / "index", pair.at[2])
-    tables = [Table(0, 0, TABLE), Table(0, 1, TABLE.replace("e", "f"))]
+    tables = [Table(0, 0, TABLE), Table(0, 1, TABLE.replace("e", "f")), Table(0, 2, TABLE.replace("e", "a"))]
+    (pair.db / "index" / tables[2].name).write_bytes((pair.db / "index" / TABLE).read_bytes())
     (pair.db / "index/indexmap").write_bytes(IndexMap("1", pair.at[2], pair.at[2], [], tables).encode())
     assert not pair.compare().rewind
 

@@ -38,6 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.modules.es_restore import AR
 from tests.doubles.corruption import flip, point, read_position
 from tests.doubles.database import TABLE, Database, back_up
 from tests.doubles.gossip import answers
+from tests.unit.module_utils.database.listings import sort_listings
 
 FIRST, SECOND = "chunk-000000.000000", "chunk-000001.000000"
 HISTORY, OTHER = "b@20270101T000000Z", "c@20260101T000000Z"
@@ -419,14 +420,16 @@ NEWEST = "before-restore-20260102T000000Z"
         ([f"{NEWEST}/proposal.chk~", f"index/{NEWEST}/scavenging/scavenging.db", f"{NEWEST}/kontroller/0"], True),
         ([f"{NEWEST}/proposal.chk", f"{NEWEST}/{FIRST}"], False),
         ([f"{NEWEST}/writer.chk~"], False),
+        ([f"{NEWEST}/proposal.chk", f"{NEWEST}/writer.chk"], False),
         ([f"{NEWEST}/proposal.chk", f"index/{NEWEST}/{TABLE}"], False),
         ([f"{NEWEST}/proposal.chk", ".restore-20260102T000000Z/exchange.json"], False),
         ([f"{NEWEST}/proposal.chk", f"before-restore-20260103T000000Z/{FIRST}"], False),
     ],
 )
 def test_only_the_newest_old_data_are_tidied_away_and_only_without_events(
-    node: Node, files: list[str], is_deleted: bool
+    node: Node, files: list[str], is_deleted: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    sort_listings(monkeypatch)
     others = [f"before-restore-20260101T000000Z/{FIRST}", "before-restore-mine/proposal.chk"]
     for name in (*files, *others):
         (node.db / name).parent.mkdir(parents=True, exist_ok=True)

@@ -194,3 +194,10 @@ ADVICE = {
 def test_the_operator_is_told_what_is_left_to_do(asked: t.Any, planned: t.Any, source: t.Any, expected: str) -> None:
     text = " ".join(planner.list_to_do(replace(CONFIRMED, **asked), replace(OF_LOGS, **planned), work(2), source, 900))
     assert [topic for topic, words in ADVICE.items() if words in text] == expected.split()
+
+
+@pytest.mark.parametrize("ready", ["2", "3", "23"])
+def test_a_resumed_restore_stages_files_unless_each_remaining_node_has_them(ready: str) -> None:
+    nodes: t.Any = {"1": PUT, "2": OLD, "3": OLD}
+    staged: t.Any = {name: {"history": BEGUN} for name in ready}
+    assert planner.begin_or_resume(CONFIRMED, "b", nodes, staged, NOW).must_stage == (ready != "23")

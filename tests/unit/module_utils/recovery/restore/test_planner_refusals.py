@@ -42,7 +42,7 @@ def test_a_finished_restore_is_not_repeated_for_the_whole_cluster() -> None:
 
 
 def test_the_newest_unfinished_restore_is_resumed_even_if_only_one_node_has_begun_it() -> None:
-    nodes: t.Any = {"1": {"restore": "b@20261217T000000Z"}, "2": {"restore": EARLIER}}
+    nodes: t.Any = {"1": {"restore": "b@20261217T000000Z"}, "2": {"restore": EARLIER}, "3": {}}
     plan = planner.begin_or_resume(RestoreRequest("orders"), "b", nodes, {}, NOW)
     assert (plan.history, plan.is_resumed) == (EARLIER, True)
 
@@ -55,7 +55,7 @@ def test_latest_means_an_unfinished_restore_only_for_the_same_point() -> None:
 
 def test_no_host_deletes_its_data_if_another_would_still_lack_room() -> None:
     work: t.Any = {}
-    for host, old in (("es1", 5 * GIB), ("es2", 0)):
+    for host, old in (("es1", 5 * GIB), ("es2", 0), ("es3", 5 * GIB)):
         disk = {"path": "/data", "device": "1", "free": GIB, "needed": 2 * GIB, "old": old, "abandoned": 0}
         work[host] = {"database": {"disks": [disk], "rebuild": 0, "position": 900}}
     request, plan = RestoreRequest("orders", restore_discard="orders"), RestorePlan(EARLIER, backup="b")

@@ -31,7 +31,7 @@ def test_new_files_must_leave_the_reserve_free(spare: int, is_full: bool, would_
 def test_a_rebuild_needs_a_margin_only_on_a_disk_with_a_log(device: str, free: int, full: list[str]) -> None:
     rebuilding = make_cost(make_disk("log", free), make_disk(device, free), rebuild=10)
     other = make_cost(make_disk("other", 0, needed=1), make_disk("other", 0))
-    assert [use["device"] for use in costs.list_full_index_disks([rebuilding, other])] == full
+    assert [use["device"] for use in costs.list_full_index_disks([other, rebuilding, other])] == full
 
 
 @pytest.mark.parametrize(("needed", "old_index", "would_fit"), [(0, 20, True), (0, 19, False), (1, 0, True)])
@@ -40,3 +40,12 @@ def test_the_old_log_makes_room_for_a_rebuild_only_if_it_is_deleted_anyway(
 ) -> None:
     log, index = make_disk("one", 0, needed, old=2 * RESERVE_BYTES), make_disk("one", 0, old=old_index)
     assert costs.fits_after_deletion([make_cost(log, index, rebuild=10)]) == would_fit
+
+
+@pytest.mark.parametrize("small", ["", "log1", "log2", "index1", "index2"])
+def test_deleting_old_data_must_make_room_on_each_disk(small: str) -> None:
+    def make_full_disk(device: str, needed: int) -> costs.DiskUse:
+        return make_disk(device, 0, needed, old=0 if device == small else 2 * RESERVE_BYTES)
+
+    host = [make_cost(make_full_disk(f"log{node}", 1), make_full_disk(f"index{node}", 0), rebuild=10) for node in "12"]
+    assert costs.fits_after_deletion(host) == (not small)

@@ -57,10 +57,10 @@ def decide(*nodes: dict[str, str], again: bool = False, is_clone: bool = False) 
 def test_a_restore_is_continued_and_repeated_only_by_another_word() -> None:
     old, put, done = {"history": "original"}, {"history": "b@1", "restore": "b@1"}, {"history": "b@1"}
     assert decide(old, old) == {"history": "b@2", "is_put": False}
-    assert decide(put, old) == {"history": "b@1", "is_put": False}
+    assert decide(put, old) == decide(old, put) == {"history": "b@1", "is_put": False}
     assert decide(put, {"history": "unknown"}) == {"history": "b@1", "is_put": False}
     assert decide(put, old, is_clone=True) == {"history": "b@2", "is_put": False}
-    assert decide(put, done, again=True) == {"history": "b@1", "is_put": True}
+    assert decide(put, done, again=True) == decide(done, put, again=True) == {"history": "b@1", "is_put": True}
     assert isinstance(decide(done, done), Problem)
     assert decide(done, done, again=True) == {"history": "b@2", "is_put": False}
 
@@ -77,7 +77,7 @@ DOUBTFUL = {"restore": "1-n@3", "restore_may_have_ended": True}
     ("other", "is_refused"), [({}, True), (DOUBTFUL, True), ({"hold": "restore"}, False), ({"restore": "1-n@3"}, False)]
 )
 def test_a_restore_may_have_ended_unless_one_node_shows_that_it_has_not(other: t.Any, is_refused: bool) -> None:
-    nodes: t.Any = {"a": DOUBTFUL, "b": other}
+    nodes: t.Any = {"a": DOUBTFUL, "b": other, "c": DOUBTFUL}
     assert bool(stale_restores.check_repetition(nodes, "1-n")) == is_refused
     assert not stale_restores.check_repetition(nodes, "2-n")
 

@@ -80,6 +80,7 @@ CASES: dict[str, tuple[Point, list[Fields], str]] = {
     "undo: the nodes went on in that history": (UNDO, [ASIDE, LONGER | ON_A], "a"),
     "undo: a node of an unknown history": (UNDO, [ASIDE | UNKNOWN, LONGER | UNKNOWN], "a"),
     "undo: a restored node is longer": (UNDO, [ASIDE, LONGER | NEWER], "a"),
+    "undo: one of three is of another history": (UNDO, [ASIDE, ASIDE | NEWER, ASIDE], MISSING),
     "undo: a backup is longer": (UNDO, [ASIDE, LONGER | BACKUP], "a"),
     "promotion of another database": (AFTER_FORK, [{}, {**NEW_SITE, **FOREIGN, "last_time": 5}], "a"),
     "promotion that no node has followed": (AFTER_FORK, [{}, NEW_SITE | BACKUP | DIVERGED], "a"),
@@ -95,11 +96,21 @@ CASES: dict[str, tuple[Point, list[Fields], str]] = {
     "node named like an import": (TIME, [LAGGING, {**FOREIGN, "name": f"/{IMPORT['name']}"}], "b"),
     "set aside for a new database": (TIME, [IDLE[0], {**FOREIGN, "epoch": "", "time_before": -1}], "a"),
     "restore of another database": (TIME, [{"time_before": NOON - 5}, NEWER | FOREIGN], "a"),
+    "replaced, as only one of two later logs shows": (
+        TIME,
+        [{"time_before": NOON - 5}, NEWER, {**NEWER, **DIVERGED, "time_before": NOON - 50}],
+        "c",
+    ),
     "unknown histories may differ": (TIME, [ENDED | UNKNOWN, {**UNKNOWN, "time_before": 5}], MISSING),
     "restored at that time": (TIME, [{**ENDED, **BACKUP, "history": OF_NOON, "copied_at": NOON}], "a"),
     "idle: a corrupt log of its history": (TIME, [*IDLE, {**UNREADABLE, "history": "original"}], "a"),
     "idle: a corrupt successor began later": (TIME, [*IDLE, {**UNREADABLE, "history": "d@20261218T120001Z"}], "a"),
     "idle: a corrupt successor began then": (TIME, [*IDLE, {**UNREADABLE, "history": OF_NOON}], MISSING),
+    "idle: one of two successors is corrupt": (
+        TIME,
+        [*IDLE, {**UNREADABLE, "faults": []}, {**UNREADABLE, "history": OF_NOON}],
+        MISSING,
+    ),
     "idle: a corrupt predecessor": (TIME, [IDLE[0] | NEWER, IDLE[1], {**UNREADABLE, "history": "original"}], "a"),
     "idle: the successor wrote nothing": (TIME, [*IDLE, {**UNREADABLE, "faults": []}], "a"),
     "idle: the successor is torn later": (TIME, [*IDLE, {**UNREADABLE, "reaches": True, "position_before": 5}], "a"),
@@ -188,3 +199,10 @@ def test_only_the_backups_next_to_a_time_are_downloaded(code: str, point: Point,
         assert name not in local
         local.append(name)
     assert [offsite[name] for name in local] == hours
+
+
+@pytest.mark.parametrize(("logs", "expected"), [([NEWER, LAGGING], "a"), ([LAGGING, NEWER], "b")])
+def test_a_clock_that_stepped_back_in_a_replaced_history_hinders_no_restore(logs: list[Fields], expected: str) -> None:
+    surveys = survey(*logs)
+    surveys["a"]["ambiguous"] = [{"history": "original", "name": OLD, "problem": "the clock has stepped back"}]
+    assert choose(TIME, surveys) == expected

@@ -125,7 +125,8 @@ def test_a_log_that_this_restore_has_written_is_no_source() -> None:
 
 @pytest.mark.parametrize(("node", "warnings"), [(ENDED, 0), (ASIDE, 0), (RESTORED_LATER, 1)])
 def test_only_a_log_of_the_same_history_shows_that_a_backup_did_not_lag(node: Fields, warnings: int) -> None:
-    offers = [offer(**ENDED, kind="backup", copied_at=NOON + 5), offer(**node)]
+    backup = offer(**ENDED, kind="backup", copied_at=NOON + 5)
+    offers = [backup, offer(**node), backup]
     surveys: t.Any = {"a": {"offers": offers, "unread": [], "ambiguous": [], "histories": []}}
     chosen = source_choice.choose_source(surveys, TIME).offer
     assert len(list(target_choice._warn_of_doubts(surveys, TIME, chosen))) == warnings
