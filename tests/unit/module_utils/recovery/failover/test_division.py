@@ -89,9 +89,17 @@ def test_the_best_log_is_the_one_that_an_election_would_choose(
     better: dict[str, t.Any], worse: dict[str, t.Any]
 ) -> None:
     empty = orphan("es6", end=0, log={"epoch_number": None})
-    best = divide([empty, orphan("es5", **worse), orphan("es4", **better)], ()).best
-    assert best
-    assert best.host == "es4"
+    nodes = [empty, orphan("es5", **worse), orphan("es4", **better)]
+    for order in (nodes, nodes[::-1]):
+        best = divide(order, ()).best
+        assert best
+        assert best.host == "es4"
+
+
+def test_one_new_epoch_among_many_old_ones_keeps_the_data_of_an_unmarked_node() -> None:
+    epochs = {f"epoch {position}": position for position in range(501)}  # a set gives them in any order
+    leader = promoted("es4", log={"history": PROMOTED, "kept": {"epochs": epochs}})
+    assert not divide([leader, unmarked(epochs)], ()).returning
 
 
 @pytest.mark.parametrize(

@@ -9,8 +9,9 @@ from dataclasses import replace
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover import refusals, steps
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import Node, describe_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.sites import divide
 from tests.unit.module_utils.recovery.failover.test_promotion_steps import (
     AFTER_A_LOSS,
@@ -147,6 +148,11 @@ REFUSED: dict[str, tuple[list[Node], steps.Request, str]] = {
         ask(),
         "The voters are back.*start_empty=",
     ),
+    "the voters are back, and the first marked log is half aside": (
+        [*HEALTHY[:3], *vary(ONLY_MARKED, "es4", {**EMPTY, "is_half_aside": True})],
+        ask(),
+        "The voters are back.*start_empty=",
+    ),
     "no fence is set under a leader": (
         vary(vary(TWO_SITES[:5], "es1", is_to_vote=True), "es5", file_votes=False),
         ask(lost=["es6"], absent_voters=["es6"]),
@@ -165,6 +171,11 @@ REFUSED: dict[str, tuple[list[Node], steps.Request, str]] = {
         AFTER_A_LOSS,
         "^es4 has a better log",
     ),
+    "a planned voter is given up beside a replica with the best log": (
+        [*ORPHANS, orphan("es7", end=600)],
+        ask(lost=OLD, given_up=["es6"]),
+        "^es7 has a better log",
+    ),
     "a lost voter is replaced": (
         HEALTHY[1:],
         ask(lost=["es1"], absent_voters=["es1"]),
@@ -175,6 +186,16 @@ REFUSED: dict[str, tuple[list[Node], steps.Request, str]] = {
         [*CUT_OFF, make("es7")],
         ask(),
         r"give up the site of the voters \(discards.*lost=es1,es2,es3 ",
+    ),
+    "a swap with a cut-off replica leaves the first voter": (
+        vary(vary(CUT_OFF, "es1", is_to_vote=True), "es6", is_to_vote=False),
+        ask(),
+        "only while all nodes follow",
+    ),
+    "a voter with the best log is cut off too": (
+        vary(CUT_OFF, "es1", {"end": 600}, state=""),
+        ask(),
+        "es1 is silent(?!.*give up)",
     ),
     "a voter is cut off too": (vary(CUT_OFF, "es1", state=""), ask(), "es1 is silent(?!.*give up)"),
 }
@@ -226,6 +247,11 @@ def test_all_nodes_stop_only_for_a_failover(nodes: list[Node], size: int, is_nee
         pytest.param(vary(ORPHANS, "es4 es5", CORRUPT), ["es5"], id="the majority needs one"),
         pytest.param(vary(SETTLED, "es6", CORRUPT), [], id="it runs"),
         pytest.param(vary([*HEALTHY, make("es7")], "es6", CORRUPT, **DOWN), [], id="a swap needs it"),
+        pytest.param(
+            vary([make("es8", end=600), *HEALTHY, make("es7", end=400)], "es6", CORRUPT, **DOWN),
+            [],
+            id="a swap of others needs it",
+        ),
     ],
 )
 def test_only_corrupt_nodes_that_are_not_needed_stay_stopped(nodes: list[Node], left: list[str]) -> None:
@@ -278,3 +304,26 @@ def test_the_order_of_swaps(nodes: list[Node], order: str) -> None:
     found = decide(nodes, ask())
     assert " ".join(",".join(step["starts"]) or "wait" for step in found) == order
     assert set(found[0]["follow"]) == {*found[0]["starts"], *(node.host for node in nodes if node.runs)}
+
+
+@pytest.mark.parametrize("host", NEW)
+def test_a_failover_is_not_done_while_any_planned_voter_lacks_its_role(host: str) -> None:
+    nodes = vary(vary(ORPHANS, "es4 es5 es6", file_votes=True), host, file_votes=False)
+    assert steps.plan_fork(divide(nodes, ()), NOW)
+
+
+@pytest.mark.parametrize("host", NEW)
+def test_a_swap_that_has_begun_does_not_fill_the_place_of_an_absent_voter(host: str) -> None:
+    nodes = vary([HEALTHY[1], *HEALTHY[3:]], host, file_votes=True)
+    refusal = refusals.find_refusal(divide(nodes, ()), ask(absent_voters=["es1"]))
+    assert refusal
+    assert "es1 may return as a voter" in refusal.text
+
+
+@pytest.mark.parametrize("archives", [(False, False), (True, False), (False, True)])
+def test_a_node_uses_an_archive_if_any_of_its_deployed_configurations_does(archives: tuple[bool, bool]) -> None:
+    node = {"name": "database", "role": "voting", "is_ours": True, "cluster_size": 3, "running": False}
+    plan: t.Any = {"hosts": {"es1": {"nodes": [node]}}}
+    looks: t.Any = {"es1": {"nodes": [node], "deployed": {"nodes": [{**node, "archive": it} for it in archives]}}}
+    (found,) = describe_nodes(plan, looks, {"es1": make("es1").log}, ClusterView([], 3))
+    assert found.uses_archive == (True in archives)
