@@ -328,3 +328,12 @@ def test_a_corrupt_table_does_not_fail_a_backup_that_links_an_intact_copy(host: 
     host.back_up()
     host.note_fault(f"index/{TABLE}")
     assert "The backup is intact" in host.back_up()["warnings"][0]
+
+
+def test_other_processes_that_have_the_database_open_hide_no_archive(
+    host: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    commands = {1: ["other"], 2: ["kurrentd", "--archive:enabled=true"], 3: ["other"]}
+    monkeypatch.setattr(procfs, "find_writers", lambda *_any: list(commands))
+    monkeypatch.setattr(procfs, "command_line", commands.get)
+    assert host.source.machine.has_archive(host.db, VERSION)

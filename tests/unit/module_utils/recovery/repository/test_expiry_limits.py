@@ -116,6 +116,7 @@ def test_a_segment_that_the_first_listing_has_missed_stops_the_expiry(
     def reveal(kind: str, directory: str) -> None:
         if (kind, directory) == ("list", layout.SEGMENTS) and next(listings) == 1:
             add_segment(files, 4500, end, 3)
+            add_segment(files, 5000, 5100, 4)  # a new one, which casts no doubt
 
     outcome = expire(connect(files, reveal), 2 if has_expired_backups else 4)
     assert bool(outcome.backups or outcome.segments) != is_doubted
@@ -144,9 +145,10 @@ def test_the_note_of_another_expiry_stays_while_it_may_delete_something(note: st
     assert FIRST_OWN in files
 
 
-def test_a_condemned_copy_goes_once_another_one_lasts() -> None:
+@pytest.mark.parametrize("upload", ["00", "bb"])
+def test_a_condemned_copy_goes_once_another_one_lasts(upload: str) -> None:
     files, _names = fill([0])
-    other = locate(b"only in backup 1", "bb")
+    other = locate(b"only in backup 1", upload)
     files |= {EXPIRY_NOTE: f"{FIRST_OWN}\nend\n".encode(), other: b"only in backup 1"}
     expire(connect(files), 1)
     assert {FIRST_OWN, EXPIRY_NOTE, other} & set(files) == {other}
@@ -246,3 +248,12 @@ def test_a_deleted_manifest_is_off_the_disk_before_its_files_go(
     monkeypatch.setattr(atomic, "sync", lambda path: steps.append(f"sync {path.name}"))
     expire(repository, 1)
     assert steps == expected
+
+
+def test_an_unfinished_segment_goes_if_any_expiring_one_is_later_in_both_position_and_time() -> None:
+    files, _names = fill(range(5))
+    unfinished = add_segment(files, 10, 15, 0, size=2)
+    for start, day in ((0, 0), (10, 0), (20, -1)):
+        add_segment(files, start, start + 10, day)
+    expire(connect(files), 2)
+    assert unfinished not in files

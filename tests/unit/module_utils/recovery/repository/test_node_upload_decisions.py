@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 from tests.doubles import memory_storage
 from tests.doubles.corruption import point, shorten
 from tests.doubles.database import TABLE, Database, back_up
+from tests.unit.module_utils.database.listings import sort_listings
 
 FILTER, OTHER_TABLE = f"{TABLE}.bloomfilter", TABLE.replace("e", "a")
 COMPLETE, ACTIVE = "chunk-000000.000000", "chunk-000001.000000"
@@ -211,7 +212,9 @@ def test_a_missing_table_is_recorded_as_corruption(node: Node) -> None:
     assert list(last_verification.read_faults(node.db)) == [f"index/{TABLE}"]
 
 
-def test_an_index_may_lack_its_map_only_if_it_has_no_tables(node: Node) -> None:
+def test_an_index_may_lack_its_map_only_if_it_has_no_tables(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    sort_listings(monkeypatch)
+    (node.index / "before-restore-1").mkdir()
     (node.index / "indexmap").rename(node.index / "other")
     node.refuse("replaces the map")
     (node.index / TABLE).unlink()

@@ -87,7 +87,7 @@ def test_each_path_is_below_the_cluster_and_goes_through_the_encryption(location
 @pytest.mark.usefixtures("program")
 def test_rclone_gets_the_settings_of_the_inventory_and_none_of_the_caller(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "environ", {"RCLONE_DRY_RUN": "true", "AWS_CA_BUNDLE": "ca"})
-    remotes = {"store": {"type": "s3"}, "other": {"type": "smb"}}
+    remotes = {"first": {"type": "sftp"}, "store": {"type": "s3"}, "other": {"type": "smb"}}
     names = ["RCLONE_DRY_RUN", "RCLONE_CONFIG", "RCLONE_INPLACE", "AWS_CA_BUNDLE", "RCLONE_CA_CERT"]
     names.append(f"RCLONE_CONFIG_{CRYPT_REMOTE.upper()}_PASSWORD")
     local, remote = connect("/mnt").environment, connect(remotes=remotes, **ENCRYPTED).environment

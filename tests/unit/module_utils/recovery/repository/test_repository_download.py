@@ -15,7 +15,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import arrivals, download
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import arrivals, download, layout
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
 from tests.doubles.memory_storage import connect, locate, make_manifest
 
@@ -124,3 +124,13 @@ def test_a_copy_counts_as_damaged_only_if_the_storage_delivers_it(passphrase: st
     with pytest.raises(StorageError, match="outage"):
         is_intact(b"", 1)
     files.run.assert_called_with("cat", "--discard", f"memory:orders/{locate(b'good')}{suffix}")
+
+
+def test_a_copy_that_has_failed_a_check_comes_last_whichever_file_it_is_of() -> None:
+    contents = (b"one", b"two")
+    for key, content in zip(KEYS, contents):
+        damaged, good = locate(content), locate(content, "bb")
+        files = {damaged: content, good: content, layout.locate_damage_note(damaged): b"damaged\n"}
+        files = {locate(each): each for each in contents} | files
+        downloader = download.Downloader(connect(files), make_manifest(0, contents))
+        assert [copy.path for copy in downloader.list_copies(key)] == [good, damaged]

@@ -86,6 +86,7 @@ def test_what_a_killed_upload_has_left_in_a_directory_is_checked_and_synced(
     if is_published:
         add_backup(files, 0)
         files["uploads/es2-database.aa"] = files[locate(CONTENT, "bb")] = b""
+        files = {locate(CONTENT, "00"): b"", **files}
     files[COPY] = left
     repository = connect(files)
     repository.rclone.settings = Settings(str(source.parent))
