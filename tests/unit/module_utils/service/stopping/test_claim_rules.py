@@ -85,7 +85,7 @@ def test_a_claim_reaches_each_node_and_keeps_others_away_until_it_is_dropped(net
 
 
 def test_only_a_reserved_port_at_a_node_that_is_stopped_is_a_rival(network: Network) -> None:
-    own = claim.Claim([Endpoint(OWN.host, 2112), OWN])
+    own = claim.Claim([Endpoint(OWN.host, 2112), OWN, Endpoint(OWN.host, 3113)])
     own.attempt(OTHERS)
     rivals = [(OWN.host, 61000), ("10.0.0.2", 61999), ("10.0.0.9", 600), ("10.0.0.9", 1023), ("127.0.0.1", 61000)]
     clients = [("10.0.0.2", 1024), ("10.0.0.2", 60999), ("10.0.0.9", 61000)]
@@ -100,11 +100,13 @@ def test_no_claim_is_made_next_to_an_earlier_one(network: Network) -> None:
     assert network.list_open() == []
 
 
-@pytest.mark.parametrize(("ports", "gives_way"), [([701], False), ([700], True), ([699, 701], True)])
+@pytest.mark.parametrize(
+    ("ports", "gives_way"), [([701], False), ([700], True), ([699, 701], True), ([701, 699], True)]
+)
 def test_of_simultaneous_claims_none_holds_and_the_lowest_port_stays(
     network: Network, ports: list[int], gives_way: bool
 ) -> None:
-    rivals = [Endpoint("10.0.0.2", port) for port in ports]
+    rivals = [Endpoint(f"10.0.0.{host}", port) for host, port in enumerate(ports, start=2)]
     network.on_connect = lambda: network.incoming.extend((OWN, rival) for rival in rivals)
     assert claim.Claim([OWN]).attempt(OTHERS) == rivals
     assert network.list_open() == ([] if gives_way else [(700, node) for node in OTHERS])

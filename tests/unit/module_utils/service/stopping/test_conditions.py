@@ -89,6 +89,11 @@ REFUSED_CASES = {
         stop(2, 4),
         {"no-majority"},
     ),
+    "a replica together with a later voting node": (
+        [all_say(cluster_of("ReadOnlyReplica", "Master", "Slave", "Slave dead"))],
+        stop(1, 3),
+        {"no-majority"},
+    ),
     "two leaders": (
         [cluster(node(1, HEALTHY), node(2, cluster_of("Slave", "Master", "Slave")), node(3, HEALTHY))],
         stop(3),
@@ -430,3 +435,7 @@ def test_whatever_the_cluster_looks_like_a_permitted_stop_leaves_a_majority(stat
             and number not in going
         ]
         assert len(left) > size // 2
+
+
+def test_nothing_is_missed_when_both_nodes_of_a_service_are_back() -> None:
+    assert conditions.missing(all_say(FIVE, 5), stop(2, 3)) == []

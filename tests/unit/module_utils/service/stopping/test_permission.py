@@ -173,6 +173,14 @@ def test_a_cluster_that_never_rests(monkeypatch):
         permit(cluster())
 
 
+def test_a_node_that_keeps_leaving_gives_the_cluster_no_rest(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each change comes with another problem: first no majority, then a manager that has not heard of the return."""
+    flapping = itertools.cycle([WHOLE, ONE_DOWN, [*WHOLE, manager(1, cluster_of("Master", "Slave"))]])
+    monkeypatch.setattr(peers.query, "ask", lambda *_asked: next(flapping))
+    with pytest.raises(ServiceError, match="not stopped"):
+        permit(cluster())
+
+
 def test_views_that_come_to_agree_are_no_election(monkeypatch):
     """A manager hears of a node that came back up to a second later than the nodes."""
     end = time.monotonic() + 0.2

@@ -70,6 +70,7 @@ def test_a_copy_is_waited_for_while_it_advances() -> None:
         (["CatchingUp at=100"], [2], 3),
         (["Unknown", "Unknown", "Unknown"], [2], 3),
         ([DOWN], [2, 3], 7),
+        ([DOWN], [1, 2], 7),
         (["Initializing"], [2], 7),
         ([], [9], 7),
     ],
