@@ -8,3 +8,6 @@ The mirror of a Windows host has no hard links, and all staged files go next:
   - "database/exchange.Exchange.drop: always `self._disk.is_local`"
 It writes the staged note again with the same content:
   - "database/exchange._tie_verification_to_writer: without `record.writer_inode != (staging / WRITER).lstat().st_ino`"
+It asks only whether there is a file, and each path is true:
+  - "database/exchange.Exchange.has_begun: sees only the first of `any(self.aside[DB].glob(f'{WRITER}*'))`"
+  - "database/exchange.Exchange.has_begun: sees only the last of `any(self.aside[DB].glob(f'{WRITER}*'))`"

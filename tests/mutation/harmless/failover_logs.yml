@@ -5,3 +5,6 @@ It only asks for more free space than the copy needs:
   - "failover/logs.require_space: becomes `free <= size`"
 None and an empty string both mean that there is no owner:
   - "failover/logs.run: without `''`"
+The list has at most one epoch:
+  - "failover/logs._has_followed_promotion: sees only the first of `any((kept['epochs'].get(epoch.id, -1) >= kept['fork'] for epoch in ...`"
+  - "failover/logs._has_followed_promotion: sees only the last of `any((kept['epochs'].get(epoch.id, -1) >= kept['fork'] for epoch in ...`"

@@ -12,3 +12,6 @@ The walk yields the same records, and then ends at the padding or the footer:
   - "integrity/tail.read_records: never `file.is_complete`"
 The start of the last file is in that file, unless its header is unusable, which is a fault of its own:
   - "integrity/tail._check_epoch: becomes `0 <= position <= files[-1].start`"
+It asks only whether there is a record, and each record is true:
+  - "integrity/tail._is_inside_record: sees only the first of `any(read_records(db, file, position, is_exact=True))`"
+  - "integrity/tail._is_inside_record: sees only the last of `any(read_records(db, file, position, is_exact=True))`"

@@ -13,3 +13,5 @@ The nodes that are left, and those that have answered, are never None:
   - "stopping/conditions._its_nodes_belong_to_no_other_cluster: always `node.view`"
 A view always has a target, so None in this set matches none:
   - "stopping/conditions._ignore_views_of: without `node.target`"
+The node itself is never a stranger, so the comparison is true for each of them:
+  - "stopping/conditions._its_nodes_belong_to_no_other_cluster: sees only the first of `any((member.key != node.key for member in strangers))`"

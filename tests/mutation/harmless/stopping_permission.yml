@@ -12,3 +12,5 @@ It changes only the times that the result reports:
 A node that has answered has a target and a view:
   - "stopping/permission.ClusterPermission._list_others: without `node.target`"
   - "stopping/permission.ClusterPermission.find_leader_version: without `leader.view`"
+The condition that reports a change is the last one:
+  - "stopping/permission.ClusterPermission.decide: sees only the last of `any((problem.code == conditions.NOT_SETTLED for problem in problems))`"
