@@ -6,5 +6,4 @@ This only saves starts of PowerShell; whatever was not run ahead is sent when it
 Renaming a directory to itself does nothing:
   - "windows/certificates._read: always `source != directory`"
 Without subdirectories, the second look only takes time:
-  - "windows/certificates.manage: always `any(map(Path.is_dir, (directory / sets.FOLDER).glob('*')))`"
-  - "windows/certificates.manage: without `has_subdirectories`"
+  - "windows/certificates._read: without `any(map(Path.is_dir, (directory / sets.FOLDER).glob('*')))`"

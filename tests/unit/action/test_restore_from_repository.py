@@ -595,8 +595,8 @@ def test_the_uploads_of_an_old_site_do_not_replace_the_events_of_the_promoted_on
     assert "possibly of the old site" in str(cluster.said)
 
 
-def interrupt_and_lose_staged_files(cluster: Cluster) -> None:
-    cluster.plan(until=DROPPED_TIME)
+def interrupt_and_lose_staged_files(cluster: Cluster, until: str = DROPPED_TIME) -> None:
+    cluster.plan(until=until)
     cluster.stage()
     cluster.run("replace", ["es1"])
     (staged,) = cluster.db["es2"].glob(".restore-*")
@@ -624,7 +624,10 @@ def test_an_outage_does_not_change_the_log_of_a_restore_that_has_begun(
     if is_down_first:
         original.root.rename(away)
     interrupt_and_lose_staged_files(cluster)
-    if not is_down_first:
+    if is_down_first:
+        assert "The repository may have more events" in str(cluster.said)
+        cluster.plan(until=DROPPED_TIME)  # which does not need the repository
+    else:
         original.root.rename(away)
         with pytest.raises(Failed, match="repository"):
             cluster.plan(until=DROPPED_TIME)
@@ -642,6 +645,16 @@ def test_a_restore_from_the_hosts_is_not_finished_with_a_longer_log(cluster: Clu
         cluster.plan(until=DROPPED_TIME)
 
 
+def deploy_restored(original: Original, fork: logs.Writer) -> None:
+    cluster = original.cluster
+    original.writer, fork.time = fork, NOON + 21 * SECOND
+    mark = history_marker.make_mark(f"first@{fork.position}@20261218T120020Z", "26.1.0")
+    fork.elect()
+    original.deploy()
+    for host, db in cluster.db.items():
+        history_marker.record(cluster.locate_config(host), str(db), mark)
+
+
 @pytest.mark.parametrize("has_event", [False, True])
 def test_the_repository_replaces_a_lagging_old_log_only_for_an_event(cluster: Cluster, has_event: bool) -> None:
     with directory_rclone.install():
@@ -652,12 +665,7 @@ def test_the_repository_replaces_a_lagging_old_log_only_for_an_event(cluster: Cl
         fork = original.writer.fork(cluster.folder / "fork")
         original.write(8) if has_event else original.writer.elect()
         original.ship(9)
-        original.writer, fork.time = fork, NOON + 21 * SECOND
-        mark = history_marker.make_mark(f"first@{fork.position}@20261218T120020Z", "26.1.0")
-        fork.elect()
-        original.deploy()
-        for host, db in cluster.db.items():
-            history_marker.record(cluster.locate_config(host), str(db), mark)
+        deploy_restored(original, fork)
         cluster.restore(until=DROPPED_TIME)
     expect(cluster, *range(1, 8 + has_event))
     assert ("To restore only what they have" in str(cluster.said)) == has_event
@@ -681,3 +689,29 @@ def test_a_corrupt_chunk_of_an_earlier_restore_does_not_come_back(
     monkeypatch.setattr(transfer, "copy_pieces", COPY_PIECES)
     cluster.restore(until=undo)
     assert (cluster.db["es1"] / name).read_bytes() == intact
+
+
+@pytest.mark.parametrize("until", ["2026-12-18T12:00:09.5Z", "2026-12-18T12:00:08.7Z"])
+def test_the_repository_finishes_a_restore_from_a_deleted_log_only_with_the_same_events(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, until: str
+) -> None:
+    monkeypatch.setattr(transfer, "copy_pieces", COPY_PIECES)
+    with directory_rclone.install():
+        original = Original(cluster)
+        original.write(*range(1, 8))
+        original.back_up()
+        fork = original.writer.fork(cluster.folder / "fork")
+        original.ship(8)
+        lagging = shutil.copytree(original.writer.close(), cluster.db["es3"] / "before-restore-20261218T120020Z")
+        original.ship(9, 10)
+        deploy_restored(original, fork)
+        location, cluster.repository = cluster.repository, ""
+        interrupt_and_lose_staged_files(cluster, until)
+        shutil.rmtree(lagging)
+        cluster.repository = location
+        if until.endswith("09.5Z"):
+            with pytest.raises(ServiceError, match="nodes would get different events"):
+                cluster.plan(until=until)
+        else:
+            cluster.restore(until=until)
+            expect(cluster, *range(1, 9))

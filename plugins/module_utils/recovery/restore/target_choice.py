@@ -90,7 +90,7 @@ def check_same_log(
     restored = [log for log in list_candidates(surveys) if log.history.name == history and not log.faults]
     remedies = []
     if restored:
-        if not kept["last"] or any(log.offer["kept"]["last"] == kept["last"] for log in restored):
+        if not kept["last"] or all(log.offer["kept"]["last"] == kept["last"] for log in restored):
             return None
         again = Again({"restore_until": format_time(restored[0].record_before.time + 1)})
         remedies.append(Remedy(f"To begin a new restore, up to the last record on {restored[0].machine}", again))

@@ -10,6 +10,8 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, read_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import source_choice, target_choice
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Candidate
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_task import FoundPoint
 
 Fields = dict[str, t.Any]
 NOON = read_time("20261218T120000Z") or 0
@@ -142,3 +144,46 @@ def test_a_log_that_was_replaced_before_the_time_gets_a_warning(hour: int, log: 
     surveys: t.Any = {"a": {"offers": offers, "unread": [], "ambiguous": [], "histories": []}}
     chosen = source_choice.choose_source(surveys, TIME).offer
     assert len(list(target_choice._warn_of_doubts(surveys, TIME, chosen))) == warnings
+
+
+@pytest.mark.parametrize(
+    ("stored", "is_taken"),
+    [
+        ({}, True),
+        ({"database": "other"}, False),
+        ({"time_before": NOON - 100}, False),
+        ({"epochs": {"one": 0, "two": 451}}, True),
+        ({"epochs": {"one": 0, "two": 450, "three": 900}}, False),  # it branches off before the host's last record
+        ({"epochs": {}, "history_began": NOON - 100}, False),
+        ({"epochs": {}, "history_began": NOON - 50}, True),  # a restore had replaced the host's log
+        ({"epochs": {}, "history_began": NOON - 49}, False),  # a later history has only uploaded these records
+    ],
+)
+def test_the_repository_is_preferred_only_for_later_events_of_the_same_cluster(stored: Fields, is_taken: bool) -> None:
+    local = Candidate.parse("a", t.cast("t.Any", offer()))
+    found = FoundPoint(database="orders", time_before=NOON - 50, epochs={"one": 0})._replace(**stored)
+    assert (found.has_more_than(local) and found.follows(local)) == is_taken
+
+
+@pytest.mark.parametrize(
+    ("restored", "last", "end", "is_in_doubt", "is_refused"),
+    [
+        ("xx", "x", 500, True, False),
+        ("xyx", "x", 400, False, True),
+        ("x!", "x", 400, False, False),
+        ("x", None, 400, False, False),
+        ("", "x", 400, True, False),
+        ("", "x", 500, True, True),
+        ("", "x", 500, False, False),
+    ],
+)
+def test_a_resumed_restore_keeps_its_last_event(
+    restored: str, last: str | None, end: int, is_in_doubt: bool, is_refused: bool
+) -> None:
+    """Each letter of ``restored`` is the last event of a restored node, and ! is a corrupt node."""
+    offers = [offer(history=RESTORED, faults=["torn"] * (event == "!")) for event in restored]
+    for each, event in zip(offers, restored):
+        each["kept"]["last"] = event
+    surveys: t.Any = {"a": {"offers": offers}}
+    kept: t.Any = {"last": last, "end": end}
+    assert bool(target_choice.check_same_log(surveys, RESTORED, kept, is_in_doubt=is_in_doubt)) == is_refused
