@@ -13,7 +13,11 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    data_directory,
+    history_marker,
+    identity,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import Mark
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import (
     Admission,
@@ -439,6 +443,7 @@ def test_the_members_are_the_nodes_with_all_their_addresses() -> None:
 
 WRITTEN = {"writer.chk": (900).to_bytes(8, "little"), "chunk-000000.000000": b""}
 STAGED = {f"{data_directory.COPY}20260101T000000Z/file": b""}
+OTHER_STAGED = {f"{data_directory.COPY}{year}0101T000000Z/file": b"" for year in (2025, 2027)}
 ASIDE = {f"{data_directory.ASIDE}20260101T000000Z/file": b""}
 
 
@@ -452,6 +457,7 @@ ASIDE = {f"{data_directory.ASIDE}20260101T000000Z/file": b""}
         (WRITTEN | {"truncate.chk": b"1"}, ["corruption"]),
         (STAGED, ["is_new"]),
         (STAGED | ASIDE, ["is_new", "is_half_restored"]),
+        (STAGED | ASIDE | OTHER_STAGED, ["is_new", "is_half_restored"]),
         (STAGED | ASIDE | WRITTEN, []),
     ],
 )
@@ -468,3 +474,37 @@ def test_the_state_of_a_node_is_read_from_its_files(
 def test_a_node_in_memory_is_never_new_and_remembers_its_former_directory(host: Host) -> None:
     old, new = (read_node(replace(at, in_memory=True)) for at in (host.add(2), host.add(3, **NEW)))
     assert (old.last.directory, new.last.directory, new.is_new) == (old.place.db, "", False)
+
+
+def test_a_manager_needs_the_quorum_if_any_new_node_has_files(host: Host) -> None:
+    host.add(2)
+    host.add(3, **NEW)
+    host.add(4, is_new=True)
+    host.keeps_down, host.answers = True, ALL_DOWN
+    with pytest.raises(ServiceError, match="no quorum"):
+        host.decide()
+
+
+def test_corrupt_files_go_aside_although_data_are_missing_too(host: Host) -> None:
+    unfit = host.add(3, losses=LOST["losses"], **CORRUPT)
+    assert host.decide(empty=True).list_unfit() == [unfit]
+
+
+def test_any_node_in_sync_counts_for_the_quorum_and_keeps_its_data(host: Host) -> None:
+    host.add(2)
+    admission, host.answers = host.decide(empty=True), ALL_UP
+    assert admission.counts_for_quorum()
+    assert admission.list_damaged() == []
+
+
+@pytest.mark.parametrize("data", [{"n1": None, "n2": False}, {"n1": False, "n2": None}])
+def test_an_empty_node_assumes_no_history_while_any_other_is_unseen(host: Host, data: Facts) -> None:
+    new = host.add(3, **NEW)
+    assert host.decide(data=data)._inherit(new) == identity.ANY_HISTORY
+
+
+def test_no_new_node_copies_a_corrupt_leader_beside_a_node_with_data(host: Host) -> None:
+    host.nodes.append(Node(replace(PLACES[3], config=f"{host.root}/replica.yaml", votes=False), is_new=True))
+    host.add(2)
+    with pytest.raises(ServiceError, match="has a corrupt chunk"):
+        host.decide(corrupt=["n1"])

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import glob
 import os
 import subprocess
 import typing as t
@@ -77,3 +78,11 @@ def test_the_history_marker_is_saved_with_the_log_if_there_is_one(db: Path, monk
     assert "tail" not in lost_log.check_node(config)[0].hint.replace(str(db), "")
     Path(f"{config}.history").touch()
     assert f"tail -n 1 '{config}.history' >\"$to/{MARK}\"" in lost_log.check_node(config)[0].hint
+
+
+@pytest.mark.parametrize("versions", [(0, 2), (2, 0)])
+def test_an_older_version_of_a_chunk_does_not_hide_its_replacement(
+    monkeypatch: pytest.MonkeyPatch, versions: tuple[int, int]
+) -> None:
+    monkeypatch.setattr(glob, "glob", lambda _pattern: [f"/db/chunk-000000.{version:06}" for version in versions])
+    assert not lost_log._is_needed("/db/chunk-000000.000001")

@@ -119,6 +119,7 @@ def test_another_db_in_a_json_file_beside_the_program_is_an_obstacle(
     [
         ("Db: /a/db", (), ""),
         ("Db: /a/db", ("/a", "/b"), ""),
+        ("Db: /b/db", ("/a", "/b"), ""),
         ("Db: /ab", ("/a",), "Db"),
         ("Db: /a\nIndex: /b", ("/a",), "Index"),
         ("Db: /b\nMemDb: true\nLog: /c", ("/a",), "Log"),

@@ -159,3 +159,11 @@ def test_an_index_that_was_moved_is_not_left_behind(tmp_path: Path) -> None:
         data.Place("", "", str(index), in_memory=False, option="Db") for index in (tmp_path, tmp_path / "old")
     )
     assert planned.check_index_left_behind(now, before) == []
+
+
+def test_a_stopped_service_is_not_to_be_started_if_any_other_runs_on_a_port_of_the_node(tmp_path: Path) -> None:
+    effective = layers.effective(option_set("database", "5.0.11"), file="ExtIp: 10.0.0.1")
+    common = {"unit": "a.service", "title": "a", "state": "enabled", "fragment": "/lib/a.service", "directory": "/a"}
+    known: t.Any = [types.SimpleNamespace(pid=pid, effective=effective, **common) for pid in (None, 7, None)]
+    node = {**plan_orders(tmp_path)["nodes"][0], "listen": ["10.0.0.1:1", "10.0.0.1:2113", "10.0.0.1:2"]}
+    assert [problem.code for problem in planned._check_second_service(known[0], node, known)] == ["second-service"]

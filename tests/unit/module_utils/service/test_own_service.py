@@ -189,3 +189,15 @@ def test_the_operator_is_told_not_to_stop_what_publishes_the_port_of_a_node(
     monkeypatch.setattr(packaged, "list_contained_nodes", lambda: [3])
     monkeypatch.setattr(packaged, "describe_contained_node", str)
     assert bool(planned.explain_port_holder(4)) is is_warned
+
+
+def test_further_arguments_hide_neither_a_node_nor_its_wrapper_nor_its_database(
+    processes: Processes, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    command = ("/bin/eventstored", "--config=/a.yaml", "--insecure")
+    processes.add(2, "wrapper", *command)
+    processes.add(3, *command, parent=2)
+    monkeypatch.setattr(data, "used_by", {3: "/db"}.get)
+    assert packaged.is_node(3)
+    assert foreign_unit._starts_node(2, 3)
+    assert data.find_open_databases("/a.yaml", [3]) == ["/db"]

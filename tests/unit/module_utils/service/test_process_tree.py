@@ -408,3 +408,18 @@ def test_options_of_5_x_are_read_as_later_ones_only_for_a_named_program_and_neve
     (newest,) = process_tree._choose_option_sets("database", ["Db"], {}, [], "")
     named = process_tree._choose_option_sets("database", ["Db"], {}, [], "eventstored")
     assert [options for options in named if options.traits.managers] == [newest] != named
+
+
+def test_a_node_with_arguments_has_the_file_of_its_environment(processes: Processes) -> None:
+    processes.add(2, "kurrentd", "--insecure", environment={"EVENTSTORE_CONFIG": "/a.yaml"})
+    assert process_tree.find_config_file(2) == "/a.yaml"
+
+
+def test_other_variables_do_not_hide_the_address_of_a_node(processes: Processes) -> None:
+    processes.add(2, "node", environment={"HOME": "/", "EVENTSTORE_EXT_IP": "10.0.0.7", "LANG": "C"})
+    assert Endpoint("10.0.0.7", 2113) in process_tree.inspect([2])[0].named
+
+
+def test_the_archive_of_a_manager_may_be_its_first_word(processes: Processes, archive: Path) -> None:
+    processes.add(2, archive, "--config", "/a.yaml", program="/bin/python3")
+    assert process_tree.is_manager(2)

@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
+from tests.unit.module_utils.database.listings import sort_listings
 from tests.unit.module_utils.service.test_process_tree import HTTP, OTHER, Processes
 
 TLS = "CertificateFile: /node.p12\n"
@@ -96,6 +97,8 @@ def test_the_nodes_of_a_manager_are_those_of_its_watchdog_file(processes: Proces
         assert not manager.nodes_listen()
         processes.add(pid, *command, listens=[HTTP])
     assert manager.nodes_listen()
+    processes.all[3]["listens"] = []
+    assert not manager.nodes_listen()
     for change in ({"EnableWatchdog": False}, {"WatchdogConfig": None}, {"NodeExecutable": None}):
         assert manage(watchdog, **change).node_commands == []
     write(watchdog, "", 200)
@@ -163,7 +166,7 @@ def test_another_environment_or_program_requires_a_restart(
         assert len(serve(argv=(str(program),), environment={"A": "1"}).find_restart_reasons(2)) == restarts
 
 
-def test_a_new_ca_requires_one_reload(processes: Processes, tmp_path: Path) -> None:
+def test_a_new_ca_requires_one_reload(processes: Processes, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def count(path: object, more: str = "", pid: int = 2) -> int:
         return len(
             serve(
@@ -172,6 +175,8 @@ def test_a_new_ca_requires_one_reload(processes: Processes, tmp_path: Path) -> N
         )
 
     processes.add(2)
+    sort_listings(monkeypatch)
+    write(tmp_path / "first.crt", "")
     write(tmp_path / "old.crt", "")
     write(tmp_path / "new.crt", "", 200)
     assert [count(path) for path in (tmp_path, tmp_path / "absent", ".", "/")] == [1, 0, 0, 0]

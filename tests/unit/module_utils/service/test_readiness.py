@@ -5,11 +5,12 @@ from __future__ import annotations
 
 import os
 import socket
+from unittest.mock import Mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
@@ -113,3 +114,9 @@ def test_two_ports_that_are_one():
 def test_no_http_port():
     with pytest.raises(ConfigError, match="ExtHttpPort is 0"):
         readiness.make_contact(effective(option_set("manager", "3.4.0"), file="ExtHttpPort: 0"))
+
+
+def test_the_port_is_asked_if_any_process_of_the_service_is_hidden(monkeypatch):
+    monkeypatch.setattr(readiness, "procfs", Mock(listening=lambda _pids: [], is_visible=lambda pid: pid != 3))
+    monkeypatch.setattr(readiness, "ask", Mock(side_effect=GossipError("no answer")))
+    assert readiness.inspect(Mock(), name="es", own=[2, 3, 4]) == readiness.Readiness("no answer")

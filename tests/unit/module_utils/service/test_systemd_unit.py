@@ -338,3 +338,14 @@ REFUSED = [
 def test_what_would_break_a_unit_is_refused(fields, text):
     with pytest.raises(ServiceError, match=re.escape(text)):
         Definition(**{"name": "x", "kind": "manager", **fields})
+
+
+@pytest.mark.parametrize("character", "\n\r\0")
+def test_no_variable_can_end_its_line(character):
+    with pytest.raises(ServiceError, match="a line break or a NUL"):
+        dataclasses.replace(MODERN, environment={"NAME": f"a{character}b"})
+
+
+def test_a_home_in_any_writable_directory_is_not_listed_again(monkeypatch):
+    monkeypatch.setattr(accounts, "open_home", lambda _user: "/b/home")
+    assert "ReadWritePaths=/a /b /tmp\n" in unit(dataclasses.replace(MODERN, writable=("/a", "/b")), None)

@@ -39,6 +39,7 @@ def list_commands(*records: Unfinished) -> list[str]:
         ([PUT, PUT, Unfinished(RESTORE)], [FINISH]),  # the old data have no quorum any more
         ([Unfinished(AGAIN)] * 3, [f"{FINISH} -e restore_again=orders", "start -e release_hold=es1,es2,es3"]),
         ([Unfinished(AGAIN, "b@1")] * 3, [FINISH]),
+        ([Unfinished(AGAIN), *[Unfinished(AGAIN, "b@1")] * 2], [FINISH]),
         ([Unfinished(restore="b@1")] * 3, [FINISH]),
         ([REPLACED._replace(restored_at="14:04"), REPLACED, Unfinished(RESTORE)], [FINISH, FINISH, BACK]),
         ([REPLACED._replace(hold=None)] * 3, [FINISH, BACK]),

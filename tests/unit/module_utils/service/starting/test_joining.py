@@ -77,3 +77,11 @@ def test_a_replica_that_only_the_others_describe_has_joined(monkeypatch: pytest.
     WaitedTime(monkeypatch)
     cluster = ClusterView([node(1, cluster_of("Master", "Slave", "ReadOnlyReplica"))], 2)
     joining.Joining(OWN, lambda: cluster, 0).wait(str, float)
+
+
+def test_several_nodes_of_a_manager_join_as_clones(monkeypatch: pytest.MonkeyPatch) -> None:
+    WaitedTime(monkeypatch)
+    gossip = cluster_of("Master", "Slave", "Slave", "Clone", "Clone")
+    cluster = ClusterView([node(number, gossip) for number in range(1, 6)], 3)
+    own = Stop("es", tuple(frozenset({Endpoint(f"10.0.0.{number}", 2113)}) for number in (4, 5)))
+    joining.Joining(own, lambda: cluster, 0.3).wait(str, float)

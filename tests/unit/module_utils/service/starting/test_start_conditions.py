@@ -166,6 +166,7 @@ ALLOWED_STARTS = {
     "all get a new database": Start(OTHER, {"new": "c"}),
     "it has joined already": Start(replace(OTHER, runs=True), occasion=Occasion.RESTART),
     "exchanged, and compared": Start(EXCHANGED),
+    "exchanged, and compared with one": Start(EXCHANGED, {"data": {"n2": BOTH["n2"]}}),
     "a reinstalled replica, and compared": Start(REPLICA, {"data": {"n1": BOTH["n1"]}, "cluster_size": 2}),
     "a replica with its record": Start(replace(REPLICA, last=SOUND.last), {"data": {"n3": True}, "cluster_size": 2}),
     "a reinstalled voter": Start(REINSTALLED, {"data": {"n3": True}}),
@@ -178,6 +179,7 @@ ALLOWED_STARTS = {
     "new, the others start now": Start(NEW, {"stall": 60}, COMING),
     "new, a real run would start them": Start(NEW, sweeps=[ALL_DOWN], is_check=True),
     "refilled": Start(LOST, start_empty=True),
+    "refilled once another has started": Start(OTHER, {"starting": ["es2"], "stall": 60}, COMING, start_empty=True),
     "refilled by nodes of the same play": Start(
         OTHER, {"starting": ["es1", "es2"], "stall": 60}, COMING, start_empty=True
     ),
