@@ -172,6 +172,8 @@ def test_the_default_acl_is_replaced_only_if_one_is_given(apply: Mock) -> None:
     assert apply.call_args.args[2:] == (users.Wanted("ops", "typed"), [users.Wanted("ann")], [])
     run(es_definitions, {"default_acl": {"user_streams": {"read": ["ann"]}}}, check=True)
     assert (len(apply.call_args.args[4]), apply.call_args.kwargs) == (1, {"check": True})
+    run(es_definitions, {"default_acl": {"user_streams": None, "system_streams": {"read": ["ann"]}}})
+    assert apply.call_args.kwargs == {"check": False}
 
 
 @pytest.mark.parametrize(

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import certificates as windows
 from tests.doubles.certificates import leaf
 from tests.doubles.sites import FIRST, look_at, plan_sites
+from tests.unit.module_utils.database.listings import sort_listings
 
 PAIR = leaf("old")
 OLD, NEW = PAIR.certificate_pem.decode(), leaf("new").certificate_pem.decode()
@@ -131,7 +132,9 @@ def test_no_ca_is_made_for_nodes_whose_ca_is_elsewhere(controller: Controller, t
     (tmp_path / "ca").mkdir()
     with pytest.raises(ConfigError, match="No CA was made"):
         controller.run(state="authority")
-    (tmp_path / "ca/theirs.crt").touch()
+    sort_listings(monkeypatch)
+    for name in ("README", "theirs.crt", "usage.txt"):
+        (tmp_path / "ca" / name).touch()
     assert controller.run(state="authority") == {"is_dry": False}
 
 

@@ -211,7 +211,7 @@ def test_the_operator_is_told_to_open_a_firewall_only_when_all_old_nodes_are_hel
     looks["es4"]["deployed"]["nodes"][0]["running"] = True
     given = (es_fence, {}, host, plan, looks, answer)
     decided = deciding(choose(plan, looks, lost=()))
-    held.update(FIRST[:2])
+    held.update(FIRST[::2])
     assert run(*given, **decided)
     held.update(FIRST)
     assert advice in refuse(*given, **decided)

@@ -37,6 +37,7 @@ def report(in_sync, **nodes):
 def test_nodes_that_follow_one_leader_are_one_database_whatever_their_records_say():
     assert report("abc", c={"history": "original"}) == ["history-not-recorded"]
     assert report("ab", c={"history": "original"}) == ["two-databases"]
+    assert report("ac", c={"history": "original"}) == ["two-databases"]
     assert report("abc", c={"database": "other"}) == ["two-databases"]
 
 
@@ -52,3 +53,7 @@ def test_a_deleted_log_is_a_problem_of_the_health_and_its_command_names_the_mach
     }
     (problem,) = _find_machine_problems({"hostvars": {**looks, "c": {}}}, PLAN, ())
     assert (problem.code, problem.remedies[0].commands[0].machine) == ("log-deleted", "b")
+
+
+def test_an_unfinished_restore_on_any_node_explains_two_databases():
+    assert "two-databases" not in report("", b={"database": "other", "restore": "b@1"})

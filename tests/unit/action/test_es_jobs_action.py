@@ -50,3 +50,11 @@ def test_a_machine_that_was_not_read_is_named_and_a_cluster_without_backups_has_
     assert list_facts(run({"es1": SCHEDULE}))[::3] == ["Last backup: unknown", "Not read: es1"]
     (line,) = list_facts(run({"es1": {"found": {"last": {}, "jobs": {}}}}))
     assert line.startswith("Last backup: never")
+
+
+def test_a_job_counts_as_scheduled_if_any_host_has_it(monkeypatch) -> None:
+    summarize = MagicMock(return_value=[])
+    monkeypatch.setattr(es_jobs.backups, "summarize", summarize)
+    monkeypatch.setattr(es_jobs.verification, "summarize_stored", summarize)
+    run({"a": {}, "b": {**SCHEDULE, "eventstore_verify_schedule": "Sun 04:00"}, "c": {}})
+    assert [call.kwargs["is_scheduled"] for call in summarize.call_args_list] == [True, True]

@@ -276,7 +276,9 @@ def test_a_file_that_ansible_has_copied_is_brought_to_the_disk(run, tmp_path, mo
     assert synced == [str(path), str(tmp_path)]
 
 
-@pytest.mark.parametrize("refused", [["", "does not trust"], ["does not trust", "does not trust"]])
+@pytest.mark.parametrize(
+    "refused", [["", "does not trust"], ["does not trust", ""], ["does not trust", "does not trust"]]
+)
 def test_a_node_that_no_other_one_would_trust_is_not_started(run, refused):
     found = {"changed": True, "refused_by": {f"node{n}/database": why for n, why in enumerate(refused, start=2)}}
     result, calls = run(ALL, {"es_certificates": found}, version="24.10.4", discovery="seeds")
@@ -514,8 +516,9 @@ def test_a_failed_module_reports_its_own_change_and_no_other(run) -> None:
 
 def test_updates_are_held_back_unless_all_services_are_protected(run) -> None:
     machine = {"manager": None, "nodes": make_plan()["hosts"]["node1"]["nodes"] * 2}
-    for second, steps in ((True, "service service"), (False, "service service patch")):
-        answers = {"es_service": [{"unit": "a", "is_protected": each} for each in (True, second)]}
+    for protected in ((True, True), (True, False), (False, True)):
+        answers = {"es_service": [{"unit": "a", "is_protected": each} for each in protected]}
+        steps = "service service" if all(protected) else "service service patch"
         assert list_steps(run, ["services"], answers, machine=machine) == steps
 
 
@@ -583,3 +586,28 @@ def test_the_module_also_inspects_and_syncs_a_removal(deploy, monkeypatch, tmp_p
     monkeypatch.setattr(preflight, "inspect", Mock(return_value={"nodes": []}))
     assert deploy({"es_preflight": {"plan": {}, "controller_time": 0}})["nodes"] == []
     assert "failed" not in deploy({"sync": str(tmp_path / "removed")})
+
+
+def test_the_one_process_reports_the_change_of_a_later_module(deploy) -> None:
+    assert deploy({"es_config": {}, "es_service": {"result": {"changed": True}}})["changed"]
+
+
+def test_a_host_is_not_new_with_its_node_among_those_of_other_clusters() -> None:
+    nodes = [{"is_ours": each} for each in (False, True, False)]
+    assert not es_machine._is_new({"preflight_look": {"deployed": {"nodes": nodes}}})
+
+
+@pytest.mark.parametrize("runs", [True, False])
+def test_trust_is_tried_if_any_other_node_answers_and_none_runs_here(runs: bool) -> None:
+    look = {"nodes": [{"running": each} for each in (False, runs, False)]}
+    gossip = {"members": [{"answers": each} for each in (False, True, False)]}
+    action = MagicMock(variables={"preflight_look": look, "ansible_facts": {"es_gossip": gossip}})
+    action.run_step.return_value = {}
+    es_machine.ActionModule._require_trust(action)
+    assert action.run_step.called is not runs
+
+
+def test_a_host_is_not_the_first_new_one_after_any_other() -> None:
+    hostvars = {"a": {}, "b": {"preflight_look": {"deployed": {"nodes": []}}}, "c": {}, "d": {}}
+    action = Mock(host="d", variables={"ansible_play_hosts": list(hostvars), "hostvars": hostvars})
+    assert not es_machine.ActionModule._is_first_new(action)

@@ -286,6 +286,7 @@ def test_a_query_that_fails_is_the_failure_of_the_task(preflight: Preflight) -> 
 def test_certificates_are_checked_if_the_play_installs_some(preflight: Preflight) -> None:
     assert preflight.check_all(certificates=True)["warnings"] == []
     preflight.plan["hosts"]["node2"]["certificates"] = {"directory": "/certs"}
+    preflight.plan["hosts"]["node3"] = {"certificates": None}
     assert preflight.check_all()["warnings"] == []
     assert preflight.check_all(certificates=True)["warnings"] == ["expires"]
 

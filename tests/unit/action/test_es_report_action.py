@@ -245,3 +245,23 @@ def test_a_dead_host_is_one_problem_and_no_failure_of_the_playbook(ended, shown,
     ]
     assert "No answer from host2." in page.read_text()
     assert "has failed" not in page.read_text()
+
+
+def test_a_machine_runs_if_any_of_its_nodes_does():
+    look = {"nodes": [{"running": each} for each in (False, True, False)]}
+    known = {"ansible_play_hosts_all": ["a"], "hostvars": {"a": {"preflight_look": look}}}
+    assert es_report._find_running(known) == {"a": True}
+
+
+def test_corruption_among_other_problems_makes_the_status_unhealthy(ended):
+    problems = [{"code": code, "text": code, "hint": "", "where": ""} for code in (es_report.CORRUPT, "job")]
+    result = ended(healthy(), status=True, problems=problems)[0]
+    assert not result["ansible_facts"]["es_gossip"]["healthy"]
+
+
+@pytest.mark.parametrize(("code", "is_asked"), [("job", True), ("options-unknown", False)])
+def test_options_are_compared_if_any_node_answers_and_none_has_refused_the_password(code, is_asked):
+    action, members = MagicMock(), [{"name": name, "answers": name == "b"} for name in "abc"]
+    gossip = {"members": members, "problems": [{"code": each} for each in ("no-answer", code, "no-answer")]}
+    list(es_report.ActionModule._find_drift(action, gossip, {"user": "admin", "password": "x"}))
+    assert action.run_step.called is is_asked

@@ -54,7 +54,7 @@ def test_a_working_key_stays_until_its_successor_works(host: Host) -> None:
 
 @pytest.mark.parametrize(("before", "key"), [({"b": ""}, "old"), ({"b": "no"}, "new"), ({}, "new")])
 def test_no_node_loses_the_trust_of_another(host: Host, before: dict[str, str], key: str) -> None:
-    host.refusals = {"old": {"a": "", **before}, "new": {"a": "", "b": "no"}}
+    host.refusals = {"old": {"a": "", **before}, "new": {"a": "", "b": "no", "c": ""}}
     assert ("failed" in host.run("new"), host.read_key()) == (key == "old", key)
 
 

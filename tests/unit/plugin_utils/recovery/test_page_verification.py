@@ -79,3 +79,12 @@ def test_a_bad_disk_does_not_make_an_endless_page():
     page = verification_page({"es1/database": {f"chunk-{number:06}.000000": "is missing" for number in range(8000)}})
     assert "and 7900 more" in Reader(page).said
     assert len(page) < 30_000
+
+
+@pytest.mark.parametrize("scanned", ["abc", "ac"])
+def test_a_comparison_is_complete_only_with_the_scan_of_every_node(monkeypatch, scanned):
+    monkeypatch.setattr(es_verify, "Results", lambda *_found, is_complete: is_complete)
+    action = MagicMock(
+        plan={"hosts": ["a", "b", "c"]}, _locate=lambda host: [host], _collect=lambda _name: set(scanned)
+    )
+    assert es_verify.ActionModule._compare(action) is (scanned == "abc")

@@ -99,3 +99,7 @@ def test_arguments_may_be_strings(start: Start, changes: dict[str, t.Any]) -> No
 def test_a_single_node_is_the_leader_although_it_has_no_gossip(start: Start) -> None:
     single = replace(node(1, REFUSED, "Master"), target=LEADER.target)
     assert start.list_corrupt(views=[single], arguments={"cluster": {**CLUSTER, "cluster_size": 1}}) == ["es1/b"]
+
+
+def test_the_leader_is_checked_for_an_empty_node_before_a_full_one(start: Start) -> None:
+    assert start.list_corrupt(seen={"es2/a": EMPTY, "es2/b": FULL}) == ["es1/b"]
