@@ -152,7 +152,7 @@ def test_a_damaged_backup_is_not_sent(backup: Backup, tmp_path: Path, name: str)
 @pytest.mark.parametrize("data", ["D:\\Backups", "D:\\Backups\\Orders\\db"])
 def test_no_backup_is_sent_into_or_around_the_data(backup: Backup, data: str) -> None:
     with pytest.raises(EventStoreError, match="the node's data, or contains one"):
-        backups.send_backup(MemoryHost(), backup.path, PATH, "orders", ["c:\\index", data])
+        backups.send_backup(MemoryHost(), backup.path, PATH, "orders", ["c:\\index", data, "e:\\other"])
 
 
 def test_a_store_in_the_data_is_found_also_behind_a_junction() -> None:
@@ -191,3 +191,9 @@ def test_files_are_fetched_in_pieces_and_a_short_one_is_damaged(monkeypatch: pyt
         assert list(source.read([transfer.Part(path, 1, 6)])) == [b"1234", b"56"]
         with pytest.raises(transfer.Damaged):
             list(source.read([transfer.Part(path, 1, 8)]))
+
+
+def test_a_store_around_the_database_is_found_although_the_index_is_elsewhere() -> None:
+    with open_mirror(MemoryHost()) as mirror:
+        data = {"db": mirror.mount("d:\\es\\db"), "index": mirror.mount("e:\\index")}
+        assert backups.WindowsMachine(mirror).overlaps(mirror.mount("d:\\es"), data)

@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import certificates
+from tests.unit.module_utils.database.listings import sort_listings
 from tests.unit.plugin_utils.windows.in_memory import MemoryHost
 
 CERTS, FRESH, OLD = "c:\\es\\certs", "c:\\es\\.certs-new", "c:\\es\\.certs-old"
@@ -150,3 +151,12 @@ def test_a_nested_key_is_removed_only_if_the_new_set_has_it(place: str, check_mo
     with pytest.raises(ConfigError, match=r"ca\.key, which would be removed"):
         manage(MemoryHost({**files, key: b"old"}, check_mode=check_mode))
     assert manage(MemoryHost({**files, key: b"new"}, check_mode=check_mode))["changed"]
+
+
+def test_a_subdirectory_with_a_key_is_found_between_certificates(monkeypatch: pytest.MonkeyPatch) -> None:
+    sort_listings(monkeypatch)
+    more = {"a.crt": b"", "old\\ca.pem": b"-----BEGIN PRIVATE KEY-----", "z.crt": b""}
+    host = MemoryHost(make_set(CERTS, b"old") | {f"{CERTS}\\ca\\{name}": content for name, content in more.items()})
+    with pytest.raises(ConfigError, match=r"ca\.pem, which would be removed"):
+        manage(host)
+    assert not host.changed

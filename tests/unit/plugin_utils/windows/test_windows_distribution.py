@@ -481,7 +481,7 @@ def test_a_download_is_installed_as_it_came(archive: pathlib.Path, monkeypatch: 
 def test_a_version_that_a_stopped_wrapper_would_start_stays(archive: pathlib.Path) -> None:
     host = Host(PROGRAM, f"{ROOT}\\no valid name.\\a")
     host.add({f"{ROOT}\\3.{minor}.0\\.es_distribution.json": marked(digest(archive)) for minor in (2, 3, 4)})
-    host.answers["EsPrograms"] = "PROGRAMS:" + texts("c:\\nssm.exe")
+    host.answers["EsPrograms"] = "PROGRAMS:" + texts("c:\\a.exe", "c:\\nssm.exe", "c:\\z.exe")
     host.answers["EsServices"] = "ROWS:" + texts("0\tDisabled\tes\tc:\\nssm.exe")
     host.registry[nssm.locate_parameters("es")] = {"Application": f"{ROOT}\\3.2.0\\{EXE}"}
     bring(host, src=archive, keep_versions=1)

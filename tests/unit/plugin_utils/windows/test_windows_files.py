@@ -38,3 +38,10 @@ def test_an_upgrade_copies_moves_and_removes_without_leftovers() -> None:
     assert host.files == {ONE: b"one", THIRD: b"one"}
     disk.remove(one)
     assert (disk.read(one), disk.read(third)) == (None, b"one")
+
+
+def test_a_failure_is_not_hidden_by_a_last_file_that_has_its_new_content() -> None:
+    host = MemoryHost({ONE: b"one", THIRD: b"new"})
+    host.errors["EsPut", f"{ONE}.es-new"] = 112
+    with pytest.raises(HostError, match="cannot be written"):
+        files.write(host, dict.fromkeys((ONE, THIRD), b"new"))

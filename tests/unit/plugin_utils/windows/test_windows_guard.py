@@ -150,7 +150,7 @@ def test_only_built_in_managers_are_expected_to_grant_a_lease(
 
 
 def test_built_in_managers_that_do_not_answer_prevent_the_stop(host: Host) -> None:
-    host.plan = {"hosts": {"a": {"platform": "linux", "manager": True}}}
+    host.plan = {"hosts": {name: {"platform": name, "manager": True} for name in ("linux", "windows")}}
     with pytest.raises(LeaseHeld), permit(host, Lease(LeaseHeld("silent", codes=["no-lease"]))):
         pass
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.index_directory import check_index
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.index_directory import check_index, list_parts
 from tests.unit.plugin_utils.windows.in_memory import MemoryHost
 
 
@@ -40,3 +40,8 @@ def test_a_directory_that_cannot_be_listed_is_not_taken_for_empty() -> None:
     host = MemoryHost()
     host.errors["EsFiles", "d:\\index"] = 5
     assert [problem.code for problem in check_index(host, "d:\\db", "d:\\index")] == ["unsafe-index"]
+
+
+@pytest.mark.parametrize(("db", "index"), [("db", "d:\\index"), ("d:\\db", "index")])
+def test_nothing_is_prefetched_with_a_relative_path(db: str, index: str) -> None:
+    assert list_parts(db, index) == []

@@ -150,7 +150,12 @@ def test_a_node_with_unreadable_data_can_be_held() -> None:
 
 @pytest.mark.parametrize(
     ("content", "history", "is_written"),
-    [({}, "original", False), ({}, "restored", True), ({MARKS: RESTORED}, "original", True)],
+    [
+        ({}, "original", False),
+        ({}, "restored", True),
+        ({MARKS: RESTORED}, "original", True),
+        ({MARK: RESTORED}, "original", True),
+    ],
 )
 def test_a_marker_is_written_unless_its_absence_says_the_same(content: Content, history: str, is_written: bool) -> None:
     host, line = MemoryHost({**DATA, **content}), f"{'b' * 32} {history} 4.1.4\n"
@@ -254,3 +259,8 @@ def test_around_an_operation_the_database_and_an_unfinished_restore_are_reported
     found = {"d:\\db\\chunk-000000.000000": database.chunk(0).read_bytes(), f"{CONFIG}.restore": b"monday\n\n"}
     facts = describe({**found, **content}, is_operation=is_operation)
     assert (facts["database"], facts["restore"], "hold" in facts) == ("first", "monday", HOLD in content)
+
+
+def test_a_relative_index_is_not_looked_for_on_the_host() -> None:
+    with open_files(MemoryHost(), "Db: d:\\db\nIndex: index\n") as files:
+        assert files.look(Occasion.START)[0].place.index.startswith("index")

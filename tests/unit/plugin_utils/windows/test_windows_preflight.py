@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.pla
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import foreign, network, script, urlacl
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import Ran
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import windows_host as host_module
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import firewall, preflight
 from tests.unit.plugin_utils.windows.scripted import (
     Scripted,
     Step,
@@ -407,7 +407,7 @@ def host(monkeypatch: pytest.MonkeyPatch) -> Host:
         (OWN, "RUNNING", {}, True),
         ("es-cluster1", "RUNNING", {}, True),
         (OWN, "STOPPED", {f"{IP}:80": 7}, False),
-        (OWN, "STOPPED", {f"{IP}:2113": 7}, True),
+        (OWN, "STOPPED", {f"{IP}:80": 8, f"{IP}:2113": 7, f"{IP}:8080": 8}, True),
     ],
     ids=["its service", "its former manager", "stopped", "an orphan"],
 )
@@ -519,3 +519,24 @@ def test_a_clock_in_doubt_is_read_again(host: Host) -> None:
     host.asked = (NOW - 70, NOW - 50)
     host.inspect()
     assert host.calls.count(["EsTime"]) == 2
+
+
+def test_a_node_runs_whichever_of_the_running_services_is_its_own() -> None:
+    machine = plan_once(eventstore_version="26.1.0")
+    assert preflight._is_running(machine, machine["nodes"][0], [{"service": name} for name in ("a", OWN, "z")])
+
+
+def test_data_without_a_service_are_found_for_any_node() -> None:
+    checkpoints = {name: {preflight.WRITER: position} for name, position in zip("abc", (None, 900, None))}
+    assert preflight._has_data_without_service(plan_once(eventstore_version="26.1.0"), {}, checkpoints)
+
+
+@pytest.mark.parametrize(("port", "kept"), [(2113, {"10.0.0.2"}), (443, set())])
+def test_the_firewall_admits_a_former_peer_while_any_port_of_the_rule_is_held(
+    host: Host, port: int, kept: set[str]
+) -> None:
+    host.listeners = {f"{IP}:{each}": 7 for each in (80, port, 8080)}
+    planned, found = (
+        firewall.windows_firewall.Rule(frozenset({"2113"}), frozenset({ip})) for ip in ("10.0.0.3", "10.0.0.2")
+    )
+    assert firewall._keep_former_peers(host, planned, found).sources == {"10.0.0.3", *kept}

@@ -155,3 +155,8 @@ def test_an_archive_is_found_where_the_installed_version_reads_it(
     services = [OWN._replace(line=NODE.replace("5.0.11", installed))] if installed else []
     (node,) = read(MemoryHost(files), *services, version="26.1.1")["nodes"]
     assert node["archive"] is archive
+
+
+def test_a_server_with_a_service_and_a_file_is_listed_once() -> None:
+    record = read(MemoryHost(WATCHED), foreign.Service(7, "Auto", "es", MANAGER))
+    assert (len(record["managers"]), len(record["nodes"])) == (1, 1)

@@ -35,6 +35,7 @@ def open_node(files: dict[str, bytes], index: str = "d:\\db\\index", **given: t.
         ({**DATA, CONFIG: b"Db: D:/DB"}, "d:\\db\\index", ""),
         ({"d:\\db\\notes.txt": b""}, "d:\\db\\index", ""),
         (DATA, "d:\\db\\index", "no node of this cluster is known to have used it"),
+        ({**DATA, "d:\\db\\z.txt": b""}, "d:\\db\\index", "no node of this cluster is known to have used it"),
         ({"d:\\old\\writer.chk": b"", CONFIG: b"Db: d:\\old"}, "d:\\db\\index", "the node has them in d:"),
         ({"d:\\old\\writer.chk": b"", CONFIG: b"Db: d:\\db"}, "d:\\old\\index", "lies in another database"),
     ],

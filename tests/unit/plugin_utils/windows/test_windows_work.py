@@ -79,7 +79,12 @@ def test_a_lock_is_renewed_each_minute_and_its_loss_ends_the_work(
 
 @pytest.mark.parametrize(
     ("machines", "takes"),
-    [({}, 0), ({"windows": True, "linux": False}, 0), ({"windows": True, "linux": True}, 2)],
+    [
+        ({}, 0),
+        ({"windows": True, "linux": False}, 0),
+        ({"windows": True, "linux": True}, 2),
+        ({"linux": True, "windows": True}, 2),
+    ],
 )
 def test_the_lease_is_taken_and_renewed_where_a_built_in_manager_grants_it(
     monkeypatch: pytest.MonkeyPatch, clock: list[float], machines: dict[str, bool], takes: int
