@@ -67,3 +67,8 @@ def test_what_is_no_configuration_is_refused(write, tmp_path, text, said):
     path = write("x", text) if text else f"{tmp_path}/x"
     with pytest.raises(ConfigError, match=said):
         contacts.read(path, 1)
+
+
+def test_a_manager_without_a_watchdog_is_no_node(write):
+    options = {"IntIp": "10.0.0.1", "IntHttpPort": 30777, "DiscoverViaDns": False, "EnableWatchdog": False}
+    assert asked(contacts.read(write("manager.yaml", options), 1)) == [("10.0.0.1:30777", "manager")]

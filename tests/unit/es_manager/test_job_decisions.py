@@ -185,6 +185,8 @@ def test_only_a_finished_verification_exits_with_the_status_for_corruption(host:
     host.patch(jobs.last_verification, "read_faults", lambda data: {"chunk": "bad"} if data.name == "second" else {})
     assert (host.run("verify", archive=True, verify_rate=5), host.run("backup")) == (2, 0)
     assert host.calls["verify"] == (Path("/second"), Path("/index"), {"has_archive": True, "rate": 5})
+    host.settings["nodes"].append({"name": "third", "data": "/third", "index": None})
+    assert host.run("verify") == 2
     host.answer(jobs.verifier, "Verification", "verify", OSError())
     assert host.run("verify") == 1
 
@@ -265,7 +267,14 @@ def test_a_host_that_cannot_resolve_its_name_still_signals_to_the_nodes_with_its
 
 @pytest.mark.parametrize(
     ("local", "stored", "is_skipped"),
-    [([True, False], None, True), ([], [True, False], True), ([True], [True], False), ([], [], False)],
+    [
+        ([True, False], None, True),
+        ([], [True, False], True),
+        ([False, True], None, True),
+        ([], [False, True], True),
+        ([True], [True], False),
+        ([], [], False),
+    ],
 )
 def test_an_empty_database_hides_no_backup_that_has_events(host: Host, local, stored, is_skipped: bool) -> None:
     """The lists say which backups are empty. None: the repository is down, and need not be asked."""
@@ -387,3 +396,10 @@ def test_a_backup_that_has_only_begun_does_not_renew_the_one_before_the_last_sca
     results.note_start(str(host.folder), "backup")
     host.run("scavenge", scavenge_backup=True)
     assert host.steps == [*BACKUP, "scavenge"]
+
+
+def test_a_backup_precedes_the_scavenge_if_only_the_first_node_is_due(host: Host) -> None:
+    host.settings["nodes"].append({**host.settings["nodes"][0], "name": "second", "data": "/second"})
+    host.patch(jobs.scavenge, "hours_since", lambda path: 0 if path.parent.name == "second" else jobs.EVERY_H)
+    jobs._back_up_first(host.settings)
+    assert host.steps == [*BACKUP]

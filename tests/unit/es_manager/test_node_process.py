@@ -16,7 +16,7 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from es_manager import process
+from es_manager import output, process
 from es_manager.process import AddressHeldError, Node, Process, Running, find_running, look_for
 from tests.unit.module_utils.service.test_process_tree import HTTP, Processes
 
@@ -121,3 +121,10 @@ def test_the_wait_ends_with_the_node_and_not_with_an_heir_of_its_pid(
         assert not os.path.exists(f"/proc/self/fd/{descriptor}")
 
     asyncio.run(watch())
+
+
+def test_any_word_is_found_in_any_of_the_last_lines(tmp_path: Path) -> None:
+    log = tmp_path / "log"
+    log.write_text("starting\ntruncation is needed\nexiting\n")
+    assert output.says(["corrupt", "truncation", "full"], {log: 0})
+    assert not output.says(["corrupt", "full"], {log: 0})

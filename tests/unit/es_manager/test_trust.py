@@ -41,7 +41,8 @@ def clock() -> Clock:
 def trusting(clock: Clock, monkeypatch: pytest.MonkeyPatch) -> Trust:
     monkeypatch.setattr(trust, "_addresses_here", lambda: {"192.0.2.77"})
     own = Member.manager("11111111-1111-1111-1111-111111111111", NOW, OWN, Endpoint(OWN.host, 30778))
-    made = Trust(own, listed=[ipaddress.ip_network("203.0.113.0/28")], now=lambda: NOW, clock=clock)
+    networks = [ipaddress.ip_network(text) for text in ("2001:db8:a::/48", "203.0.113.0/28", "2001:db8:b::/48")]
+    made = Trust(own, listed=networks, now=lambda: NOW, clock=clock)
     made.found([SEED])
     return made
 
@@ -233,3 +234,9 @@ def test_a_member_that_is_no_seed_is_no_machine_for_the_lease(trusting: Trust) -
 def test_an_address_that_the_dns_no_longer_has_is_none_of_the_machines(trusting: Trust) -> None:
     trusting.found([Endpoint("192.0.2.3", 30777)])
     assert (trusting.is_machine(SEED.host), trusting.is_machine("192.0.2.3")) == (False, True)
+
+
+def test_the_address_of_any_member_is_known(trusting: Trust) -> None:
+    assert not trusting._is_known(STRANGER)
+    know(trusting, a_member(ONE), a_member(Endpoint(STRANGER, 2112)), a_member(TWO))
+    assert trusting._is_known(STRANGER)

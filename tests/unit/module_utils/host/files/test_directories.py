@@ -11,6 +11,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import (
+    _belongs_to,
     give,
     is_given,
     is_kept,
@@ -171,3 +172,8 @@ def test_tmp_stays_as_it_is(tmp_path: Path) -> None:
     tmp_path.chmod(0o1777)
     keep(str(tmp_path), (ACCOUNT, -1))
     assert owner(tmp_path) == (0, 0, "0o1777")
+
+
+def test_a_directory_of_the_right_group_can_have_the_wrong_user(tmp_path: Path) -> None:
+    status = tmp_path.stat()
+    assert not _belongs_to(status, (status.st_uid + 1, status.st_gid))

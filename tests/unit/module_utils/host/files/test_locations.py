@@ -87,3 +87,9 @@ def test_a_volume_is_found_only_where_it_is_the_directory_that_the_container_see
 def test_a_path_below_another_is_inside_it_even_if_the_mounts_are_unreadable(proc: Path) -> None:
     (proc / "self/mountinfo").mkdir(parents=True)
     assert locations.is_inside("data/index", "data")
+
+
+def test_a_mount_in_a_directory_does_not_hide_its_other_name(proc: Path) -> None:
+    mounts = ("8:1", "/", "disk"), ("8:1", "/es/db", "bound"), ("8:2", "/", "disk/es/logs"), ("8:0", "/", "/")
+    mount(proc / "self", *mounts)
+    assert locations.is_inside("bound/index", "disk/es")

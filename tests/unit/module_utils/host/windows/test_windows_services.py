@@ -98,6 +98,8 @@ def test_windows_restarts_a_service_only_with_the_action_and_the_flag():
     assert not services.recovers(services.Settings(on_error=True))
     assert not services.recovers(services.Settings(recovery=("restart after 5000 ms",)))
     assert services.recovers(services.Settings(recovery=("restart after 1 ms",), on_error=True))
+    actions = ("run after 1 ms", "restart after 1 ms", "reboot after 1 ms")
+    assert services.recovers(services.Settings(recovery=actions, on_error=True))
 
 
 def test_the_page_s_commands():

@@ -232,3 +232,10 @@ def test_other_prefixes_on_the_same_port_are_told(url, sddl, reason):
     assert [entry["url"] for entry in found] == ([url] if reason else [])
     if reason:
         assert found[0]["reason"].startswith(reason)
+
+
+def test_each_entry_of_a_descriptor_is_checked(monkeypatch):
+    monkeypatch.setattr(urlacl, "parse_sddl", urlacl.acl.parse_entries)  # in a fixed order
+    assert urlacl.check_sddl("D:(A;;GX;;;LS)(A;;GX;;;BA)")
+    with pytest.raises(HostError, match="is not the descriptor of a reservation"):
+        urlacl.check_sddl("D:(A;;GX;;;LS)(A;;;;;NS)(A;;GX;;;BA)")
