@@ -340,3 +340,7 @@ def test_a_taken_port_alone_is_not_another_node(host: Host) -> None:
 def test_a_host_without_nodes_is_not_taken_for_a_running_one(host: Host) -> None:
     host.patch(preflight.peers, "find_unreachable_peers", lambda *_given, runs: [runs])
     assert host.look(nodes=[])["unreached_peers"] == [False]
+
+
+def test_the_files_of_both_the_log_and_the_index_are_the_nodes() -> None:
+    assert list(filter(preflight._is_the_nodes, ("writer.chk", "indexmap", "notes.txt"))) == ["writer.chk", "indexmap"]

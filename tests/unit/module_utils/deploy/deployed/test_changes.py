@@ -567,3 +567,19 @@ def test_the_notes_of_a_host_stay_until_exchanged_data_have_run(node: t.Any, see
 def test_the_name_of_a_host_has_to_lead_to_its_deployed_address(version: str, ip: str, count: int) -> None:
     plan = plan_with(version, int_ip=ip, is_address_found=True)
     assert len(list(changes.check_found_addresses(plan, look_with({}, version=version)))) == count
+
+
+def test_unknown_options_are_refused_on_any_host() -> None:
+    plan = change("nothing", MODERN)
+    node = {"name": "database", "is_ours": True, "running": True, "unknown": "its file is missing"}
+    (problem,) = changes.check_running_are_known(plan, {"es2": {"deployed": {"nodes": [node]}}})
+    assert problem.code == "unknown-options"
+
+
+@pytest.mark.parametrize(("code", "is_moved"), [("disk-full", True), ("index-left-behind", False)])
+def test_the_data_of_a_node_have_moved_unless_any_problem_says_otherwise(code: str, is_moved: bool) -> None:
+    look = {
+        "problems": [{"code": each} for each in ("port-taken", code, "other-version")],
+        "nodes": [{"name": name, "has_data": True} for name in "abc"],
+    }
+    assert changes._has_planned_data(look, "b") is is_moved

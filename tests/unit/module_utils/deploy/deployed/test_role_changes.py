@@ -46,6 +46,7 @@ def test_running_nodes_need_one_leader_with_quorum_even_if_their_logs_are_equal(
     [
         pytest.param({"es3": {"role": None}}, id="a former voter is not known"),
         pytest.param({"es4": {"verification": {"faults": ["chunk-000000.000000"]}}}, id="a corrupt log"),
+        pytest.param({"es2": {"verification": {"faults": ["chunk-000000.000000"]}}}, id="a corrupt log that stays"),
     ],
 )
 def test_equal_positions_of_stopped_nodes_are_not_enough(of_hosts: t.Any) -> None:

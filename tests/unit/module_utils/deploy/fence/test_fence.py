@@ -255,7 +255,7 @@ def test_a_record_that_cannot_be_read_is_not_taken_for_none(tmp_path):
     assert record.read_fence(str(tmp_path)) is None
     record.write_fence(str(tmp_path), fence)
     assert record.read_fence(str(tmp_path)) == fence
-    for text in ("", "[]", '{"number": 1}'):
+    for text in ("", "[]", '{"number": 1}', json.dumps({**fence, "against": None})):
         (tmp_path / "fence.json").write_text(text)
         with pytest.raises(ServiceError, match="is not the record of a fence"):
             record.read_fence(str(tmp_path))
@@ -354,13 +354,13 @@ def test_nodes_that_stop_anyway_may_get_another_port() -> None:
 
 def test_rules_are_no_fence_without_the_address_of_each_lost_machine() -> None:
     plan, looks = plan_sites(SECOND), look_at(plan_sites(FIRST), ["es4"])
-    plan["hosts"]["es1"] |= {"int_ip": "es1.test", "ext_ip": str(ipaddress.IPv4Address(0)), "nodes": []}
-    assert "the address of es1 is not known" in choose(plan, looks, kind="firewall")[0].text
+    plan["hosts"]["es2"] |= {"int_ip": "es2.test", "ext_ip": str(ipaddress.IPv4Address(0)), "nodes": []}
+    assert "the address of es2 is not known" in choose(plan, looks, kind="firewall")[0].text
     assert [remedy.commands[-1].variables.get("fence") for remedy in choose(plan, looks)[0].remedies] == [
         None,
         "network",
     ]
-    assert choose(plan, looks, kind="network")["against"]["es1"] == []
+    assert choose(plan, looks, kind="network")["against"]["es2"] == []
 
 
 def test_neither_a_name_nor_a_port_is_a_fence_while_the_old_options_are_unknown() -> None:
@@ -387,8 +387,8 @@ def test_a_name_is_a_fence_only_if_every_node_gets_it_and_checks_it() -> None:
     looks = look_at(plan_sites(FIRST), SECOND)
     insecure, old, overridden, unmanaged, mixed = (plan_sites(SECOND, **named("site-b")) for _plan in range(5))
     insecure["tls"], old["version"] = None, "5.0.11"
-    overridden["hosts"]["es6"]["nodes"][0]["environment"] = {"KURRENTDB_CERTIFICATE_RESERVED_NODE_COMMON_NAME": "x"}
-    unmanaged["hosts"]["es6"]["certificates"] = None
+    overridden["hosts"]["es5"]["nodes"][0]["environment"] = {"KURRENTDB_CERTIFICATE_RESERVED_NODE_COMMON_NAME": "x"}
+    unmanaged["hosts"]["es5"]["certificates"] = None
     for plan in (unmanaged, mixed):
         plan["hosts"]["es6"]["nodes"][0]["options"][OPTION] = "site-c"
     for plan in (insecure, old, overridden, unmanaged):

@@ -10,7 +10,7 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_adopt import es_adopt
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import RunningServer
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import adopt
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import adopt, find_common_variables
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 
 Values = dict[str, t.Any]
@@ -198,3 +198,9 @@ def test_a_password_of_the_connection_is_named_once_and_not_written() -> None:
     text = es_adopt(list(found), {host: {"adopt_found": {"servers": found[host]}, **secret} for host in found})
     assert text.count("ansible_become_password") == 1
     assert "hunter2" not in text
+
+
+def test_a_variable_is_common_only_if_every_host_has_its_value() -> None:
+    assert find_common_variables({"version": "26.1.0", "db": db} for db in ("/a", "/a", "/b", "/a")) == {
+        "version": "26.1.0"
+    }

@@ -4,10 +4,12 @@
 from __future__ import annotations
 
 import typing as t
+from unittest.mock import MagicMock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import continuous_backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 
 SHARED = {
@@ -54,3 +56,12 @@ def test_only_site_refuses_it(shared: dict[str, t.Any], reason: str) -> None:
 def test_every_voter_needs_it() -> None:
     (text,) = list_problems({}, eventstore_continuous_backup=None)
     assert "nothing would be uploaded while this one leads" in text
+
+
+def test_a_voter_needs_it_wherever_it_is_among_hosts_and_nodes() -> None:
+    nodes = [{"role": role} for role in ("read_only", "voting", "read_only")]
+    made: t.Any = {"hosts": {"es1": {"nodes": nodes}, "es2": {"nodes": []}}}
+    inventory = [MagicMock(host=host) for host in made["hosts"]]
+    inventory[0].__getitem__.return_value = None
+    (problem,) = continuous_backup.check(made, inventory)
+    assert "nothing would be uploaded while this one leads" in problem.text

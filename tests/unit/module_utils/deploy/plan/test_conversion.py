@@ -135,6 +135,7 @@ def test_no_node_joins_while_a_former_peer_is_back():
 
 def test_scaling_does_not_remove_the_only_node():
     assert scaling.check_size_change([scaling.Voter("es1", 1, 0), scaling.Voter("es2", 0, 1)]).code == "single-node"
+    assert scaling.check_size_change([scaling.Voter("es1", 0, 1), scaling.Voter("es2", 1, 0)]).code == "single-node"
 
 
 def test_certificates_that_only_a_single_node_accepts_are_refused_before_the_restart():
@@ -223,6 +224,8 @@ def test_an_abandoned_way_to_one_node_starts_an_emptied_node_last():
     emptied = held("es3", leaves=False, has_data=False)
     assert find(THREE, held("es1"), held("es2", leaves=False), emptied, seen=gossip("")) == ["revive es1 es2"]
     assert find(THREE, LEADER, JOINED, emptied) == ["revive es1 es2 es3"]
+    assert find(THREE, held("es1"), JOINED, emptied, seen=gossip("es2")) == ["revive es1 es2"]
+    assert find(THREE, held("es1"), JOINED, running("es3", 3), seen=gossip("es2")) == ["revive es1 es2 es3"]
     assert find(THREE, held("es1"), NEW2, emptied, seen=gossip("")) == "scale-unfinished"
 
 
@@ -317,7 +320,7 @@ def test_a_node_is_described_by_its_own_service_hold_and_log() -> None:
 @pytest.mark.parametrize(
     ("made", "hosts", "count"),
     [
-        (with_host(THREE, "es3", platform="windows"), HOSTS, 0),
+        (with_host(THREE, "es2", platform="windows"), HOSTS, 0),
         (with_host(THREE, "es3", nodes=THREE["hosts"]["es3"]["nodes"] * 2), HOSTS, 0),
         ({**THREE, "version": "5.0.11"}, HOSTS, 0),
         (THREE, HOSTS[:2], 0),
@@ -544,3 +547,23 @@ def test_each_step_is_checked_against_the_nodes_that_take_part(
     assert (told["plan"]["cluster"]["cluster_size"], told["after"]["cluster_size"]) == sizes
     assert (told["history"] == "original") == (action == "join")
     assert told["way"][len(steps) :] == (["start es3, which copies all data"] if made is THREE else [])
+
+
+def test_the_node_that_stays_need_not_be_the_first() -> None:
+    nodes = running("es1", 3, leaves=True), running("es2", 3), LEAVING3
+    assert find(planned("es1", "es3"), *nodes)[0] == f"{conversion.HAND_OVER} es2"
+
+
+def test_a_host_starts_at_boot_if_any_of_its_deployed_nodes_does() -> None:
+    deployed = {"nodes": [{"is_ours": True, "starts_at_boot": each} for each in (False, True, False)]}
+    looks = {host: {**look, "deployed": deployed} for host, look in LOOKS.items()}
+    assert conversion.describe_nodes(THREE, looks, {})[0].starts_at_boot
+
+
+def test_no_stopped_single_node_is_rewritten_beside_running_ones() -> None:
+    nodes = {f"{host}/database": {"cluster_size": 1, "running": host != "es2"} for host in HOSTS}
+    assert conversion.check_no_conversion(THREE, nodes, writes_files=True)
+
+
+def test_any_leaving_voter_of_a_larger_cluster_is_refused() -> None:
+    assert find(ONE, LEADER, LEAVING2, replace(LEAVING3, size=5), lost=1) == "two-hops"

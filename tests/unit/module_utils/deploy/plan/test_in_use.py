@@ -30,8 +30,8 @@ def test_it_is_a_problem_only_where_servers_run():
     ids=["all", "unhealthy", "limit", "unreachable", "windows"],
 )
 def test_changes_are_staged_only_for_a_whole_healthy_cluster(second, healthy, can):
-    looks = {"a": {"staged_files": []}, **second}
-    assert in_use.can_stage({"hosts": {"a": {}, "b": {}}}, looks, {"healthy": healthy}) is can
+    looks = {"a": {"staged_files": []}, **second, "c": {"staged_files": []}}
+    assert in_use.can_stage({"hosts": {"a": {}, "b": {}, "c": {}}}, looks, {"healthy": healthy}) is can
 
 
 def test_only_options_without_a_check_of_their_own_must_change_together() -> None:

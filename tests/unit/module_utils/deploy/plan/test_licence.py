@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from tests.unit.module_utils.deploy.upgrade.test_upgrade_report import es_upgrade_plan, gossip, text
 from tests.unknown_version import NEXT
@@ -75,3 +76,8 @@ def test_users_without_tls_are_refused():
     (problem,) = planned("26.2.2", 1, eventstore_database_options=options)["problems"]
     assert "DisableTls is true" in problem["text"]
     assert planned("26.2.2", 1, eventstore_database_options=options, eventstore_tls="insecure")["problems"] == []
+
+
+def test_a_key_is_lacking_if_any_node_would_shut_down(monkeypatch):
+    monkeypatch.setattr(licence, "shuts_down", lambda _version, node: node == "b")
+    assert licence.lacks_key({"hosts": {host: {"nodes": [host]} for host in "abc"}}, "26.1.0")

@@ -96,7 +96,7 @@ def test_the_outcome_names_the_lost_machine_and_its_replacement():
     ],
 )
 def test_a_wait_is_for_all_nodes_but_the_lost_ones(state, agreed, is_whole):
-    states = {"es1": "Leader", "es2": state, "es3": "Unknown"}
+    states = {"es1": "Leader", "es2": state, "es3": "Unknown", "es4": "Follower"}
     members = [
         {"host": host, "asked": True, "answers": host != "es3", "state": its, "in_sync": its in ("Leader", "Follower")}
         for host, its in states.items()
@@ -126,6 +126,7 @@ def test_leaving_machines_can_make_the_majority():
         ("start", ["es3"], ["no-machines"]),
         ("restore", ["es1", "es2"], ["lost-node-runs"]),  # the whole cluster, and no one has looked at es3
         ("restore", ["es1"], []),
+        ("restore", ["es2"], []),
         ("start", ["es1", "es2"], []),
     ],
 )
@@ -254,3 +255,8 @@ def test_a_promotion_is_advised_only_while_a_replica_is_left() -> None:
         made = decide("start", lost, made=sites, es1=SILENT, es2=SILENT)
         assert list_advice(made)[0].split()[0] == playbook
         assert ("If they never return: " in made["problems"][0]["hint"]) == (playbook == "recover")
+
+
+def test_a_promotion_is_advised_if_any_remaining_host_has_a_replica():
+    (problem,) = decide("start", "es1,es2", made=plan_sites(1, 2, 6), es1=SILENT, es2=SILENT)["problems"]
+    assert "promote" in problem["hint"]

@@ -66,3 +66,10 @@ def test_a_machine_reads_the_deployed_address_from_files_or_sockets(tmp_path):
         table = Path("/proc/net/tcp").read_text()
         assert "127.0.0.1" in relay.parse_listening_addresses(table, [str(server.getsockname()[1])])
         assert relay.parse_listening_addresses(table, ["0"]) == []
+
+
+def test_no_address_is_taken_from_a_name_if_any_machine_has_another_one():
+    names = {f"es{number}": f"es{number}.example.test" for number in (1, 2, 3, 4)}
+    resolved = {name: f"10.0.0.{host[2]}" for host, name in names.items()}
+    said = {host: Said([ip], resolved) for host, ip in zip(names, ("10.0.0.1", "10.1.0.2", "10.0.0.3"))}
+    assert choose(names, said, {"es4": "off"})["es4"].code == "wrong-value"

@@ -7,6 +7,7 @@ import typing as t
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import on_windows
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import adopt
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.take_over import take_over
@@ -85,3 +86,10 @@ def test_a_stopped_node_is_started_only_if_its_turn_had_begun() -> None:
     assert [problem["code"] for problem in plan_take_over(None, written)["problems"]] == ["not-running"]
     found = plan_take_over(None, {**written, "others": {"database": "Event Store"}})
     assert (found["problems"], found["order"][0]) == ([], "n1")
+
+
+def test_every_server_of_a_host_has_a_say_in_the_need_for_a_wrapper(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(on_windows, "is_windows", lambda _server: True)
+    native, old = ({"kind": "database", "version": version} for version in ("26.1.0", "5.0.11"))
+    assert on_windows.needs_wrapper([native, old, native])
+    assert not on_windows.needs_wrapper([old, {**old, "kind": "manager"}, old])

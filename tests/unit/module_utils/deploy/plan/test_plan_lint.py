@@ -1215,3 +1215,22 @@ def test_every_rule_is_needed(rule, monkeypatch):
 def test_a_directory_may_lie_below_the_index_unless_the_server_uses_its_name(variable, name, codes):
     given = machines(node2={variable: f"/ssd/{name}", **database(Index="/ssd")})
     assert [problem["code"] for problem in plan(given)["problems"]] == codes
+
+
+def test_the_first_host_may_leave():
+    assert plan(machines(count=4, node1={"eventstore_leaving": True}))["cluster_size"] == 3
+
+
+@pytest.mark.parametrize("host", ["node1", "node3"])
+def test_a_loopback_address_is_refused_on_any_host(host):
+    problems = plan(machines(**{host: {"eventstore_int_ip": "127.0.0.1"}}))["problems"]
+    assert "loopback-address" in [problem["code"] for problem in problems]
+
+
+def test_each_item_of_a_list_is_checked():
+    problems = plan(machines({"eventstore_nodes": [{"name": "a"}, "b", {"name": "c"}]}))["problems"]
+    assert "has an item that is not" in problems[0]["text"]
+
+
+def test_the_version_is_said_if_any_host_says_it():
+    assert plan(machines(node2={"eventstore_version": "3.4.0"}))["version_said"]

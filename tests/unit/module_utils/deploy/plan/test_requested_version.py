@@ -8,6 +8,10 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import requested_version as versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import (
+    check_new_deployment,
+    check_version_is_set,
+)
 from tests.unknown_version import NEXT
 
 # Each of these is wrong, or for another version, where no version can be read.
@@ -137,3 +141,15 @@ def test_a_version_is_asked_for_where_the_default_cannot_be_right(given, running
     problem = versions.check_version_is_set(planned(given), gossip)
     assert said in (problem.text if problem else "")
     assert bool(problem) is bool(said)
+
+
+def test_a_deployment_is_not_new_if_any_host_runs_or_has_run_a_version():
+    made = {"version": f"{NEXT}.0.0", "version_said": True}
+    assert check_new_deployment(made, {"members": []}, {})
+    assert not check_new_deployment(made, {"members": [{}, {"es_version": "26.1.0"}, {}]}, {})
+    assert not check_new_deployment(made, {"members": []}, {"a": {}, "b": {"last_versions": {"es": "26.1.0"}}, "c": {}})
+
+
+def test_other_problems_do_not_hide_that_nodes_use_tls():
+    gossip = {"members": [], "problems": [{"code": code} for code in ("no-answer", "tls-expected", "no-quorum")]}
+    assert check_version_is_set({"version_said": False}, gossip).code == "quorum-unknown"

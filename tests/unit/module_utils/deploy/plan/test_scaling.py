@@ -148,3 +148,13 @@ def test_the_restart_of_the_leader_is_an_outage_unless_the_others_can_elect_one(
 
 def test_no_node_is_made_leader_that_would_make_another_one_exit() -> None:
     assert steps(tuple(sized("5333", "0333")), resigns=True) == ["stop n1"]
+
+
+def test_writes_may_stop_without_the_leader_if_any_successor_would_lack_its_majority() -> None:
+    leader = Voter("n1", 3, 5, is_master=True)
+    for others in itertools.permutations([Voter("n2", 5, 5), Voter("n3", 3, 5)]):
+        assert scaling._rate_absence(leader, leader, [leader, *others]) == scaling._OUTAGE
+
+
+def test_the_planned_size_is_reached_only_when_every_node_has_it() -> None:
+    assert not scaling._has_planned_size([Voter("n1", 5, 5), Voter("n2", 3, 5), Voter("n3", 5, 5)])

@@ -154,6 +154,7 @@ def test_without_a_step_there_are_its_reasons_and_no_way():
 def test_no_step_is_taken_if_new_nodes_would_copy_a_corrupt_leader(leader, codes, monkeypatch):
     monkeypatch.setattr(f"{es_steps.__module__}.all_machines.check_all_machines", lambda *_given, **_more: [])
     nodes = [{**node, "has_data": node["running"]} for node in seen(3, 3, 3, 0, 0).values()]
+    nodes[-1]["has_data"] = True
     nodes[0]["verification"] = {"faults": {"chunk-000001.000000": "does not match its checksum"}}
     hostvars = {host: {"preflight_look": {"nodes": [node], "problems": []}} for host, node in zip(HOSTS, nodes)}
     told = es_steps(gossip(leader), FIVE, HOSTS, hostvars)
@@ -327,6 +328,8 @@ def test_a_new_size_does_not_count_a_lost_machine():
         (("23.10.6", "23.10.6"), (5, 5, 0), []),  # no upgrade has begun
         (("24.10.4", "25.0.1"), (5, 5, 0), []),  # the inventory is older
         (("24.10.4", "23.10.6", "25.0.1"), (5, 5, 5), []),
+        (("24.10.4", "25.0.1", "23.10.6"), (5, 5, 5), []),
+        (("24.10.4", "23.10.6"), (5, 3, 0), []),
         (("24.10.4", "23.10.6"), (3, 3, 0), []),  # restarts would upgrade es2
     ],
 )
@@ -442,3 +445,8 @@ def test_a_new_node_that_replaces_no_dead_one_is_no_successor(facts: t.Any, size
     nodes = seen(size, size, size, 0)  # --limit has left out es5
     nodes["es4/database"]["has_data"] = False
     assert list_codes(scaling.check_successors(FIVE, facts, nodes)) == []
+
+
+def test_a_cluster_runs_although_its_first_host_is_new():
+    problems = scaling.check_scaling(FIVE, gossip("es2"), seen(0, 3, 3, 3, 0))
+    assert "nothing-runs" not in [problem.code for problem in problems]

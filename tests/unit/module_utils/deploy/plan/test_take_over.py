@@ -5,12 +5,20 @@ from __future__ import annotations
 
 import copy
 import typing as t
+from types import SimpleNamespace
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import adopt
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.take_over import take_over
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.take_over import (
+    INTERRUPTED,
+    RUNS,
+    _check_cluster,
+    _find_server,
+    _select_preflight_problems,
+    take_over,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import build_settings
 
 Values = dict[str, t.Any]
@@ -581,3 +589,22 @@ def test_servers_without_a_directory_do_not_share_one() -> None:
 def test_a_port_that_differs_under_its_old_and_its_new_name_is_refused_once() -> None:
     (problem,) = decide(node("n1", options={"IntTcpPort": 3112, "ReplicationPort": 3112}))["problems"]
     assert "eventstore_replication_port: 3112" in problem["hint"]
+
+
+def test_an_interrupted_take_over_is_recognised_for_any_node_of_a_host() -> None:
+    nodes: t.Any = [{"name": name, "cluster_size": 3} for name in "abc"]
+    found = _find_server(nodes[1], {"nodes": nodes}, {"servers": [], "look": {"nodes": nodes}})
+    assert found == (None, INTERRUPTED)
+
+
+def test_another_version_is_refused_if_any_node_of_the_host_does_not_run() -> None:
+    problems = [{"code": "other-version"}]
+    matches: t.Any = [SimpleNamespace(state=state) for state in (RUNS, INTERRUPTED, RUNS)]
+    assert list(_select_preflight_problems({"n1": {"look": {"problems": problems}}}, {"n1": matches})) == problems
+
+
+def test_an_unknown_quorum_is_named_among_other_problems() -> None:
+    problems = [{"code": code} for code in ("no-answer", "quorum-unknown", "no-answer")]
+    gossip = {"members": [], "has_quorum": False, "problems": problems}
+    (problem,) = _check_cluster({"cluster_size": 3, "cluster_name": "orders"}, gossip, (), "")
+    assert "is not known" in problem.text

@@ -107,3 +107,15 @@ def test_a_joint_change_hides_no_other_refusal(
 ) -> None:
     objections.update(check_cluster_wide_changes=[CHANGES_TOGETHER], check_record=of_record)
     assert find_codes(playbook=playbook) == reported
+
+
+def test_databases_are_compared_if_any_node_is_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
+    two = Problem("two-databases", "", "")
+    monkeypatch.setattr(machine_problems.summary, "report_two_databases", lambda _nodes, _plan: two)
+    assert machine_problems._check_databases({name: {"running": name != "b"} for name in "abc"}, PLAN) is two
+
+
+def test_changes_of_other_hosts_hide_no_problem() -> None:
+    together, pending, other = (Problem(code, "", "") for code in (CHANGES_TOGETHER, PENDING, "unknown-options"))
+    assert machine_problems._has_more_than_a_joint_change(each.facts() for each in (together, other, together))
+    assert other.facts() in machine_problems._choose_problems([together.facts()], [pending, other, pending], "upgrade")

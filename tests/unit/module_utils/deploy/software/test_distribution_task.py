@@ -216,3 +216,8 @@ def test_a_strict_umask_is_lifted_for_the_task_only(host: Host) -> None:
 def test_mistaken_options_are_refused(host: Host, options: Options, words: str) -> None:
     with pytest.raises(DistributionError, match=words):
         host.run(check=True, **options)
+
+
+def test_no_part_of_the_executable_leads_out_of_home() -> None:
+    with pytest.raises(DistributionError, match="executable is"):
+        task._check_options({"home": "/opt/eventstore/3.4.0", "executable": "bin/../../eventstored"})

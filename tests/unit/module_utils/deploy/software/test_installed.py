@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import Archive, open_archive
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
+from tests.unit.module_utils.service.test_process_tree import Processes
 
 CHECKSUM = "sha256:" + 64 * "a"
 
@@ -255,6 +256,7 @@ def test_only_own_versions_are_removable(tmp_path: Path) -> None:
         ("es-orders-database.service", "ExecStart={home}/eventstored --config /etc/a.yaml", True),
         ("es-orders.service", 'ExecStart=/usr/bin/python3 /opt/m.pyz --node-executable "{home}/eventstored"', True),
         ("eventstore.service.d/own.conf", "ExecStart=/usr/bin/env \\\n  {home}/eventstored", True),
+        ("a.service", "ExecStartPre=/bin/true\nExecStart={home}/eventstored\nExecStop=/bin/true", True),
         ("a.service", "# ExecStart={home}/eventstored", False),
         ("a.service", "ExecStart={home}0/eventstored", False),
         ("a.service", "ExecStart=/srv{home}/eventstored", False),
@@ -412,3 +414,20 @@ def test_a_program_replaces_what_a_killed_installation_has_left(tmp_path: Path) 
         (tmp_path / name).touch()
     installed.install(tmp_path / "source", tmp_path / "manager")
     assert sorted(os.listdir(tmp_path)) == ["manager", "source"]
+
+
+def test_data_are_not_copied_wherever_the_checkpoint_is_listed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (tmp_path / "eventstored").touch()
+    listing = [(tmp_path, ["db"], ["eventstored"]), (tmp_path / "db", [], ["chunk-0", "writer.chk", "chunk-1"])]
+    monkeypatch.setattr(os, "walk", lambda _source: listing)
+    assert installed.list_files_to_copy(tmp_path, "eventstored") == [tmp_path / "eventstored"]
+
+
+def test_a_version_is_in_use_under_its_link_and_under_its_real_path(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    processes = Processes(monkeypatch)
+    (tmp_path / "link").symlink_to("real")
+    processes.add(2, tmp_path / "link/eventstored")
+    processes.add(3, tmp_path / "real/eventstored")
+    assert installed.find_users(tmp_path / "link") == [2, 3]

@@ -7,6 +7,7 @@ import os
 import types
 import typing as t
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -64,3 +65,10 @@ def test_the_last_setting_of_dnf_counts_where_timers_can_run(
     assert reboots.read_unattended_reboot(Machine().run) == ""
     reboots.DNF_AUTOMATIC.write_text("[commands]\nreboot = never\nreboot = when-needed\n")
     assert reboots.read_unattended_reboot(Machine().run) == time
+
+
+def test_a_kernel_is_new_if_any_of_its_files_is(monkeypatch: pytest.MonkeyPatch) -> None:
+    files = [SimpleNamespace(name="6.1", lstat=lambda at=at: SimpleNamespace(st_ctime=at)) for at in (1, 3, 1)]
+    monkeypatch.setattr(reboots, "KERNELS", SimpleNamespace(iterdir=lambda: files))
+    monkeypatch.setattr(reboots, "_read_boot_time", lambda: 2)
+    assert not reboots._was_there_at_boot("6.1")

@@ -109,3 +109,9 @@ def test_tls_and_the_version_change_one_after_the_other():
 def test_where_nothing_changes_there_is_no_hop():
     found = check(gossip(), planned(), looks(False, False, False), Asked(stop_all=True, **ACCEPTED))
     assert (found["hop"], found["refusal"]) == ({}, "")
+
+
+def test_a_machine_with_any_service_of_the_old_family_says_nothing_about_tls():
+    seen = looks(True, None, None)
+    seen["node1"]["last_versions"] = {"a": "23.10.6", "b": "5.0.11", "c": "23.10.6"}
+    assert encryption.find_running_protocol(planned(), seen) == {}

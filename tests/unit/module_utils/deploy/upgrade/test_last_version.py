@@ -6,12 +6,14 @@ from __future__ import annotations
 import json
 import pathlib
 import typing as t
+from pathlib import Path
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import last_version
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import _infer_from_software
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 
@@ -191,3 +193,12 @@ def test_stray_files_and_the_service_of_another_cluster_tell_no_version(machine:
     for name in ("config/database.yaml", "data/writer.chk", "software/3.9.4"):
         (tmp_path / name).touch()
     assert last_version.read_last_versions(machine) == {}
+
+
+def test_the_data_of_any_node_show_that_the_installed_version_has_run(tmp_path: Path) -> None:
+    for name in ("opt/4.1.4", "b"):
+        (tmp_path / name).mkdir(parents=True)
+    for name in ("node.yaml", "b/writer.chk"):
+        (tmp_path / name).touch()
+    nodes = [{"config": tmp_path / "node.yaml", "options": {"Db": tmp_path / name}} for name in "abc"]
+    assert _infer_from_software({"software": {"home": tmp_path / "opt/5.0.11"}, "nodes": nodes}) == "4.1.4"

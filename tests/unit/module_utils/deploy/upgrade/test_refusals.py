@@ -9,11 +9,13 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter import es_upgrade_check as plugin
 from ansible_collections.eventstore.cluster.plugins.filter.es_upgrade_check import FilterModule
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import refusals
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.matrix import ROLLING, STOP_ALL
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.refusals import (
     Asked,
+    _check_quorum,
     find_upgrade_refusal,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import CommandLine
@@ -285,3 +287,9 @@ def test_tls_does_not_change_with_an_unknown_version_or_during_a_rollback(
     gossip = {**HEALTHY, "members": members("23.10.6", "23.10.6", third), "quorum_size": 2, "cluster_size": 3}
     looks = {host: {**OPEN, "last_versions": {"x": "23.10.6"}} for host in HOSTS}
     assert bool(refusals.check({**gossip, "master": None}, TODAY, looks, Asked(abandon=abandon))["hop"]) is stops
+
+
+def test_no_recovery_is_advised_if_any_problem_is_an_unknown_quorum() -> None:
+    problems = [Problem(code, "", "").facts() for code in ("no-answer", "quorum-unknown", "no-answer")]
+    (reason,) = _check_quorum({"problems": problems, "has_quorum": False}, {"cluster_name": "orders"})
+    assert "has quorum is not known" in str(reason)
