@@ -189,3 +189,25 @@ def test_an_uncertain_loss_is_a_warning() -> None:
     assert ("has a filter" in first, "starts at the end" in second) == (True, True)
     leader.count_connections = fail
     assert "were not checked" in backlogs.await_backlogs(leader, [], 0)[0]
+
+
+def test_a_checkpoint_is_ahead_of_what_was_pending_in_any_sample() -> None:
+    drained = BUSY._replace(outstanding=0, delivered=95, last_known=(10,))
+    backlog = Backlog()
+    for sample in (drained, BUSY, AHEAD._replace(last_known=(30,))):
+        backlog.add(sample)
+    assert backlog.cause == "has a checkpoint ahead of unprocessed events"
+
+
+def test_a_group_that_was_idle_in_between_is_not_stuck() -> None:
+    backlog = Backlog()
+    for sample in (BUSY, IDLE, BUSY):
+        backlog.add(sample)
+    assert not backlog.cause
+
+
+def test_the_wait_goes_on_while_any_group_is_at_risk(monkeypatch: pytest.MonkeyPatch) -> None:
+    clock = WaitedTime(monkeypatch)
+    found = {Name("$all", name): group for name, group in zip("abc", (IDLE, BUSY, IDLE))}
+    backlogs._watch(SimpleNamespace(count_connections=lambda: found, sample=lambda _names: found), 10)
+    assert clock.now >= 10

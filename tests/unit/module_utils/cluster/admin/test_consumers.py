@@ -24,7 +24,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.g
     parse_group,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, Problem, ServiceError
+from tests.doubles.waited_time import WaitedTime
 
 CAPTURES = Path(__file__).parents[3] / "fixtures/consumers"
 VERDICTS = {
@@ -261,3 +262,16 @@ def test_a_projection_that_retries_its_checkpoint_is_aborted_only_on_request() -
 def test_a_projection_that_was_left_stopped_is_reported() -> None:
     assert heal("*", status="Aborted/Stopped") == heal("p", status="Stopped") == ([], ["projections-stopped"])
     assert heal("*", status="Stopped") == ([], [])
+
+
+def test_the_wait_for_consumers_goes_on_while_any_group_has_none(monkeypatch: pytest.MonkeyPatch) -> None:
+    clock = WaitedTime(monkeypatch)
+    counts = {Name("orders", name): int(name != "b") for name in "abc"}
+    groups: t.Any = SimpleNamespace(count_connections=lambda: counts)
+    assert next(group_health.check_resumed(groups, list(map(str, counts)), 0)).code == "subscription-no-consumer"
+    assert clock.now >= group_health.RECONNECT_S
+
+
+def test_advice_does_not_hide_a_finding_that_makes_the_cluster_unhealthy() -> None:
+    found = health.Health(problems=[Problem(code, "", "") for code in (min(ADVICE), "disk-full", max(ADVICE))])
+    assert not found.added_to({"members": [], "problems": [], "healthy": True})["healthy"]

@@ -277,3 +277,8 @@ def test_the_engine_of_a_projection_that_has_just_vanished_does_not_count() -> N
     leader.answers["/projection/p/statistics"] = {"projections": [load(SECOND)["first"]]}
     del leader.answers["/projection/p/config"]
     assert list_requests(leader, define(**EDITED, **SETTING, engine_version=1)).startswith(CREATE)
+
+
+def test_a_difference_in_any_setting_counts() -> None:
+    wanted: t.Any = SimpleNamespace(given={"a": 1, "b": 2, "c": 3})
+    assert definitions.Definition.differs(wanted, {**wanted.given, "b": 0}, *wanted.given)

@@ -175,3 +175,14 @@ def test_the_second_engine_is_recognised_only_by_all_of_its_signs() -> None:
     ]
     found = projections.read({"projections": [{**second, **change} for change in changes]}) or []
     assert [each.engine for each in found] == [2, 1, None, None, None, None]
+
+
+def test_projections_have_settled_only_when_each_has() -> None:
+    assert not projections._are_all_settled([SimpleNamespace(is_settled=each) for each in (True, False, True)])
+
+
+def test_a_restart_waits_for_its_projection_wherever_that_is_listed(monkeypatch: pytest.MonkeyPatch) -> None:
+    leader = Leader(WaitedTime(monkeypatch))
+    leader.states = {"first": "Stopped", **leader.states}
+    leader.connect()._restart("p")
+    assert leader.commands == [("abort", "Running"), ("enable", "Aborted/Stopped")]

@@ -61,7 +61,7 @@ def test_only_an_answer_about_the_group_is_a_sample_of_it() -> None:
 def test_a_malformed_list_does_not_mean_that_there_are_no_groups() -> None:
     assert connect([{**INFO, "connectionCount": 2}]).count_connections() == {NAME: 2}
     assert connect(None).count_connections() == {}
-    for body in (1, [INFO, "text"]):
+    for body in (1, [INFO, "text", INFO]):
         with pytest.raises(GossipError, match="did not return a list"):
             connect(body).count_connections()
 
@@ -73,3 +73,8 @@ def test_a_failure_says_nothing_about_parked_messages() -> None:
 
 def test_no_template_or_line_break_goes_into_a_suggested_command() -> None:
     assert [Name("orders", group).is_plain for group in ("a b", "{{ a }}", "a\nb")] == [True, False, False]
+
+
+def test_a_template_in_either_part_keeps_a_name_out_of_commands() -> None:
+    assert not Name("{{ stream }}", "billing").is_plain
+    assert not Name("orders", "{{ group }}").is_plain

@@ -28,6 +28,7 @@ def views(*states: str) -> list[view.View]:
         (("Master", "Slave", "Slave", "Clone"), 3, False),
         (("Leader", "Follower", "Follower", "ReadOnlyReplica"), 3, False),
         (("Master", "Slave", "PreReplica"), 3, True),
+        (("Master", "PreReplica", "Slave"), 3, True),
         (("Master", "CatchingUp", DEAD), 3, True),
         (("Master", "Master", "Slave"), 3, True),
         (("Master dead", "Slave", "Slave"), 3, True),

@@ -65,3 +65,8 @@ def test_endpoints_by_name_and_what_their_certificates_carry():
 def test_a_server_name_that_can_be_none_is_refused(name):
     with pytest.raises(GossipError, match="entry 1, server_name: expected a name or an address"):
         query.read_endpoints([{"address": "10.0.0.1:2113", "server_name": name}], names=True)
+
+
+def test_each_of_several_server_names_is_checked():
+    with pytest.raises(GossipError, match="expected a name or an address"):
+        query._read_server_name("a.test,no name,10.0.0.1", "endpoints")

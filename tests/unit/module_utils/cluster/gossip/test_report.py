@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
     rules_reachability,
     view,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Result
 from tests.doubles.gossip.answers import (
@@ -564,6 +565,8 @@ def test_quorum_is_unknown_if_a_majority_is_not_trusted_and_no_node_says_otherwi
         (("ReadOnlyReplica", "ReadOnlyLeaderless"), {"quorum-unknown"}),
         (("ReadOnlyLeaderless", "ReadOnlyLeaderless"), {"no-quorum", "no-master"}),
         (("ReadOnlyReplica", "Unknown"), {"no-quorum", "no-master"}),
+        (("Unknown", "ReadOnlyReplica"), {"no-quorum", "no-master"}),
+        (("ReadOnlyLeaderless", "ReadOnlyReplica"), {"quorum-unknown"}),
     ],
 )
 def test_unreached_voters_are_not_given_up_while_only_replicas_answer_and_one_has_a_leader(
@@ -699,3 +702,15 @@ def test_a_node_is_not_missing_from_the_gossip_if_it_is_silent_or_no_other_node_
     assert "missing-member" not in list_codes(
         node(1, {**cluster_of("Unknown"), **own}), manager(1, own), node(2, REFUSED)
     )
+
+
+@pytest.mark.parametrize("silence", [AWAY, failed(min(tls.MISTRUSTED), "not trusted")])
+def test_any_node_that_answers_can_tell_that_the_quorum_is_lost(silence: Result) -> None:
+    alone = node(2, cluster_of("Slave dead", "Unknown", "Master dead"))
+    assert "no-quorum" in codes(judge(node(1, silence), alone, node(3, silence)))
+
+
+def test_advice_does_not_hide_a_problem_of_health(monkeypatch: pytest.MonkeyPatch) -> None:
+    found = [Problem(code, code, "") for code in ("auto-scavenge-off", "missing-member", "certificate-ends-soon")]
+    monkeypatch.setattr(report, "RULES", [lambda _cluster: found])
+    assert not judge(*(node(number, HEALTHY) for number in (1, 2, 3)))["healthy"]

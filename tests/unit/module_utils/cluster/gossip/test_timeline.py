@@ -207,3 +207,10 @@ def test_before_the_stop_and_while_the_node_is_away_there_is_no_later_mark():
     up, down = cluster_of("Master", "Slave", "Slave"), cluster_of("Master", "Slave", "Slave dead")
     assert marks(all_say(up), all_say(up)) == {}
     assert marks(all_say(up), all_say(up), [down, down, REFUSED]) == {"stopped_s": 1.5}
+
+
+def test_a_restart_of_several_nodes_is_marked_by_the_slowest():
+    down, back = (cluster_of("Master", state, "Slave") for state in ("Slave dead", "CatchingUp"))
+    sweeps = [all_say(HEALTHY), all_say(HEALTHY), [down, REFUSED, down], all_say(back), all_say(HEALTHY)]
+    restarts = [Endpoint(f"10.0.0.{number}", 2113) for number in (1, 2, 3)]
+    assert marks(*sweeps, restarts=restarts) == {"stopped_s": 1.5, "answered_s": 3.0, "in_sync_s": 4.0}

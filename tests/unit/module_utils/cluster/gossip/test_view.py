@@ -647,3 +647,7 @@ def test_a_seed_at_the_planned_address_of_a_running_node_is_not_spare() -> None:
     for planned, is_spare in (("10.0.0.1:2112", True), ("10.0.0.8:999", False)):
         cluster = view.ClusterView([replace(answer, target=target_at("10.0.0.1:2113", planned)), N2, N3], 3)
         assert cluster.is_spare(cluster.seeds[0]) is is_spare
+
+
+def test_the_nodes_do_not_agree_while_any_of_them_changes_its_state():
+    assert not view.ClusterView([node(1, HEALTHY), node(2, HEALTHY, "Unknown"), node(3, HEALTHY)], 3).agreed
