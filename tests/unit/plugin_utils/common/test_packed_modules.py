@@ -9,6 +9,7 @@ import tempfile
 import time
 import typing as t
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -114,3 +115,14 @@ def test_a_current_module_is_not_written_again(controller: Controller) -> None:
 
 def test_a_module_is_not_kept_if_a_source_has_vanished_meanwhile(controller: Controller) -> None:
     assert (controller.run(meanwhile=controller.source.unlink), controller.kept.exists()) == ("old", False)
+
+
+def test_an_upgrade_of_any_source_since_the_run_began_keeps_nothing(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    sources: t.Any = [SimpleNamespace(changed_ns=at) for at in (1, 3, 1)]
+    monkeypatch.setattr(PackedModules, "_list_sources", lambda _packed: sources)
+    (tmp_path / "kept").mkdir()
+    (tmp_path / NAME).write_text("old")
+    PackedModules(tmp_path, tmp_path / "kept", [], 2)._keep("es_data", sources)
+    assert not list((tmp_path / "kept").iterdir())

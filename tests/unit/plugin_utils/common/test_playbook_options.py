@@ -345,3 +345,12 @@ def test_an_everyday_name_is_an_option_unless_it_comes_from_the_inventory(host: 
     variables = {"inventory_hostname": host, "hostvars": {"es1": {"lost": "keys"}, "es2": {}}, "lost": "keys"}
     given = read_given(variables, SimpleNamespace(template=lambda value: value))
     assert (given.read("lost"), given.read("stop_cluster")) == (lost, None)
+
+
+def test_a_secret_between_public_variables_is_not_printed() -> None:
+    command = parse("clone -e backup_name=b -e clone_password=x -e stop_cluster=orders")
+    assert command.complete(str(Again())) == "the same command again"
+
+
+def test_lost_of_the_inventory_is_the_option_if_any_word_can_be_a_host() -> None:
+    assert not Given({"lost": "one,10.0.0.2,three"}.get, ())._is_unrelated("lost")

@@ -101,3 +101,11 @@ def test_only_a_new_cluster_with_passwords_is_marked() -> None:
 )
 def test_any_other_cluster_keeps_its_passwords(given: t.Any) -> None:
     assert ask(**given) is None
+
+
+def test_one_node_with_restored_data_or_external_users_keeps_the_passwords() -> None:
+    restored, external = make_action(FULL, marked=3), make_action()
+    restored.preflight_results["es2"]["nodes"][0]["history"] = "restore-1"
+    external.plan["hosts"]["es2"]["nodes"][0]["options"]["AuthenticationType"] = "ldaps"
+    assert first_passwords.read_request(restored) is None
+    assert first_passwords.read_request(external) is None

@@ -15,7 +15,7 @@ from ansible.module_utils import basic
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import journal, posix
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.posix import write_text
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.wanted import Desired
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.wanted import Desired, merge_results
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.atomic import read_text
 
 
@@ -325,3 +325,7 @@ def test_a_link_to_a_directory_is_removed_but_never_the_directory(tmp_path: Path
         assert posix.remove(task, str(link))["diff"] == [{"before": f"{link}\n", "after": ""}]
         assert link.exists() == check
     assert posix.remove(task, str(link))["diff"] == [{"before": "", "after": ""}]
+
+
+def test_a_task_has_changed_if_any_of_its_files_has() -> None:
+    assert merge_results({"files": ["a", "b", "c"]}, [{"changed": each} for each in (False, True, False)])["changed"]
