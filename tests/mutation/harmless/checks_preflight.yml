@@ -27,3 +27,6 @@ A note is advice, and refuses nothing:
   - "checks/preflight._collect_notes: without `machine['provider'] == 'process'`"
   - "checks/preflight._collect_notes: never `place.in_memory`"
   - "checks/preflight._collect_notes: always `place.in_memory`"
+Missing data are never reported together with another loss:
+  - "checks/preflight._inspect_data: sees only the first of `any((problem.code == 'data-missing' for problem in losses))`"
+  - "checks/preflight._inspect_data: sees only the last of `any((problem.code == 'data-missing' for problem in losses))`"

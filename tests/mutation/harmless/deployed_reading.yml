@@ -11,3 +11,6 @@ An empty path cannot be read, and that error gives no nodes either:
   - "deployed/reading._list_watched_nodes: always `path`"
 The options of a node without a file are unknown either way:
   - "deployed/reading._describe_foreign_nodes: always `config`"
+A path is always true, so one is as good as all:
+  - "deployed/reading._describe_start: sees only the first of `any(systemd.UNITS.glob(f'*.wants/{start.service}.service'))`"
+  - "deployed/reading._describe_start: sees only the last of `any(systemd.UNITS.glob(f'*.wants/{start.service}.service'))`"

@@ -12,3 +12,6 @@ Only the wording of the refusal differs:
 No hop leads to the same or an older version:
   - "upgrade/routes._refuse_unreachable: becomes `waypoint >= start`"
   - "upgrade/routes._refuse_unreachable: without `waypoint > start`"
+A route to a later version has a hop, so each one is true:
+  - "upgrade/routes._refuse_unreachable: sees only the first of `any(_list_routes(start, waypoint))`"
+  - "upgrade/routes._refuse_unreachable: sees only the last of `any(_list_routes(start, waypoint))`"

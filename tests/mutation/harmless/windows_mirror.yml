@@ -14,3 +14,6 @@ If the file is missing here, it was missing before too, and so has not changed:
   - "windows/mirror.Mirror.push: without `now is not None`"
 The files have just been removed, and nothing is done for a path that is missing:
   - "windows/mirror.Mirror._remove_tree: without `entry.is_directory`"
+A path is always true, so one is as good as all:
+  - "windows/mirror.Mirror._remove_if_empty: sees only the first of `any(directory.iterdir())`"
+  - "windows/mirror.Mirror._remove_if_empty: sees only the last of `any(directory.iterdir())`"
