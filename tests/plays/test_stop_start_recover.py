@@ -66,7 +66,7 @@ def test_recover_only_says_what_it_would_do_and_does_nothing_where_there_is_quor
     cluster.done(RECOVER, "--check")
     assert not cluster.node_processes()
     limited = cluster.refused(RECOVER, "--limit", "node3")
-    assert "node1/database (host unreachable), node2/database (host unreachable)" in limited
+    assert "--limit leaves out node1, node2" in limited
 
 
 @pytest.mark.slow
