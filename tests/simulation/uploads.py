@@ -86,8 +86,9 @@ def _upload(world: World, node: Node, *, is_local: bool = False) -> bool:
         world.machines.kill_after(None)
     if is_local:
         backups.update_catalog(world, node)
-    # A lagging node whose clock is behind makes a backup that counts as old, and another one has its events.
-    is_outdated = world.machines.clock_error < 0 and any(
+    # A lagging node whose clock is behind another's makes a backup that counts as old, and another one has its events.
+    is_clock_behind = world.machines.clock_error < 0 or any(other[:8] > name[:8] for other in storage.backups)
+    is_outdated = is_clock_behind and any(
         read_position(manifest) > node.data.end for manifest in storage.read_manifests().values()
     )
     _take_stock(world, None if is_outdated and name not in storage.read_manifests() else name)
