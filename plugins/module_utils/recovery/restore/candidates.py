@@ -50,8 +50,12 @@ SEARCHED_RECORDS = 10_000  # for the last event of a client
 
 
 class CutFacts(LineageFacts):
-    """A log as it will be after a cut: its lineage, its ``last`` event, and the last one that a client wrote."""
+    """A log as it will be after a cut: its lineage, its ``last`` event, and the last one that a client wrote.
 
+    ``records_end``: as ``find_records_end`` gives it.
+    """
+
+    records_end: int | None
     last: EventFacts | None
     last_of_clients: EventFacts | None
 
@@ -229,9 +233,29 @@ def describe_kept(log: Log, end: int, history: History = UNKNOWN_HISTORY) -> Cut
     lineage = Lineage(end, starts, database=log.epochs[0].id, history=history, start=log.start)
     return {
         **lineage.facts(),
+        "records_end": find_records_end(log, end),
         "last": describe_event(last) if last else None,
         "last_of_clients": describe_event(of_clients) if of_clients else None,
     }
+
+
+def find_records_end(log: Log, end: int) -> int | None:
+    """Return where the records end in the chunk that ends at ``end``; None if none does, or if that is unknown.
+
+    The epoch and the position do not identify such a chunk: one log can have a short record where another has unused
+    space, because its next epoch did not fit.
+    """
+    with contextlib.suppress(FormatError):
+        chunk = log.find_chunk(end - 1)
+        if chunk and chunk.end == end and not chunk.is_scavenged and (last := log.find_previous(end)):
+            return last.end
+    return None
+
+
+def has_other_last_record(one: Offer, other: Offer) -> bool:
+    """Tell whether two logs that are cut at the end of the same chunk are known to end with different records."""
+    ends = {offer["kept"].get("records_end") for offer in (one, other)}
+    return one["kept"]["end"] == other["kept"]["end"] and len(ends - {None}) > 1
 
 
 def find_last_client_event(log: Log, end: int) -> Record | None:
@@ -343,6 +367,8 @@ __all__ = [
     "Survey",
     "describe_kept",
     "find_last_client_event",
+    "find_records_end",
+    "has_other_last_record",
     "list_bases",
     "list_candidates",
     "survey",

@@ -16,7 +16,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log im
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import open_chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import CutFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import (
+    CutFacts,
+    find_records_end,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import Source, share_cache
 
 if t.TYPE_CHECKING:
@@ -39,9 +42,14 @@ class Loss(t.TypedDict):
 
 def compare_with(log: Log, kept: CutFacts) -> CommonEnd:
     """Find up to where a log has the same bytes as the one that ``kept`` describes. It is safe to cut it there."""
-    return Lineage.of_log(log).common_end(
+    common = Lineage.of_log(log).common_end(
         Lineage.of_facts(kept), has_own_records=functools.partial(_may_have_record, log)
     )
+    if common.position == kept["end"] and (theirs := kept.get("records_end")):
+        ours = find_records_end(log, common.position)
+        if ours and ours != theirs:
+            return common._replace(position=min(ours, theirs))
+    return common
 
 
 def _may_have_record(log: Log, start: int, end: int) -> bool:

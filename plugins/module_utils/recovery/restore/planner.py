@@ -15,6 +15,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import costs, losses, resumption
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import (
+    has_other_last_record,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.plan import RestorePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import ASIDE, BACKUP, NODE
 
@@ -145,6 +148,7 @@ def list_equal_offers(chosen: Offer, survey: Survey, unfinished: str) -> list[Of
     equal: list[Offer] = []
     for offer in survey["offers"]:
         is_same = (offer["epoch"], offer["kept"]["end"]) == (chosen["epoch"], chosen["kept"]["end"])
+        is_same = is_same and not has_other_last_record(offer, chosen)
         is_exact = offer["is_whole"] and offer["may_revive"] <= chosen["may_revive"]
         is_as_intact = chosen["faults"] or not offer["faults"]
         if is_same and is_exact and is_as_intact and offer["history"] != unfinished:

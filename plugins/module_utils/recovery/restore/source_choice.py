@@ -32,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     Offer,
     Progress,
     Survey,
+    has_other_last_record,
     list_candidates,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import ASIDE, BACKUP, NODE
@@ -363,6 +364,7 @@ def _choose_among_witnesses(selection: _Selection, reference: Candidate, point: 
     """
     # A log with a later cut has bytes that an election has removed.
     same = (log for log in selection.left if log.epoch_id == reference.epoch_id and log.cut <= reference.cut)
+    same = (log for log in same if not has_other_last_record(log.offer, reference.offer))
     selection.keep(same, otherwise=Reason.OTHER_EPOCH)
     selection.keep((log for log in selection.left if log.is_whole), otherwise=Reason.SCAVENGED)
     if not selection.left:

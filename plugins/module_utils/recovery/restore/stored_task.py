@@ -293,12 +293,14 @@ class _Reader:
         epochs = tuple(EpochStart(position, epoch_id) for epoch_id, position in positions.items())
         kept: candidates.CutFacts = {
             **Lineage(end, epochs, self._backup.database).facts(),
+            "records_end": None,
             "last": None,
             "last_of_clients": None,
         }
         with contextlib.suppress(FormatError):  # an encrypted log cannot be read
             log = Log(db)
             last, of_clients = log.find_last_event(end), candidates.find_last_client_event(log, end)
+            kept["records_end"] = candidates.find_records_end(log, end)
             kept["last"] = describe_event(last) if last else None
             kept["last_of_clients"] = describe_event(of_clients) if of_clients else None
         if kept["last"]:
