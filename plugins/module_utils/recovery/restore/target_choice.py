@@ -88,13 +88,19 @@ def check_same_log(
     Without a restored node to compare with, only a log that ``is_in_doubt`` is judged, by the end in the name.
     """
     restored = [log for log in list_candidates(surveys) if log.history.name == history and not log.faults]
+    has_same_end = RestoreName.parse(history).fork in (None, kept["end"])
     remedies = []
     if restored:
-        if not kept["last"] or all(log.offer["kept"]["last"] == kept["last"] for log in restored):
+        # The last event alone does not decide: a node that was started may have scavenged it.
+        begun = [epoch for epoch, position in kept["epochs"].items() if position < kept["end"]]
+        epoch = max(begun, key=kept["epochs"].__getitem__, default="")
+        others = (log for log in restored if not (has_same_end and log.epoch_id == epoch))
+        if not kept["last"] or all(log.offer["kept"]["last"] == kept["last"] for log in others):
             return None
         again = Again({"restore_until": format_time(restored[0].record_before.time + 1)})
-        remedies.append(Remedy(f"To begin a new restore, up to the last record on {restored[0].machine}", again))
-    elif not is_in_doubt or RestoreName.parse(history).fork in (None, kept["end"]):
+        purpose = f"To begin a new restore, up to the last restored record on {restored[0].machine}"
+        remedies.append(Remedy(purpose, again, discards="all later events"))
+    elif has_same_end or not is_in_doubt:
         return None
     text = f"the interrupted restore {history} began with another log, so the nodes would get different events"
     hint = "Make its source available again, such as the repository, or restore to another point"

@@ -25,6 +25,7 @@ def branches(tmp_path: Path) -> tuple[Path, Path, int]:
     fork = writer.fork(tmp_path / "without")
     position = writer.write(b"event-2", data=b"")
     assert position < CHUNK == writer.elect() == fork.elect()
+    writer.elect()  # which makes it the newest log
     return fork.close(), writer.close(), position
 
 

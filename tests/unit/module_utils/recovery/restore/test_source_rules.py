@@ -185,5 +185,14 @@ def test_a_resumed_restore_keeps_its_last_event(
     for each, event in zip(offers, restored):
         each["kept"]["last"] = event
     surveys: t.Any = {"a": {"offers": offers}}
-    kept: t.Any = {"last": last, "end": end}
+    kept: t.Any = {"last": last, "end": end, "epochs": {"one": 0, "two": 300}}
     assert bool(target_choice.check_same_log(surveys, RESTORED, kept, is_in_doubt=is_in_doubt)) == is_refused
+
+
+@pytest.mark.parametrize(("end", "is_refused"), [(400, False), (399, True)])
+def test_a_restored_node_may_have_scavenged_its_last_event(end: int, is_refused: bool) -> None:
+    restored = offer(history=RESTORED)
+    restored["kept"]["last"] = "earlier"
+    surveys: t.Any = {"a": {"offers": [restored]}}
+    kept: t.Any = {"last": "scavenged", "end": end, "epochs": {"zero": 0, "one": 100, "two": 400}}
+    assert bool(target_choice.check_same_log(surveys, RESTORED, kept, is_in_doubt=False)) == is_refused
