@@ -48,9 +48,11 @@ def values(watched: Watched) -> dict[str, str]:
 
 
 def test_the_cluster_and_the_processes_of_this_machine(watched: Watched) -> None:
-    command = [sys.executable, "-c", "input()", *watched.nodes[0].command[1:]]
+    command = [sys.executable, "-c", "print(flush=True); input()", *watched.nodes[0].command[1:]]
     for number in range(2):
-        with subprocess.Popen(command, stdin=subprocess.PIPE) as process:
+        with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+            assert process.stdout
+            process.stdout.readline()  # Popen can return before /proc shows the command line
             watched.look()
             found = values(watched)
             process.kill()
