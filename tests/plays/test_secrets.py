@@ -14,12 +14,13 @@ import pytest
 from tests.lab_site import Site
 
 NET = "127.0.93"
+# No other test may use this prefix: the command lines of parallel tests are seen too.
 SECRETS = {
-    "option": "PLANTED-option",
-    "password": "PLANTED-pwd",
-    "token": "PLANTED-token",
-    "odd name": "PLANTED-odd",
-    "url": "PLANTED-url",
+    "option": "WATCHED-option",
+    "password": "WATCHED-pwd",
+    "token": "WATCHED-token",
+    "odd name": "WATCHED-odd",
+    "url": "WATCHED-url",
 }
 VARIABLES: dict[str, t.Any] = {
     "eventstore_cluster_mode": "nodes",
@@ -73,7 +74,7 @@ def shown(site: Site, playbook: str, *arguments: str, fails: bool = False) -> st
 
 
 def leaks(text: str) -> list[str]:
-    return [line[:300] for line in text.splitlines() if "PLANTED" in line]
+    return [line[:300] for line in text.splitlines() if "WATCHED" in line]
 
 
 PLAYS: list[tuple[str, ...]] = [
@@ -105,7 +106,7 @@ def test_no_playbook_shows_a_secret(site: Site, command_lines: set[str], plays: 
     (config / "x").mkdir(parents=True)  # in its place a directory: tasks fail
     for playbook, arguments in (("site.yml", ()), ("playbooks/remove.yml", STOP)):
         assert leaks(shown(site, playbook, *arguments, fails=True)) == []
-    assert [line for line in command_lines if "PLANTED" in line] == []
+    assert [line for line in command_lines if "WATCHED" in line] == []
     assert command_lines
 
 
