@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 import shutil
 import struct
 import typing as t
@@ -715,3 +716,21 @@ def test_the_repository_finishes_a_restore_from_a_deleted_log_only_with_the_same
         else:
             cluster.restore(until=until)
             expect(cluster, *range(1, 9))
+
+
+@pytest.mark.usefixtures("twice_restored")
+def test_the_suggested_time_restores_only_what_the_hosts_have(cluster: Cluster) -> None:
+    cluster.plan(until=DROPPED_TIME)
+    (until,) = re.findall(r"what they have, use restore_until=(\S+)", " ".join(cluster.said))
+    cluster.restore(until=until)
+    assert "from the repository" not in str(cluster.said)
+    expect(cluster, *range(1, 8))
+
+
+def test_the_suggested_name_restores_the_other_events_of_the_repository(cluster: Cluster) -> None:
+    with directory_rclone.install():
+        deploy_after_two_restores(cluster, is_promoted=True)
+        cluster.plan(until="2026-12-18T12:00:14.5Z")
+        (name,) = re.findall(r"instead, use backup_name=(\S+)", " ".join(cluster.said))
+        cluster.restore(backup=name)
+    expect(cluster, *range(1, 9))

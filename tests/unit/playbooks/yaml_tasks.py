@@ -52,7 +52,8 @@ class Task:
 
 @functools.cache
 def load(path: Path) -> t.Any:
-    return yaml.load(path.read_text(encoding="utf-8"), getattr(yaml, "CSafeLoader", yaml.SafeLoader)) or []  # noqa: S506
+    loader = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+    return yaml.load(path.read_text(encoding="utf-8"), loader) or []  # noqa: S506 -- both loaders are safe
 
 
 def walk(path: Path, entries: list[t.Any], outer: tuple[t.Any, ...] = ()) -> t.Iterator[Task]:

@@ -245,7 +245,7 @@ def find_records_end(log: Log, end: int) -> int | None:
     The epoch and the position do not identify such a chunk: one log can have a short record where another has unused
     space, because its next epoch did not fit.
     """
-    with contextlib.suppress(FormatError):
+    with contextlib.suppress(FormatError):  # a corrupt chunk must not keep a log from being described
         chunk = log.find_chunk(end - 1)
         if chunk and chunk.end == end and not chunk.is_scavenged and (last := log.find_previous(end)):
             return last.end
