@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import hashlib
+import typing as t
 from pathlib import Path
 
 from ansible.errors import AnsibleError
@@ -31,13 +32,14 @@ class ActionModule(HostAction):
         is_left_out = bool(obstacles) and units.CONTINUOUS in wanted and not self._task.args.get("inspect")
         if is_left_out:
             wanted = {job: when for job, when in wanted.items() if job != units.CONTINUOUS}
+        planned: t.Mapping[str, object] = {}
+        if wanted and is_complete:
+            planned = settings.build_settings(self.plan, self.host, variables, self._find_peers(), wanted)
         arguments = {
             "name": settings.build_unit_prefix(machine),
             "program": settings.locate_program(machine),
             "config": join(machine["config_dir"], "jobs.json"),
-            "settings": settings.build_settings(self.plan, self.host, variables, self._find_peers(), wanted)
-            if wanted and is_complete
-            else {},
+            "settings": planned,
             **self._task.args,
             "schedules": wanted,
         }

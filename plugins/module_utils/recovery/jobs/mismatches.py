@@ -18,16 +18,7 @@ _SETTINGS = {
     "cluster": "the addresses, size or TLS of the cluster",
     "nodes": "the files of the nodes",
     "peers": "the hosts that make backups",
-    "path": "eventstore_backup_dir",
-    "keep": "eventstore_backup_keep",
-    "send": "eventstore_backup_send",
-    "list": "eventstore_backup_list",
-    "repository": "eventstore_backup_repository",
-    "user": "eventstore_admin_user",
-    "password": "eventstore_admin_password",
-    "scavenge_backup": "eventstore_scavenge_backup",
-    "verify": "eventstore_scavenge_verify",
-    "verify_rate": "eventstore_verify_rate",
+    **settings.SOURCES,
 }
 
 

@@ -16,7 +16,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 )
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, Options, Plan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
+        Cluster,
+        MachinePlan,
+        Options,
+        Plan,
+    )
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.certificates import Files
 
 Variables = t.Mapping[str, t.Any]
@@ -31,20 +36,62 @@ SCHEDULES = {
     units.VERIFY: "eventstore_verify_schedule",
     units.PROOF: "eventstore_backup_verify_schedule",
 }
-_OTHERS = (
-    "backup_dir",
-    "backup_keep",
-    "backup_send",
-    "backup_list",
-    "backup_repository",
-    "scavenge_backup",
-    "scavenge_verify",
-    "verify_rate",
-    "admin_user",
-    "admin_password",
-)
+# A key of JobSettings -> the variable that it comes from. Playbook status names that variable if the two differ.
+SOURCES = {
+    "path": "eventstore_backup_dir",
+    "keep": "eventstore_backup_keep",
+    "send": "eventstore_backup_send",
+    "list": "eventstore_backup_list",
+    "repository": "eventstore_backup_repository",
+    "user": "eventstore_admin_user",
+    "password": "eventstore_admin_password",
+    "scavenge_backup": "eventstore_scavenge_backup",
+    "verify": "eventstore_scavenge_verify",
+    "verify_rate": "eventstore_verify_rate",
+}
 # The variables that are read here.
-VARIABLES = (*SCHEDULES.values(), *(f"eventstore_{name}" for name in _OTHERS))
+VARIABLES = (*SCHEDULES.values(), *SOURCES.values())
+
+
+class JobNode(t.TypedDict):
+    """A node of the machine on which the jobs run."""
+
+    name: str  # HOST/NODE, as in the cluster's endpoints
+    data: str
+    index: str | None
+    log: str | None
+    service: str
+    certificate: Files | None
+
+
+class _OptionalSettings(t.TypedDict, total=False):
+    """The settings that are left out at their default, or that the file of an earlier release lacks."""
+
+    schedules: dict[str, str]  # see read_schedules
+    peers: t.Sequence[str]  # the machines with the same backup schedule
+    list: str | None  # the operator's command that lists the backups which were sent
+    repository: str  # the path of the repository's own settings
+    local: bool  # whether a backup is made on the host first; true by default
+    scavenge_backup: bool  # by default, a scavenge makes a backup first unless its disk is full or missing
+    verify: bool  # whether a scavenge verifies the node first; true by default
+    verify_rate: int
+    archive: bool  # whether chunks may be missing because they are in an archive
+    # A running job adds these two, and they are never stored.
+    config_dir: str
+    is_extra: bool  # the backup precedes a scavenge
+
+
+class JobSettings(_OptionalSettings):
+    """The content of jobs.json. The options of the modules es_backup and es_scavenge have the same names here."""
+
+    units: str  # see build_unit_prefix
+    cluster: Cluster
+    nodes: t.Sequence[JobNode]
+    path: str
+    keep: int
+    send: str | None
+    user: str
+    password: str | None
 
 
 def read_schedules(variables: Variables) -> dict[str, str]:
@@ -60,7 +107,7 @@ def _uploads_local_backups(variables: Variables) -> bool:
     return bool(variables.get(repository_settings.LOCATION) and variables.get("eventstore_backup_dir"))
 
 
-def _build_repository_settings(machine: MachinePlan, variables: Variables) -> dict[str, t.Any]:
+def _build_repository_settings(machine: MachinePlan, variables: Variables) -> _OptionalSettings:
     """Return the path of the repository's own settings, and whether backups are also kept on the host."""
     if not variables.get(repository_settings.LOCATION):
         if variables.get(SCHEDULES[units.PROOF]):
@@ -95,16 +142,14 @@ def build_settings(
     variables: Variables,
     peers: t.Iterable[str] | None = None,
     jobs: t.Container[str] = units.JOBS,
-) -> dict[str, t.Any]:
+) -> JobSettings:
     """Return the settings that es_manager/jobs.py reads.
 
     ``peers``: the machines with the same backup schedule, by default all. ``jobs``: those that get a timer.
     """
     machine = plan["hosts"][host]
-    backup_first = str(variables.get("eventstore_scavenge_backup")).lower()
     return {
-        **({"scavenge_backup": backup_first not in _NO} if backup_first not in ("", "none") else {}),
-        **_build_verify_settings(plan, variables),
+        **_build_maintenance_settings(plan, variables),
         **_build_repository_settings(machine, variables),
         "units": build_unit_prefix(machine),
         "cluster": {
@@ -137,9 +182,12 @@ def build_settings(
     }
 
 
-def _build_verify_settings(plan: Plan, variables: Variables) -> dict[str, t.Any]:
-    """Return only the verification settings that differ from the defaults, so that existing files do not change."""
-    found: dict[str, t.Any] = {}
+def _build_maintenance_settings(plan: Plan, variables: Variables) -> _OptionalSettings:
+    """Return the settings of scavenges and verifications, without defaults, so that existing files do not change."""
+    found: _OptionalSettings = {}
+    backup_first = str(variables.get("eventstore_scavenge_backup")).lower()
+    if backup_first not in ("", "none"):
+        found["scavenge_backup"] = backup_first not in _NO
     if str(variables.get("eventstore_scavenge_verify")).lower() in _NO:
         found["verify"] = False
     if variables.get("eventstore_verify_rate"):
@@ -172,7 +220,10 @@ def _get_ca_path(options: Options) -> str:
 
 __all__ = [
     "SCHEDULES",
+    "SOURCES",
     "VARIABLES",
+    "JobNode",
+    "JobSettings",
     "build_settings",
     "build_unit_prefix",
     "find_certificate_files",

@@ -27,6 +27,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.results import LAST_SENT, is_of_database
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
 
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import JobSettings
+
 _NAME_BYTES = 256
 _ALREADY_SENT = "already sent"
 
@@ -34,7 +37,7 @@ _ALREADY_SENT = "already sent"
 class Outbox:
     """The backups that were made of the nodes of one machine. ``settings``: those of its jobs."""
 
-    def __init__(self, settings: t.Mapping[str, t.Any]) -> None:
+    def __init__(self, settings: JobSettings) -> None:
         self._settings = settings
         self._backups = store.Store(settings["path"], settings["cluster"]["name"])
         self._data = settings["nodes"][0]["data"]
@@ -107,19 +110,19 @@ class Outbox:
                 for warning in node_upload.upload_local(self._settings["repository"], entry.path):
                     show(warning)
             if self._settings["send"]:
-                self._run_command(entry, show)
+                self._run_command(self._settings["send"], entry, show)
             self._backups.note(entry.name, store.SENT)
             self._backups.forget(entry.name, store.DUE)
         if not entry.is_imported and is_of_database(entry.database, self._data):
             with contextlib.suppress(OSError):  # a full data disk must not keep the other backups here
                 state_files.write_job_note(Path(self._data), LAST_SENT, f"{entry.name}\n", time.time())
 
-    def _run_command(self, entry: store.ListedBackup, show: t.Callable[[str], object]) -> None:
+    def _run_command(self, command: str, entry: store.ListedBackup, show: t.Callable[[str], object]) -> None:
         """Run eventstore_backup_send for one backup; raise ServiceError if it fails."""
         variables = {"BACKUP": str(entry.path), "NAME": entry.name, "LAST": self._read_last_sent()}
-        outcome = commands.run(self._settings["send"], variables, show)
+        outcome = commands.run(command, variables, show)
         if outcome.code:
-            steps = commands.advise_on_steps(self._settings["send"])
+            steps = commands.advise_on_steps(command)
             raise ServiceError(
                 f"eventstore_backup_send exited with {outcome.code}: {outcome.last_line}",
                 where=entry.name,

@@ -64,8 +64,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 if t.TYPE_CHECKING:
     import ssl
 
-# Those of the modules es_backup and es_scavenge have the same names here.
-Settings = t.Mapping[str, t.Any]
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import JobNode, JobSettings
 
 # A job that was started again after another node had failed leaves out what it has scavenged.
 EVERY_H = 12.0
@@ -89,7 +88,8 @@ def main(arguments: t.Sequence[str]) -> int:
     parser.add_argument("job", choices=(*units.JOBS, units.RESUME))
     parser.add_argument("--config", metavar="FILE", required=True, help="as playbook site writes it")
     options = parser.parse_args(arguments)
-    settings = {**parse_json(Path(options.config).read_bytes()), "config_dir": str(Path(options.config).parent)}
+    settings: JobSettings = parse_json(Path(options.config).read_bytes())
+    settings["config_dir"] = str(Path(options.config).parent)
     if options.job == units.RESUME:
         with explanations.report_to(_log):
             resume(settings)
@@ -146,7 +146,7 @@ def _record_if_stopped(data: str, job: str) -> t.Iterator[None]:
         signal.signal(signal.SIGTERM, before)
 
 
-def resume(settings: Settings) -> None:
+def resume(settings: JobSettings) -> None:
     """Start the jobs that systemd would not: it forgets failures at a boot, and skips times that a night lacks."""
     last_runs = results.read_results(settings["nodes"][0]["data"])
     for job, schedule in settings["schedules"].items():
@@ -164,7 +164,7 @@ def resume(settings: Settings) -> None:
             explanations.explain(f"not starting the job {job}: no run of it was lost")
 
 
-def _find_reason_to_resume(settings: Settings, job: str, schedule: str, last: Settings) -> str:
+def _find_reason_to_resume(settings: JobSettings, job: str, schedule: str, last: t.Mapping[str, t.Any]) -> str:
     """Return why a job is due; empty if it is not. A timer that playbook site has set owes nothing from before that."""
     ran_at, set_at = last.get("time", 0), timers.read_stamp(f"{settings['units']}-{job}.timer")
     skipped = calendar.find_skipped(schedule, time.time()) if schedule else None
@@ -183,7 +183,7 @@ def _is_paused(timer: str) -> bool:
     return (found.is_loaded or found.is_masked) and not found.is_active
 
 
-def back_up(settings: Settings) -> str:
+def back_up(settings: JobSettings) -> str:
     """Make the cluster's backup, unless a machine that is before this one in the order signals that it has."""
     nodes_here = {node["name"]: node for node in settings["nodes"]}
     peers, order = _rank_nodes(settings)
@@ -214,7 +214,7 @@ def back_up(settings: Settings) -> str:
     return _copy_node(settings, own, here, others, len(order) * TURN_S)
 
 
-def _copy_node(settings: Settings, own: Settings, here: list[Endpoint], others: list[Endpoint], wait_s: float) -> str:
+def _copy_node(settings: JobSettings, own: JobNode, here: list[Endpoint], others: list[Endpoint], wait_s: float) -> str:
     """Back up a node of this machine. If it is corrupt, first give the other machines ``wait_s`` to take over."""
     with contextlib.closing(signals.Beacon(others, _load_trust(settings))) as beacon:
         # The job send uploads a local backup, so that an outage of the repository does not fail this job.
@@ -246,7 +246,7 @@ def _copy_node(settings: Settings, own: Settings, here: list[Endpoint], others: 
     return f"{made['directory']}, up to position {made['position']}, in {made['seconds']:g} s"
 
 
-def _rank_nodes(settings: Settings) -> tuple[list[str], list[str]]:
+def _rank_nodes(settings: JobSettings) -> tuple[t.Sequence[str], list[str]]:
     """Return the machines with this backup schedule, and their nodes in the order in which they are tried."""
     gossip = _read_cluster_state(settings)
     peers = settings.get("peers") or sorted({member["host"] for member in gossip["members"]})
@@ -256,12 +256,12 @@ def _rank_nodes(settings: Settings) -> tuple[list[str], list[str]]:
     return peers, order
 
 
-def _awaits_restore(settings: Settings, data: str) -> bool:
+def _awaits_restore(settings: JobSettings, data: str) -> bool:
     """Tell whether the database of a node in sync is new, and the cluster has backups of an earlier one."""
     if not emptiness.is_empty(Path(data)):
         return False
     here = {entry.name: entry.is_empty for entry in _open_store(settings).all()}
-    away = catalog.list_away(settings["list"]) if settings.get("list") else []
+    away = catalog.list_away(command) if (command := settings.get("list")) else []
     if settings.get("repository") and all(here.values()):
         listing = node_upload.open_stored(settings["repository"], settings["cluster"]["name"]).list_backups()
         if not all(each.backup.is_empty for each in listing.backups):
@@ -269,7 +269,7 @@ def _awaits_restore(settings: Settings, data: str) -> bool:
     return not all(here.get(name) for name in (*here, *away))
 
 
-def _split_addresses(settings: Settings, peers: t.Container[str]) -> tuple[list[Endpoint], list[Endpoint]]:
+def _split_addresses(settings: JobSettings, peers: t.Container[str]) -> tuple[list[Endpoint], list[Endpoint]]:
     """Return the addresses of the nodes on this machine, and of those on the other machines with its backup timer."""
     names = {node["name"] for node in settings["nodes"]}
     here, others = [], []
@@ -283,19 +283,19 @@ def _split_addresses(settings: Settings, peers: t.Container[str]) -> tuple[list[
     return here, others
 
 
-def _mount_backup_disk(settings: Settings, data: str) -> None:
+def _mount_backup_disk(settings: JobSettings, data: str) -> None:
     """Let systemd mount the disk of the backups. RequiresMountsFor= would fail without a note and without a retry."""
     for point in mounts.find_missing(str(_open_store(settings).path), data):
         _systemctl("start", point)
 
 
-def send(settings: Settings) -> str:
+def send(settings: JobSettings) -> str:
     """Send each backup of this machine that waits, to the repository and with the operator's command."""
     _mount_backup_disk(settings, settings["nodes"][0]["data"])
     return upload.Outbox(settings).send(_log)
 
 
-def scavenge_nodes(settings: Settings) -> str:
+def scavenge_nodes(settings: JobSettings) -> str:
     """Scavenge the nodes of this machine, each when no other node of the cluster is scavenged."""
     if units.BACKUP in settings.get("schedules", {}) and settings.get("scavenge_backup") is not False:
         _back_up_first(settings)
@@ -306,7 +306,7 @@ def scavenge_nodes(settings: Settings) -> str:
     return "; ".join(f"{node['name']}: {_scavenge_in_turn(settings, node)}" for node in settings["nodes"])
 
 
-def _back_up_first(settings: Settings) -> None:
+def _back_up_first(settings: JobSettings) -> None:
     """Keep the events that the scavenge removes, once for all its attempts."""
     data = settings["nodes"][0]["data"]
     last = results.read_results(data).get(units.BACKUP, {})
@@ -329,7 +329,7 @@ def _back_up_first(settings: Settings) -> None:
         results.note(data, units.BACKUP, "", text)
 
 
-def _scavenge_in_turn(settings: Settings, node: Settings) -> str:
+def _scavenge_in_turn(settings: JobSettings, node: JobNode) -> str:
     """Scavenge one node, waiting while another job or a stop holds the lease. Return the outcome for the journal."""
     gossip = _read_cluster_state(settings)
     if (gossip["master"] or {}).get("name") == node["name"] and len(gossip["members"]) > 1:
@@ -356,7 +356,7 @@ def _scavenge_in_turn(settings: Settings, node: Settings) -> str:
             raise ServiceError(error.problem, where=error.where, codes=error.codes, remedies=[RENEW_PASSWORD]) from None
 
 
-def verify_nodes(settings: Settings) -> str:
+def verify_nodes(settings: JobSettings) -> str:
     """Verify the nodes of this machine. Corruption has its own alert: a failed job would read everything again."""
     lines = []
     for node in settings["nodes"]:
@@ -371,7 +371,7 @@ def verify_nodes(settings: Settings) -> str:
     return "; ".join(lines)
 
 
-def verify_repository(settings: Settings) -> str:
+def verify_repository(settings: JobSettings) -> str:
     """Verify the backup repository. Each machine reads back a share of its own."""
     report = repository_proof.run(settings["repository"], settings["cluster"]["name"], settings["nodes"][0]["data"])
     for warning in report.warnings:
@@ -379,7 +379,7 @@ def verify_repository(settings: Settings) -> str:
     return report.summarize() if report.backup else "the repository has no backup yet"
 
 
-def load_certificates(settings: Settings) -> str:
+def load_certificates(settings: JobSettings) -> str:
     """Let the nodes of this machine load the certificates that certbot, step or another program has written there."""
     endpoints = settings["cluster"]["endpoints"]
     unseen = [node["name"] for node in settings["nodes"] if settings["cluster"].get("tls") and not node["certificate"]]
@@ -391,24 +391,26 @@ def load_certificates(settings: Settings) -> str:
             remedies=[Remedy("Then", Playbook("site"))],
         )
     done, fence = [], read_fence(settings["config_dir"]) if "config_dir" in settings else None
-    for node in filter(lambda node: node["certificate"], settings["nodes"]):
+    for node in settings["nodes"]:
+        if not node["certificate"]:
+            continue
         reload = functools.partial(_systemctl, "reload", f"{node['service']}.service")
         outcome = certificates.load(node["name"], node["certificate"], endpoints, reload, fence)
         done.append(f"{node['name']}: {outcome}")
     return "; ".join(done)
 
 
-def _open_store(settings: Settings) -> store.Store:
+def _open_store(settings: JobSettings) -> store.Store:
     """Return the cluster's backups on this machine."""
     return store.Store(settings["path"], settings["cluster"]["name"])
 
 
-def _start_job(settings: Settings, job: str) -> None:
+def _start_job(settings: JobSettings, job: str) -> None:
     """Let systemd start another job of this machine, without waiting for it."""
     _systemctl("start", "--no-block", f"{settings['units']}-{job}.service")
 
 
-def _load_trust(settings: Settings) -> ssl.SSLContext | None:
+def _load_trust(settings: JobSettings) -> ssl.SSLContext | None:
     """Return the TLS context that trusts the cluster's CAs; None without TLS."""
     return tls.build_context_from_path(settings["cluster"]["tls"]["ca"]) if settings["cluster"]["tls"] else None
 
@@ -418,21 +420,21 @@ def _systemctl(*arguments: str) -> None:
     subprocess.run(["systemctl", *arguments], check=False)  # noqa: S607 -- systemd's own path
 
 
-def _read_cluster_state(settings: Settings) -> t.Any:
+def _read_cluster_state(settings: JobSettings) -> t.Any:
     """Read the state of the cluster from its nodes, waiting for the end of an election."""
     cluster = {name: settings["cluster"][name] for name in ("endpoints", "cluster_size", "tls")}
     return facts.gather({**facts.DEFAULTS, **cluster, "await_election": True})
 
 
-def _build_cluster_option(settings: Settings, work: str) -> dict[str, t.Any]:
+def _build_cluster_option(settings: JobSettings, work: str) -> dict[str, t.Any]:
     """Return the option ``cluster`` of a module, with this timer as the owner of the lease for ``work``."""
-    cluster = dict(settings["cluster"])
+    cluster = settings["cluster"].copy()
     if cluster["tls"]:
         cluster["tls"] = {"ca": tls.read_ca_certificates(cluster["tls"]["ca"])}
     return {**cluster, "owner": f"{work} by the timer of {socket.gethostname()}:{os.getpid()}"}
 
 
-def _write_event(settings: Settings) -> str:
+def _write_event(settings: JobSettings) -> str:
     """Write an event by which the backup can be verified, and return it; empty if nodes take none over HTTP."""
     trust = _load_trust(settings)
     user = settings["user"] if settings["password"] else ""
@@ -446,7 +448,7 @@ def _write_event(settings: Settings) -> str:
         return ""
 
 
-_JOBS: dict[str, t.Callable[[Settings], str]] = {
+_JOBS: dict[str, t.Callable[[JobSettings], str]] = {
     units.BACKUP: back_up,
     units.SEND: send,
     units.SCAVENGE: scavenge_nodes,

@@ -113,3 +113,9 @@ def test_the_jobs_run_the_program_that_the_host_has() -> None:
     assert settings.locate_program(bare) == "/opt/es/es-manager.pyz"
     for server in ("manager", "exporter"):
         assert settings.locate_program(bare | {server: {"program": "/own.pyz"}}) == "/own.pyz"
+
+
+@pytest.mark.parametrize(("key", "variable"), settings.SOURCES.items())
+def test_each_variable_reaches_its_setting(plan: t.Any, key: str, variable: str) -> None:
+    assert key in settings.JobSettings.__annotations__
+    assert settings.build_settings(plan, "es1", {variable: "0"}).get(key) != build(plan).get(key)
