@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Measure the branch coverage of the code that can destroy data, mutate it, and list the mutants that no test notices.
 
-The exit status is 1 if a survivor has no reason in tests/mutation/harmless/FILE.yml. A mutant may delete what a test
-expects it to refuse, so the run needs bubblewrap, which makes the file system read-only and hides other processes.
+The exit status is 1 if a survivor has no reason in tests/mutation/harmless/FILE.yml, or if a mutant in that file no
+longer exists. A mutant may delete what a test expects it to refuse, so the run needs bubblewrap, which makes the file
+system read-only and hides other processes.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ import os
 import random
 import shutil
 import sys
+import typing as t
 from pathlib import Path
 
 import pytest
@@ -63,6 +65,13 @@ def read_harmless() -> dict[str, str]:
     return reasons
 
 
+def list_stale(files: list[Path], harmless: t.Iterable[str]) -> list[str]:
+    """Return the names in ``harmless`` of mutants that these files no longer have."""
+    prefixes = tuple(f"{name_file(path)}." for path in files)
+    present = {mutant.name for path in files for mutant in list_mutants(path)}
+    return [name for name in harmless if name.startswith(prefixes) and name not in present]
+
+
 def choose_mutants(files: list[Path], arguments: argparse.Namespace) -> list[Mutant]:
     mutants = [mutant for path in files for mutant in list_mutants(path) if arguments.match in mutant.name]
     if arguments.survivors:
@@ -99,7 +108,10 @@ def main() -> int:
         own = [mutant for mutant in mutants if mutant.path == path]
         print(f"{name_file(path)}: {format_counts(own, tried, run.survivors)}")
     print(format_counts(mutants, tried, run.survivors))
-    return int(bool(run.survivors))
+    stale = list_stale(files, harmless)
+    for name in stale:
+        print(f"No longer exists; rename or remove it in tests/mutation/harmless: {name}")
+    return int(bool(run.survivors or stale))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The runner of the mutation tests: on a small project of its own, and its lists against the collection."""
+"""The runner of the mutation tests, on a small project of its own."""
 
 from __future__ import annotations
 
@@ -185,10 +185,8 @@ def test_all_code_that_deletes_overwrites_or_kills_is_a_target() -> None:
     assert sorted(path for path in others if DESTROYS.search(path.read_text("utf-8"))) == []
 
 
-def test_each_harmless_mutant_still_exists() -> None:
-    harmless = set(program.read_harmless())
-    files = {name.partition(".")[0] for name in harmless}
-    for path in targets.list_targets():
-        if name_file(path) in files:
-            harmless -= {mutant.name for mutant in list_mutants(path)}
-    assert not harmless, "Remove these from tests/mutation/harmless, or give them their new names"
+def test_a_reason_for_a_mutant_that_is_gone_is_reported(tmp_path: Path) -> None:
+    (tmp_path / "toy").mkdir()
+    (tmp_path / "toy/guard.py").write_text(GUARD)
+    present, gone = "toy/guard.take: never `copies.pop()`", "toy/guard.give: never `copies.pop()`"
+    assert program.list_stale([tmp_path / "toy/guard.py"], [present, gone, "toy/other.take: never `a`"]) == [gone]
