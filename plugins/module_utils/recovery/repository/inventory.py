@@ -62,8 +62,8 @@ class Inventory:
         self.backups.append(StoredBackup(backup, found.epoch_id, found.epoch_number, tuple(needs)))
 
     def list_intact_copies(self, sha256: str) -> list[Copy]:
-        """Return the stored files with this content that are complete and have failed no check."""
-        return [copy for copy in self.copies.get(sha256, ()) if copy.size == self.sizes[sha256] and not copy.is_damaged]
+        """Return the stored files with this content that are complete, not archived, and have failed no check."""
+        return [copy for copy in self.copies.get(sha256, ()) if copy.is_intact(self.sizes[sha256])]
 
     def find_lasting_contents(self) -> set[str]:
         """Return the SHA-256 of each file of a backup that is stored intact, and that no expiry is about to delete."""

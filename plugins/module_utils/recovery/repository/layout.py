@@ -32,6 +32,11 @@ class Copy(t.NamedTuple):
     sha256: str
     size: int
     is_damaged: bool = False
+    is_archived: bool = False
+
+    def is_intact(self, size: int) -> bool:
+        """Tell whether a restore can rely on this copy of a content that has this size."""
+        return self.size == size and not (self.is_damaged or self.is_archived)
 
 
 def make_run_id() -> str:

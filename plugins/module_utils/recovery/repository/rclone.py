@@ -46,6 +46,8 @@ _OPTIONS = {
     # Otherwise a third of each start goes into a table for the text interface of rclone ncdu.
     "TCELL_MINIMIZE": "1",
 }
+# The storage classes of S3 and Azure whose objects must be retrieved before a read. Google's ARCHIVE is readable.
+_ARCHIVE_TIERS = ("GLACIER", "DEEP_ARCHIVE", "Archive")
 _SECRET_OPTION = re.compile(r"pass|secret|key|token|credential|sas_url|header")
 _URL_SECRETS = re.compile(r"(?<=://)[^/\s]+@|\?[^\s\"]+")
 _LOG_PREFIX = re.compile(r"^[\d/]+ [\d:]+ (?:[A-Z]+ ?: )?")
@@ -59,7 +61,8 @@ def find_program() -> str | None:
 class Rclone:
     """The files of a cluster's repository, by their paths from its root. Every failure is a StorageError.
 
-    ``keep_alive`` is called every few seconds while rclone runs.
+    ``keep_alive`` is called every few seconds while rclone runs. ``archived``: the listed files that are in an archive
+    storage class, such as Glacier. A listing does not show whether they have been retrieved for reading.
     """
 
     def __init__(self, settings: Settings, cluster: str) -> None:
@@ -68,6 +71,7 @@ class Rclone:
         separator = "" if settings.location.endswith((":", "/")) else "/"
         self.location = f"{settings.location}{separator}{cluster}"
         self.keep_alive: t.Callable[[], None] = lambda: None
+        self.archived: set[str] = set()
 
     def remote(self, path: str = "") -> str:
         """Return the argument by which rclone reaches a path, through the encryption if there is any.
@@ -177,9 +181,40 @@ class Rclone:
 
     def list_files(self, directory: str) -> dict[str, int]:
         """Map the path of each file below a directory to its size, with no request for each file."""
-        options = ("--recursive", "--files-only", "--no-modtime", "--no-mimetype", "--fast-list")
+        return self._list(directory, "--files-only", "--fast-list")
+
+    def list_files_in(self, directory: str, children: t.Sequence[str]) -> dict[str, int]:
+        """Do as ``list_files``, but only for these subdirectories, whose names must not have wildcards."""
+        if len(children) == 1:
+            return self.list_files(f"{directory}/{children[0]}")
+        with make_scratch() as scratch:
+            (scratch / "rules").write_text("".join(f"/{child}/*\n" for child in children), "utf-8")
+            return self._list(directory, "--files-only", "--max-depth=2", f"--include-from={scratch / 'rules'}")
+
+    def list_directories(self, directory: str, depth: int) -> list[str]:
+        """List the paths of the directories down to this depth, without listing the content of the deepest."""
+        return sorted(self._list(directory, "--dirs-only", f"--max-depth={depth}"))
+
+    def _list(self, directory: str, *selection: str) -> dict[str, int]:
+        """Map each path that these options of rclone select to its size, and update ``archived``."""
+
+        def take(entry: dict[str, t.Any]) -> tuple[str, int]:
+            """Keep only what is needed of an entry, since there can be hundreds of thousands."""
+            path = f"{directory}/{entry['Path']}"
+            if entry.get("Tier") in _ARCHIVE_TIERS:
+                self.archived.add(path)
+            else:
+                self.archived.discard(path)
+            return path, entry["Size"]
+
+        options = ("--recursive", "--no-modtime", "--no-mimetype", *selection)
         output = self.run("lsjson", *options, self.remote(f"{directory}/"), accepts_missing=True)
-        return {f"{directory}/{entry['Path']}": entry["Size"] for entry in json.loads(output or "[]")}
+        return dict(json.loads(output or "[]", object_hook=take))
+
+    def remove_if_empty(self, directory: str) -> None:
+        """Remove a directory whose files were deleted. Storage that has real directories would go on listing it."""
+        with contextlib.suppress(StorageError):  # it is not empty, or has gone with its last file
+            self.run("rmdir", self.remote(f"{directory}/"))
 
     def list_stored_names(self) -> list[str]:
         """List the files and directories at the root as the storage has them, which needs no passphrase."""

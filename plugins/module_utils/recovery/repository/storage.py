@@ -74,13 +74,19 @@ class Repository:
         """Yield these manifests, by default all, and hold only one in memory. Those that do not exist are left out."""
         names = self.list_names() if names is None else names
         with make_scratch() as scratch:
-            undecryptable = self.download_readable([layout.locate_manifest(name) for name in names], scratch)
+            paths = [layout.locate_manifest(name) for name in names]
+            archived = self.rclone.archived.intersection(paths)
+            undecryptable = self.download_readable([path for path in paths if path not in archived], scratch)
+            with contextlib.suppress(StorageError):  # only those arrive that the operator has had retrieved
+                self.rclone.download(sorted(archived), scratch)
             for name in names:
                 path = layout.locate_manifest(name)
                 if path in undecryptable:
                     yield Unreadable(name, "the manifest cannot be decrypted")
                 elif (scratch / path).exists():
                     yield _parse_manifest(name, (scratch / path).read_bytes(), with_files=with_files)
+                elif path in archived:
+                    yield Unreadable(name, "the manifest is in an archive storage class")
 
     def download_readable(self, paths: t.Sequence[str], target: Path) -> set[str]:
         """Download small files, and return the paths of those that the storage delivers but rclone cannot decrypt.
@@ -131,7 +137,7 @@ class Repository:
         return None
 
     def list_copies(self, *, with_damage: bool = True) -> dict[str, list[layout.Copy]]:
-        """Map the SHA-256 of each stored content to its copies. Those that have failed a check come last.
+        """Map the SHA-256 of each stored content to its copies. Damaged and archived ones come last.
 
         Without ``with_damage``, the notes of failed checks are not read, and no copy counts as damaged.
         """
@@ -140,9 +146,10 @@ class Repository:
         for path, size in sorted(self.rclone.list_files(layout.OBJECTS).items()):
             if copy := layout.parse_copy(path, size):
                 is_damaged = layout.locate_damage_note(path) in notes
-                copies.setdefault(copy.sha256, []).append(copy._replace(is_damaged=is_damaged))
+                copy = copy._replace(is_damaged=is_damaged, is_archived=path in self.rclone.archived)
+                copies.setdefault(copy.sha256, []).append(copy)
         for same in copies.values():
-            same.sort(key=lambda copy: copy.is_damaged)
+            same.sort(key=lambda copy: (copy.is_archived, copy.is_damaged))
         return copies
 
     def read_condemned(self) -> set[str]:
