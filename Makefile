@@ -48,7 +48,7 @@ simulate: # Play COUNT random histories of recovery, from SEED on
 	@scripts/venv dev
 	@.venv/bin/python -m tests.simulation --seed "$${SEED:-0}" --count "$${COUNT:-100}" $(ARGS)
 
-mutate: # Mutate the code that can destroy data, and list what no test notices; takes hours, ARGS=--help tells more
+mutate: # Mutate the changed code that can destroy data, and list what no test notices; ARGS=--help tells more
 	@scripts/venv dev
 	@.venv/bin/python -m tests.mutation $(ARGS)
 

@@ -12,6 +12,7 @@ import argparse
 import os
 import random
 import shutil
+import subprocess
 import sys
 import typing as t
 from pathlib import Path
@@ -32,7 +33,9 @@ _SCRATCH, _SPOOL = "/dev/shm", "/var/tmp"  # noqa: S108  # the sandbox has its o
 
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m tests.mutation", description=__doc__)
-    parser.add_argument("files", nargs="*", type=Path, help="the files to mutate; by default, those in targets.py")
+    parser.add_argument("files", nargs="*", type=Path, help="the files to mutate; by default, the changed targets")
+    parser.add_argument("--since", default="main", help="the commit from which changes count (default: main)")
+    parser.add_argument("--all", action="store_true", help="mutate all files in targets.py, which takes hours")
     parser.add_argument("--tests", nargs="+", default=targets.TESTS, help="use only these tests")
     parser.add_argument("--match", default="", help="try only the mutants that have this text in their names")
     parser.add_argument("--survivors", type=Path, help="try only the mutants in this saved output of an earlier run")
@@ -66,10 +69,22 @@ def read_harmless() -> dict[str, str]:
 
 
 def list_stale(files: list[Path], harmless: t.Iterable[str]) -> list[str]:
-    """Return the names in ``harmless`` of mutants that these files no longer have."""
-    prefixes = tuple(f"{name_file(path)}." for path in files)
+    """Return the names in ``harmless`` of mutants that these files no longer have, or whose file is no target."""
+    unchecked = set(map(name_file, targets.list_targets())) - set(map(name_file, files))
     present = {mutant.name for path in files for mutant in list_mutants(path)}
-    return [name for name in harmless if name.startswith(prefixes) and name not in present]
+    return [name for name in harmless if name.partition(".")[0] not in unchecked and name not in present]
+
+
+def choose_files(arguments: argparse.Namespace) -> list[Path]:
+    if arguments.files or arguments.all:
+        return [path.resolve() for path in arguments.files] or targets.list_targets()
+    try:
+        changed = targets.list_changed(arguments.since)
+    except subprocess.CalledProcessError:
+        sys.exit(f"git cannot list the changes since {arguments.since}. Name another commit with --since.")
+    if not changed:
+        sys.exit(f"No file in targets.py has changed since {arguments.since}. Name files, or use --since or --all.")
+    return changed
 
 
 def choose_mutants(files: list[Path], arguments: argparse.Namespace) -> list[Mutant]:
@@ -91,12 +106,12 @@ def format_counts(mutants: list[Mutant], tried: list[Mutant], survivors: list[Mu
 
 def main() -> int:
     arguments = parse_arguments()
+    files = choose_files(arguments)
     if _IN_SANDBOX not in os.environ:
         if not arguments.resume and CACHE.exists():
             shutil.rmtree(CACHE)
         CACHE.mkdir(parents=True, exist_ok=True)
         enter_sandbox()
-    files = [path.resolve() for path in arguments.files] or targets.list_targets()
     mutants, harmless = choose_mutants(files, arguments), read_harmless()
     tried = [mutant for mutant in mutants if mutant.name not in harmless]
     run = MutationRun(State.load(CACHE), files, tried, arguments.budget)

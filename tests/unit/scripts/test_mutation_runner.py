@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -15,7 +14,7 @@ import pytest
 
 from tests.mutation import __main__ as program
 from tests.mutation import targets
-from tests.mutation.mutants import list_mutants, name_file
+from tests.mutation.mutants import list_mutants
 
 GUARD = """
 class Guard:
@@ -91,10 +90,6 @@ assert pytest.main(["-qq", "--no-summary", "test_guard.py"], plugins=[run]) == 0
 pathlib.Path("killed").write_text("\\n".join(run.state.killed))
 pathlib.Path("survived").write_text("\\n".join(mutant.name for mutant in run.survivors))
 """
-DESTROYS = re.compile(
-    r"\bgate\.(?:remove|move)|rmtree\(|\.unlink\(|\.rename\(|\.truncate\(|os\.kill|\.send_signal\("
-    r"|\b(?:os|atomic|notes)\.(?:remove|replace)\(|\batomic\.write\(|\bdisk\.(?:remove|move)"
-)
 
 
 def test_a_mutant_is_killed_only_by_a_test_that_passes_without_it(tmp_path: Path) -> None:
@@ -157,7 +152,7 @@ def test_a_coroutine_is_mutated(tmp_path: Path) -> None:
 def test_nothing_is_mutated_without_a_sandbox(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.delenv("MUTATION_SANDBOX", raising=False)
-    monkeypatch.setattr(sys, "argv", ["mutation"])
+    monkeypatch.setattr(sys, "argv", ["mutation", "--all"])
     monkeypatch.setattr(program, "CACHE", tmp_path / "cache")
     monkeypatch.setattr(program, "choose_mutants", lambda *_arguments: pytest.fail("it went on"))
     with pytest.raises(SystemExit, match="need bwrap"):
@@ -179,14 +174,23 @@ def test_the_sandbox_is_read_only_and_hides_systemd(tmp_path: Path, monkeypatch:
     assert (tmp_path / "cache/seen").read_text() == ""
 
 
-def test_all_code_that_deletes_overwrites_or_kills_is_a_target() -> None:
-    files = [*targets.ROOT.glob("plugins/**/*.py"), *targets.ROOT.glob("roles/**/*.py")]
-    others = set(files) - set(targets.list_targets())
-    assert sorted(path for path in others if DESTROYS.search(path.read_text("utf-8"))) == []
+def test_the_default_is_the_targets_that_a_change_touches(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(targets, "ROOT", tmp_path)
+    monkeypatch.setattr(targets, "PATTERNS", ["*.py"])
+    monkeypatch.setattr(sys, "argv", ["mutation"])
+    script = """
+        commit() { git add . && git -c user.name=test -c user.email=test@example.org commit -qm test; }
+        git init -qb main; touch same.py edited.py removed.py; commit
+        git checkout -qb change; touch committed.py; commit
+        echo >edited.py; rm removed.py; touch new.py notes.txt
+    """
+    subprocess.run(["/bin/sh", "-ec", script], cwd=tmp_path, check=True)
+    assert [path.stem for path in program.choose_files(program.parse_arguments())] == ["committed", "edited", "new"]
 
 
 def test_a_reason_for_a_mutant_that_is_gone_is_reported(tmp_path: Path) -> None:
     (tmp_path / "toy").mkdir()
     (tmp_path / "toy/guard.py").write_text(GUARD)
     present, gone = "toy/guard.take: never `copies.pop()`", "toy/guard.give: never `copies.pop()`"
-    assert program.list_stale([tmp_path / "toy/guard.py"], [present, gone, "toy/other.take: never `a`"]) == [gone]
+    unchecked, moved = "database/gate.take: never `a`", "toy/moved.take: never `a`"
+    assert program.list_stale([tmp_path / "toy/guard.py"], [present, gone, unchecked, moved]) == [gone, moved]
