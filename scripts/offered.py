@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What a clone offers to users, one fact a line: names, types, choices and defaults.
 
-CONTRIBUTING.md says how a release is added to tests/unit/promises, which compares them with today.
+As a program, it appends the new facts to tests/unit/promises/offered.txt, each after the version in galaxy.yml.
 """
 
 from __future__ import annotations
@@ -19,8 +19,23 @@ sys.path.insert(0, str(Path(__file__).parent))
 from problem_codes import problems
 
 ROOT = Path(__file__).resolve().parent.parent
+PROMISES = ROOT / "tests/unit/promises/offered.txt"
 OWN = re.compile(r"eventstore\.cluster\.")  # fragments of others are in ansible-core
 Spec = t.Mapping[str, t.Any]
+
+
+def read_promises() -> dict[str, str]:
+    """Map each fact that was ever released to the first release that had it. The oldest come first."""
+    lines = (line.split(" ", 1) for line in PROMISES.read_text("utf-8").splitlines())
+    return {fact: release for release, fact in lines}
+
+
+def record_release(release: str) -> None:
+    if release.endswith("-dev"):
+        sys.exit(f"Expected the version of a release in galaxy.yml, found {release}. Remove -dev first.")
+    new = sorted(offered(ROOT) - set(read_promises()))
+    with PROMISES.open("a", encoding="utf-8") as stream:
+        stream.writelines(f"{release} {fact}\n" for fact in new)
 
 
 def offered(root: Path) -> set[str]:
@@ -38,8 +53,7 @@ def _plugins(root: Path) -> t.Iterator[str]:
     files = root.glob("plugins/doc_fragments/*.py")
     fragments = {path.stem: vars(runpy.run_path(str(path))["ModuleDocFragment"]) for path in files}
     # Up to 2.3.0 internal plugins were promised too. What they have gained since is private.
-    releases = ROOT.glob("tests/unit/promises/*.txt")
-    promised = {line for path in releases for line in path.read_text("utf-8").splitlines()}
+    promised = set(read_promises())
     for kind in ("modules", "filter", "lookup", "inventory"):
         for path in root.glob(f"plugins/{kind}/*.py"):
             texts = _texts(path)
@@ -106,4 +120,4 @@ def _playbooks(root: Path) -> t.Iterator[str]:
 
 
 if __name__ == "__main__":
-    print(*sorted(offered(Path(*sys.argv[1:]) if sys.argv[1:] else ROOT)), sep="\n")
+    record_release(yaml.safe_load((ROOT / "galaxy.yml").read_bytes())["version"])

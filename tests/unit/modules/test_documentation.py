@@ -12,11 +12,14 @@ from pathlib import Path
 import pytest
 import yaml
 
+from scripts.offered import read_promises
+
 ROOT = Path(__file__).parents[3]
 KINDS = ("modules", "filter", "lookup", "inventory")
 PLUGINS = sorted(path for kind in KINDS for path in ROOT.glob(f"plugins/{kind}/*.py"))
+PROMISES = read_promises()
 # The releases that tests/unit/promises describes, the oldest first, and the version of all that they do not have.
-RELEASES, NEXT_RELEASE = ("1.0.0", "2.0.0", "2.1.0", "2.2.0", "2.3.0", "2.4.0", "2.5.0"), "2.6.0"
+RELEASES, NEXT_RELEASE = list(dict.fromkeys(PROMISES.values())), "2.6.0"
 FOR_USERS = {
     "es_backup",
     "es_canary",
@@ -64,10 +67,10 @@ def read_options(documentation: Spec) -> Spec:
 
 def find_first_release(fact: str, private_since: str = "") -> str:
     """Return the oldest release that has a line with this beginning."""
-    for release in RELEASES:
-        if f"\n{fact}" in "\n" + (ROOT / f"tests/unit/promises/{release}.txt").read_text("utf-8"):
+    for promise, release in PROMISES.items():
+        if promise.startswith(fact):
             return release
-    # No list has what internal plugins have gained since 2.3.0, so any later release is plausible for that.
+    # The list lacks what internal plugins have gained since 2.3.0, so any later release is plausible for that.
     return private_since if private_since in RELEASES[RELEASES.index("2.3.0") + 1 :] else NEXT_RELEASE
 
 

@@ -1,17 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What a release has offered is still there. The text files are what scripts/offered.py said of each release."""
+"""What a release has offered is still there. scripts/offered.py adds to offered.txt, which only grows."""
 
 from __future__ import annotations
 
-import functools
 from pathlib import Path
 
 import pytest
 
-from scripts.offered import offered
+from scripts import offered
 
-HERE = Path(__file__).parent
-ROOT = HERE.parents[2]
 # Lines that are gone although users see no difference, with the reason.
 SAME = {
     # The default follows from the version.
@@ -27,9 +24,15 @@ SAME = {
 }
 
 
-today = functools.cache(lambda: offered(ROOT))
+def test_nothing_that_a_release_offered_is_gone() -> None:
+    assert set(offered.read_promises()) - offered.offered(offered.ROOT) - SAME == set()
 
 
-@pytest.mark.parametrize("release", sorted(HERE.glob("*.txt")), ids=lambda path: path.stem)
-def test_nothing_that_a_release_offered_is_gone(release: Path) -> None:
-    assert set(release.read_text("utf-8").splitlines()) - today() - SAME == set()
+def test_a_release_adds_only_what_is_new(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(offered, "PROMISES", tmp_path / "offered.txt")
+    monkeypatch.setattr(offered, "offered", lambda _root: {"make lab", "make docs"})
+    offered.PROMISES.write_text("1.0.0 make lab\n1.0.0 make test\n")
+    with pytest.raises(SystemExit, match="Remove -dev"):
+        offered.record_release("1.1.0-dev")
+    offered.record_release("1.1.0")
+    assert offered.read_promises() == {"make lab": "1.0.0", "make test": "1.0.0", "make docs": "1.1.0"}
