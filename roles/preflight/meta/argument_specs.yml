@@ -237,6 +237,12 @@ argument_specs:
         type: list
         elements: dict
         default: []
+      eventstore_unfiltered_subscriptions:
+        description: Names of the persistent subscription groups on C($all) that have no filter, so that their backlog does not prevent an election. Not needed
+          with C(EnableAtomPubOverHttp), where the filters are read from the server. The Python client sets a filter by default.
+        type: list
+        elements: str
+        version_added: 2.6.0
       eventstore_default_acl:
         description: The default ACL of streams for the C(definitions) playbook, with the options O(eventstore.cluster.es_default_acl#module:user_streams) and
           O(eventstore.cluster.es_default_acl#module:system_streams).
@@ -253,7 +259,7 @@ argument_specs:
         description: Directory on the controller that also receives a copy of backups.
       eventstore_backup_schedule:
         description: Schedule for backups, in the C(OnCalendar) syntax of systemd.time(7), for example V(02:30 UTC). One of the hosts that share a schedule
-          takes the backup, without the controller. Without it, C(site) removes the timer.
+          takes the backup, without the controller. An empty string removes the timer. If the variable is not defined, an existing timer stays, with a warning.
       eventstore_backup_repository:
         version_added: 2.5.0
         description: Repository for backups, as V(REMOTE:PATH) with a remote of eventstore_backup_remotes, or as an absolute directory. Backups go straight
@@ -279,15 +285,16 @@ argument_specs:
           nothing expires.
       eventstore_backup_verify_schedule:
         version_added: 2.5.0
-        description: Schedule on which each host verifies the repository, in the C(OnCalendar) syntax of systemd.time(7). Without it, C(site) removes the
-          timer.
+        description: Schedule on which each host verifies the repository, in the C(OnCalendar) syntax of systemd.time(7).
+          An empty string removes the timer. If the variable is not defined, an existing timer stays, with a warning.
       eventstore_backup_bandwidth:
         version_added: 2.5.0
         description: Maximum rate of uploads to the repository, in bytes per second with the unit K, M or G, for example V(20M). By default there is no limit.
       eventstore_continuous_backup:
         version_added: 2.5.0
         description: Interval at which the leader's host uploads the committed log to eventstore_backup_repository, from V(1s) to V(10m), for example
-          V(10s). It needs eventstore_backup_schedule, and version 24.10 or later without encryption at rest or an archive.
+          V(10s). It needs eventstore_backup_schedule, and version 24.10 or later without encryption at rest or an archive. V(false) or an empty string turns
+          it off. If the variable is not defined, a running service stays, with a warning.
       eventstore_backup_send:
         description: Shell command that copies each scheduled backup off-site. It runs as root on the host that has the backup, with C(-e) and C(-o pipefail),
           and is retried if it fails. E(BACKUP) is the backup's directory, E(NAME) is its name, and E(LAST) is the name of the last backup that was sent.
