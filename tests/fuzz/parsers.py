@@ -15,7 +15,7 @@ import zipfile
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import parse_group
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret, untrusted_input
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import quantities, secret, untrusted_input
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import certificate, client, server
@@ -211,10 +211,13 @@ def parsers() -> dict[str, Parser]:
         "lease": Parser(leases.parse, [b'{"owner": "someone", "seconds": 30}']),
         "log": Parser(_log, _log_seeds()),
         "log point": Parser(
-            lambda text: str(points.parse_point(text, where="x")), [TIME, "2026-12-18 15:05+01", "548"]
+            lambda text: str(points.parse_point(text, where="x")),
+            [TIME, "2026-12-18 15:05+01", "548", "Fri Dec 18 01:00:00 PM UTC 2026"],
         ),
         "number": Parser(lambda text: untrusted_input.parse_number(text, -(2**63), 2**63), ["4711", "-1"]),
         "options": Parser(_option, ["3", "10.0.0.1", "10.0.0.1:2112,10.0.0.2:2112", "true", "/srv/es"]),
+        "duration": Parser(quantities.read_duration, ["10", "1h 30.5min"]),
+        "size": Parser(quantities.read_size, ["512k", "1.5 MiB/s"]),
         "time": Parser(members.parse_time_stamp, [TIME, "2026-11-22T22:46:08Z"]),
         "url": Parser(
             lambda text: (secret.strip_credentials(text), secret.has_credentials(text)), ["https://u:p@h/a?b"]

@@ -4,13 +4,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import re
 import time
 import typing as t
 from datetime import datetime, timedelta
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
 
 SECOND = 10_000_000  # ticks have 100 ns, and are counted from the year 1 in UTC
@@ -24,8 +24,17 @@ _TIME = re.compile(
 )
 _POSITION = re.compile(r"(\d{1,18})|C:(\d{1,18})/P:\d{1,18}", re.ASCII | re.IGNORECASE)
 _UNIX_TIME = re.compile(r"@([0-9]{1,11})")
-_DURATION = re.compile(r"([0-9]{1,5}) ?([smhd])(?: ago)?")
-_UNITS = {"s": 1, "m": 60, "h": 3600, "d": 86400}
+_MONTHS = ("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec")
+_WEEKDAY = re.compile(r"^(?:mon|tue|wed|thu|fri|sat|sun),? ", re.IGNORECASE)
+_MONTH, _DAY, _YEAR = f"(?P<month>{'|'.join(_MONTHS)})", r"(?P<day>\d\d?)", r"(?P<year>\d{4})"
+_CLOCK = r"(?P<hour>\d\d?):(?P<minute>\d\d?)(?::(?P<second>\d\d?))?(?: (?P<half>am|pm))?"
+_ZONE = r"(?P<zone>utc|gmt|[+-][\d:]+)"
+# What date prints in the English locales, and with -R. strptime would depend on the locale of this process.
+_DATES = (
+    f"{_MONTH} {_DAY} {_CLOCK} {_ZONE} {_YEAR}",
+    f"{_DAY} {_MONTH} {_CLOCK} {_ZONE} {_YEAR}",
+    f"{_DAY} {_MONTH} {_YEAR} {_CLOCK} {_ZONE}",
+)
 # 20261218 with an optional time of day, or a Unix time from 2011 to 2039 in seconds or milliseconds.
 _LIKE_A_TIME = re.compile(r"20[1-3]\d(0[1-9]|1[0-2])[0-3]\d([0-2]\d([0-5]\d){0,2})?|(1[3-9]|2[01])\d{8}(\d{3})?")
 _TIME_OF_DAY = re.compile(r"0\d([0-5]\d){1,2}")
@@ -69,21 +78,36 @@ def parse_point(text: str, *, where: str, needs_zone: bool = True) -> Point:
     is_like_clock = bool(_TIME_OF_DAY.fullmatch(text))
     if (position := _POSITION.fullmatch(text)) and not (is_like_clock and needs_zone):
         return Point(int(position[1] or position[2]), is_time=False, is_like_clock=is_like_clock)
-    exact = _parse_exact_time(text)
-    ticks = _parse_inexact_time(text, time.time()) if exact is None else exact
-    if ticks is not None and (exact is not None or not needs_zone):
+    ticks = _parse_exact_time(text)
+    if ticks is None and not needs_zone:
+        ticks = _parse_inexact_time(text, time.time())
+    if ticks is not None:
         return Point(ticks, is_time=True)
     expected = "a time with a zone" if needs_zone else "a time, a duration such as 90m,"
-    hint = f"Write a time as {_TIMES}, and a position as 73418 or C:73418/P:73418"
-    if ticks is not None:
-        reason = (
-            "A duration would change from run to run. Right now it means"
-            if _DURATION.fullmatch(text)
-            else "If you mean UTC, write"
-        )
-        hint = f"{reason} {format_time(ticks).replace('.0000000', '')}"
+    hint = _suggest_exact_time(text) or f"Write a time as {_TIMES}, and a position as 73418 or C:73418/P:73418"
     problem = f"expected {expected} or a position in the log, got '{make_printable(text)}'"
     raise ConfigError(problem, where=where, hint=hint)
+
+
+def parse_exact_time(text: str, *, where: str) -> int:
+    """Parse an option that takes no position and must mean the same time in every task, and return ticks."""
+    text = text.strip()
+    ticks = _parse_exact_time(text)
+    if ticks is None:
+        hint = _suggest_exact_time(text) or f"Write a time as {_TIMES}"
+        raise ConfigError(f"expected a time with a zone, got '{make_printable(text)}'", where=where, hint=hint)
+    return ticks
+
+
+def _suggest_exact_time(text: str) -> str:
+    """Say what to write in place of a duration or a time without a zone; empty for any other text."""
+    ticks = _parse_inexact_time(text, time.time())
+    if ticks is None:
+        return ""
+    exact = format_time(ticks).replace(".0000000", "")
+    if _read_age(text) is None:
+        return f"If you mean UTC, write {exact}"
+    return f"A duration would change from run to run. Right now it means {exact}"
 
 
 def parse_time(text: str, *, where: str, now: float | None = None) -> int:
@@ -100,15 +124,35 @@ def _parse_exact_time(text: str) -> int | None:
     """Return the ticks of a time that means the same anywhere and at any moment; None for any other text."""
     if unix := _UNIX_TIME.fullmatch(text):
         return UNIX_EPOCH + int(unix[1]) * SECOND
-    with contextlib.suppress(ValueError):  # the text is not the output of `date -u`
-        text = f"{datetime.strptime(text, '%a %b %d %H:%M:%S UTC %Y').isoformat()}Z"
+    text = _WEEKDAY.sub("", " ".join(text.split()))
+    for pattern in _DATES:
+        if date := re.fullmatch(pattern, text.lower(), re.ASCII):
+            return _read_date(date)
     return read_time(text)
+
+
+def _read_date(date: re.Match[str]) -> int | None:
+    """Return the ticks of a match of one of ``_DATES``; None if there is no such time."""
+    day, hour, minute, second = (int(date[name] or 0) for name in ("day", "hour", "minute", "second"))
+    if date["half"]:
+        if not 1 <= hour <= 12:
+            return None
+        hour = hour % 12 + (12 if date["half"] == "pm" else 0)
+    month = _MONTHS.index(date["month"]) + 1
+    return read_time(f"{date['year']}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}{date['zone']}")
+
+
+def _read_age(text: str) -> float | None:
+    """Return the seconds of "90m" or "2 hours ago". The unit is required, as a number may be a date or a position."""
+    duration = text.removesuffix(" ago")
+    return read_duration(duration) if duration[-1:].isalpha() else None
 
 
 def _parse_inexact_time(text: str, now: float) -> int | None:
     """Return the ticks of a duration before ``now``, or of a time without a zone, taken as UTC; else None."""
-    if ago := _DURATION.fullmatch(text):
-        return UNIX_EPOCH + (int(now) - int(ago[1]) * _UNITS[ago[2]]) * SECOND
+    if (age := _read_age(text)) is not None:
+        ticks = UNIX_EPOCH + int(now) * SECOND - round(age * SECOND)
+        return ticks if ticks >= 0 else None
     try:
         moment = datetime.fromisoformat(text.replace("Z", "+00:00"))
     except ValueError:
@@ -149,6 +193,7 @@ __all__ = [
     "Point",
     "format_second",
     "format_time",
+    "parse_exact_time",
     "parse_point",
     "parse_time",
     "read_time",

@@ -11,6 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
     LAST_TICK,
     Point,
+    parse_exact_time,
     parse_point,
     parse_time,
     read_time,
@@ -57,3 +58,40 @@ def test_a_time_is_rounded_up_to_a_tick_and_must_be_one_that_the_server_can_stor
     assert read_time("2026-12-18T12:00:00.000000001Z") == NOON + 1
     texts = ["0001-01-01T00:00+00:01", "0001-01-01T00:00Z", "9999-12-31T23:59:59.9999999Z", "9999-12-31T23:59-00:01"]
     assert list(map(read_time, texts)) == [None, 0, LAST_TICK, None]
+
+
+@pytest.mark.parametrize(
+    ("text", "hours"),
+    [
+        ("Fri Dec 18 13:00:00 UTC 2026", 1),
+        ("Tue Dec  8 12:00:00 UTC 2026", -240),
+        ("Fri Dec 18 01:00:00 PM UTC 2026", 1),
+        ("Fri Dec 18 12:00:00 PM UTC 2026", 0),
+        ("Fri Dec 18 12:00:00 AM UTC 2026", -12),
+        ("Fri 18 Dec 2026 01:00:00 AM UTC", -11),
+        ("Fri 18 Dec 13:00:00 GMT 2026", 1),
+        ("Fri, 18 Dec 2026 13:00:00 -0200", 3),
+        ("Fri 2026-12-18 13:00:00 UTC\n", 1),
+        (f"@{UNIX_NOON}", 0),
+    ],
+)
+def test_every_option_takes_what_date_and_systemd_print(text: str, hours: int) -> None:
+    read = {parse_point(text, where="x").value, parse_time(text, where="x"), parse_exact_time(text, where="x")}
+    assert read == {NOON + hours * 3600 * SECOND}
+
+
+@pytest.mark.parametrize(
+    ("text", "advice"),
+    [
+        ("Fri Dec 18 13:00:00 AM UTC 2026", "Write a time as"),
+        ("Fri Dec 18 13:00:00 CST 2026", "Write a time as"),
+        ("Mon Feb 30 13:00:00 UTC 2026", "Write a time as"),
+        ("73418", "Write a time as"),
+        ("999999 weeks", "Write a time as"),
+        ("1 hour 30min ago", "would change from run to run"),
+        ("2026-12-18 12:00", "If you mean UTC, write 2026-12-18T12:00:00Z"),
+    ],
+)
+def test_an_impossible_or_ambiguous_time_is_not_exact(text: str, advice: str) -> None:
+    with pytest.raises(ConfigError, match=advice):
+        parse_exact_time(text, where="x")
