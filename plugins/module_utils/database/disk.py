@@ -58,12 +58,14 @@ class Wanted(t.NamedTuple):
     """A request to copy the first ``used`` bytes of a file.
 
     ``is_final``: the node never changes the file again. ``is_checked``: the copy fails if the server's checksum does.
+    ``size``: the least size of the copy. A node trims a chunk when it completes it, but a restored node writes on.
     """
 
     name: str
     used: int = sys.maxsize
     is_final: bool = False
     is_checked: bool = True
+    size: int = 0
 
 
 class Corrupt(CorruptionError):
@@ -263,10 +265,10 @@ class LocalDisk:
         self, source: Path, target: Path, wanted: t.Sequence[Wanted], keep: Keep, *, like: Path | None = None
     ) -> t.Iterator[File]:
         """Copy files in their order, deleting any of the same name in the target; yield the size and CRC of each."""
-        for name, used, _is_final, is_checked in wanted:
+        for name, used, _is_final, is_checked, size in wanted:
             if os.path.lexists(target / name):  # the map of an index is copied again after a merge
                 gate.remove_file(target / name)
-            yield copy_file(source / name, target / name, used, keep, like=like, is_checked=is_checked)
+            yield copy_file(source / name, target / name, used, keep, like=like, is_checked=is_checked, size=size)
 
     def link(self, source: Path, target: Path, names: t.Sequence[str]) -> list[str]:
         """Make hard links in ``target`` to files in ``source``, and return the names for which that worked."""
@@ -328,8 +330,9 @@ def copy_file(
     like: Path | None = None,
     is_checked: bool = True,
     reserves: bool = False,
+    size: int = 0,
 ) -> File:
-    """Copy the first ``used`` bytes of a file; the rest of the new file is a hole.
+    """Copy the first ``used`` bytes of a file; the rest of the new file, which has at least ``size``, is a hole.
 
     It gets the owner and the mode of the old one, or with ``like`` those of a file of the node in that directory.
     ``is_checked``: raise Corrupt if a whole file fails the server's checksum; the copy then stays incomplete.
@@ -355,10 +358,11 @@ def copy_file(
             if done % (SLICE_BYTES if shares_disk else BATCH_BYTES) < len(block):
                 os.fdatasync(writer.fileno())
         writer.flush()
-        os.ftruncate(writer.fileno(), status.st_size)
-        if (like or reserves) and done < status.st_size:
+        size = max(size, status.st_size)
+        os.ftruncate(writer.fileno(), size)
+        if (like or reserves) and done < size:
             with contextlib.suppress(OSError):  # a sparse chunk works too
-                os.posix_fallocate(writer.fileno(), done, status.st_size - done)
+                os.posix_fallocate(writer.fileno(), done, size - done)
         if like:
             os.fchown(writer.fileno(), *state_files.read_owner(like))
         elif os.geteuid() == 0:
@@ -368,7 +372,7 @@ def copy_file(
         os.fsync(writer.fileno())
         # The pages of the copy would take the place of those that the node needs.
         os.posix_fadvise(writer.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
-    return File(status.st_size, done, checksums.crc32)
+    return File(size, done, checksums.crc32)
 
 
 def _prepare_checksums(path: Path, descriptor: int, used: int, *, is_checked: bool) -> Checksums:

@@ -60,6 +60,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 ATTEMPTS = 5
 REFUSED = "no backup was made"
 STORAGE = "backup-storage"
+_Made = t.TypeVar("_Made")
 
 
 class Activity(t.NamedTuple):
@@ -213,12 +214,19 @@ def run(
         return {"changed": True, "directory": str(backups.path / new.name), "size": needed}
     if params.get("current"):
         stops.require_current(node)
+    keeps_corrupt = not params.get("skip_corrupt")
     with stops.held(node) as renew:
 
         def keep_alive() -> None:
             """Renew the lock against stops, and tell the caller that the copy still advances."""
             renew()
             alive()
+
+        def copy_once(suspects: t.Collection[str]) -> node_copy.Copied:
+            """Make one attempt at the copy."""
+            copier = node_copy.Copier(backups, new, data_dirs, last, keep_alive)
+            copier.partial, copier.keeps_corrupt, copier.suspects = partial, keeps_corrupt, suspects
+            return copier.fill()
 
         with _report_as_storage_error(backups):
             backups.create()
@@ -228,16 +236,9 @@ def run(
                 node_copy.require_space(backups.path, needed, disk)
         try:
             with meter.step("copying the data", needed), _classify_copy_errors(source):
-                new.keys = find_master_keys(source, version)
-                copied = copy_with_retries(
-                    source, new, last, keep_alive, partial, keeps_corrupt=not params.get("skip_corrupt")
-                )
+                copied = copy_with_retries(source, new, copy_once, keeps_corrupt=keeps_corrupt)
         except node_copy.Corrupt as error:
-            record_corrupt_files(source, [error.path])
-            if not params.get("skip_corrupt"):
-                raise
-            warning = f"{node.name} was not backed up: {error.where}/{error.problem}. Repair that node"
-            return {"changed": False, "corrupt_file": str(error.path), "warnings": [warning]}
+            return report_corrupt_node(source, node.name, error, skips=not keeps_corrupt)
         with _report_as_storage_error(backups, f"backup {new.name} was made, but the removal of older ones has failed"):
             if params.get("is_extra"):
                 backups.note(new.name, store.EXTRA)
@@ -246,7 +247,7 @@ def run(
     if outcome.removed:
         explanations.explain(f"deleted {join_names(outcome.removed)}: retention keeps {params['keep']} backups")
     if new.corrupt:
-        record_corrupt_files(source, [data_dirs[part] / name for part, name in map(os.path.split, new.corrupt)])
+        _record_corrupt_files(source, [data_dirs[part] / name for part, name in map(os.path.split, new.corrupt)])
         raise _build_corruption_error(new)
     warnings += [*stops.warnings, *_list_warnings(source, new, copied, outcome)]
     return {
@@ -336,12 +337,10 @@ def _list_known_corrupt(source: Source, faults: t.Collection[str]) -> list[Path]
     return paths
 
 
-def require_no_known_corruption(source: Source) -> t.Collection[str]:
-    """Raise Corrupt if a file that a backup needs has failed the last verification; else return those that have."""
-    faults = _read_verification_faults(source)
-    if known := _list_known_corrupt(source, faults):
+def require_no_known_corruption(source: Source) -> None:
+    """Raise Corrupt if a file that a backup needs has failed the last verification."""
+    if known := _list_known_corrupt(source, _read_verification_faults(source)):
         raise node_copy.Corrupt(known[0], "it has failed the last verification")
-    return faults.keys()
 
 
 def _list_hidden_corruption(db: Path, faults: t.Mapping[str, last_verification.Fault]) -> list[str]:
@@ -350,7 +349,7 @@ def _list_hidden_corruption(db: Path, faults: t.Mapping[str, last_verification.F
     return [name for name in chunks if name in faults and (faults[name].is_difference or name == chunks[-1])]
 
 
-def record_corrupt_files(source: Source, paths: t.Iterable[Path]) -> None:
+def _record_corrupt_files(source: Source, paths: t.Iterable[Path]) -> None:
     """Store the corrupt files with the result of the last verification, so that status and the alerts report them."""
     db, index = source.data_dirs[DB], source.data_dirs[INDEX]
     names = []
@@ -367,6 +366,15 @@ def record_corrupt_files(source: Source, paths: t.Iterable[Path]) -> None:
             last_verification.write(db, known._replace(faults={**found, **known.faults}))
 
 
+def report_corrupt_node(source: Source, node: str, error: node_copy.Corrupt, *, skips: bool) -> dict[str, t.Any]:
+    """Record the corruption that has ended a backup, and raise it; if the caller ``skips`` the node, return why."""
+    _record_corrupt_files(source, [error.path])
+    if not skips:
+        raise error
+    warning = f"{node} was not backed up: {error.where}/{error.problem}. Repair that node"
+    return {"changed": False, "corrupt_file": str(error.path), "warnings": [warning]}
+
+
 def _build_corruption_error(new: backup_manifest.Backup) -> CorruptionError:
     """Return the error for a backup that was kept although files of its node are corrupt."""
     return CorruptionError(
@@ -378,7 +386,7 @@ def _build_corruption_error(new: backup_manifest.Backup) -> CorruptionError:
     )
 
 
-def find_master_keys(source: Source, version: str) -> dict[str, str]:
+def _find_master_keys(source: Source, version: str) -> dict[str, str]:
     """Map the number of each master key that the node's log needs to its fingerprint, which is empty if unknown."""
     db = source.data_dirs[DB]
     with contextlib.suppress(FileNotFoundError):  # a scavenge has begun, which the copy refuses
@@ -422,16 +430,13 @@ def _list_warnings(
 def copy_with_retries(
     source: Source,
     new: backup_manifest.Backup,
-    last: backup_manifest.Backup | None,
-    keep_alive: t.Callable[[], None],
-    partial: partial_backup.Partial | None = None,
+    copy_once: t.Callable[[t.Collection[str]], _Made],
     *,
     keeps_corrupt: bool = False,
-) -> node_copy.Copied:
-    """Copy the node's files into the new backup and finish it. Start again if the node replaces files meanwhile.
+) -> _Made:
+    """Copy a running node to either destination, and start again if it replaces files meanwhile.
 
-    Unchanged files are linked from ``last``, and ``partial`` has those of an interrupted backup. Raise Corrupt for a
-    corrupt file, unless ``keeps_corrupt`` asks to record it in the backup.
+    ``copy_once`` runs a ``NodeCopy`` with the given suspects. Known corruption raises Corrupt unless ``keeps_corrupt``.
     """
     faults = _read_verification_faults(source)
     suspects = _list_hidden_corruption(source.data_dirs[DB], faults)
@@ -441,15 +446,13 @@ def copy_with_retries(
     explanations.explain_files("leaving out", filters, "corrupt by the last verification, and a node needs no filter")
     for attempt in range(1, ATTEMPTS + 1):
         require_running_without_scavenge(new.node, source)
-        copier = node_copy.Copier(source.backups, new, source.data_dirs, last, keep_alive)
-        copier.partial, copier.keeps_corrupt = partial, keeps_corrupt
-        copier.suspects = [f"{DB}/{name}" for name in suspects] + filters
+        new.keys = _find_master_keys(source, new.version)
         try:
-            return copier.fill()
+            return copy_once([f"{DB}/{name}" for name in suspects] + filters)
         except node_copy.Moved as moved:
             is_gap = isinstance(moved.__cause__, contents.MissingChunk)
             if is_gap and source.machine.has_archive(source.data_dirs[DB], new.version):
-                raise build_archive_error(new.node, f"{moved} on this host") from None
+                raise _build_archive_error(new.node, f"{moved} on this host") from None
             if attempt == ATTEMPTS and isinstance(moved.__cause__, contents.BadChunk):
                 raise node_copy.Corrupt(source.data_dirs[DB], str(moved)) from None
             if attempt == ATTEMPTS:
@@ -466,10 +469,10 @@ def require_unarchived_log(name: str, db: str) -> None:
     """Raise ServiceError if scavenges have moved the beginning of the log to the archive."""
     first = contents.find_first_chunk(os.listdir(db))
     if first:
-        raise build_archive_error(name, f"the log on this host begins with chunk {first}")
+        raise _build_archive_error(name, f"the log on this host begins with chunk {first}")
 
 
-def build_archive_error(name: str, finding: str) -> ServiceError:
+def _build_archive_error(name: str, finding: str) -> ServiceError:
     """Return the error for a node that cannot be backed up because part of its log is only in the archive."""
     return ServiceError(
         f"{REFUSED}: {finding}. With the section Archive, older chunks are in the archive only, and a copy without "
@@ -513,12 +516,10 @@ __all__ = [
     "Activity",
     "Machine",
     "Source",
-    "build_archive_error",
     "copy_with_retries",
     "explain_overlap",
-    "find_master_keys",
     "open_source",
-    "record_corrupt_files",
+    "report_corrupt_node",
     "require_no_known_corruption",
     "require_readable",
     "require_running_without_scavenge",

@@ -1,9 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Copies the files of a node, also while it writes; files that the last backup of the same node has are linked."""
+"""Copies the files of a node, also while it writes.
+
+``NodeCopy`` has the order of the reads. It writes to a directory (``Copier``) or the repository (``node_upload``).
+"""
 
 from __future__ import annotations
 
+import abc
 import contextlib
 import os
 import stat
@@ -81,51 +85,44 @@ class Copied(t.NamedTuple):
     unlinked: int
 
 
-class Copier:
-    """One attempt at a backup.
+class NodeCopy(abc.ABC):
+    """One attempt to read a consistent set of a running node's files into the backup ``new``.
 
-    Set ``partial`` to resume an interrupted one, and ``keeps_corrupt`` to record corrupt files and continue.
     ``suspects``: files in which a verification has found corruption that their own checksum cannot show.
     """
 
-    def __init__(
-        self, backups: Store, new: Backup, data_dirs: move_aside.DataDirectories, last: Backup | None, keep: Keep
-    ) -> None:
-        self._backups, self._disk, self._data_dirs = backups, backups.disk, data_dirs
-        self._new, self._last, self._keep = new, last, keep
-        self._must_verify_last = bool(last and _needs_verification(last, self._disk))
-        self._copied_bytes = self._unlinked_bytes = 0
-        self.partial: Partial | None = None
-        self.keeps_corrupt = False
+    def __init__(self, new: Backup, data_dirs: move_aside.DataDirectories, disk: Disk = LOCAL) -> None:
+        """Prepare the attempt. Nothing is read yet."""
+        self._new, self._data_dirs, self._disk = new, data_dirs, disk
         self.suspects: t.Collection[str] = ()
 
-    def fill(self) -> Copied:
-        """Copy the node's files, check that the backup is complete, and publish it. Raise Moved to ask for a retry."""
-        self._new.files, self._new.corrupt, self._new.is_checked = {}, [], self._disk.is_local
-        if self._last:
-            look_at(self._last, self._disk)
-        with self.partial.open(self._new) if self.partial else self._backups.begun(self._new):
-            self._copy_index_and_log()
-            self._new.corrupt = sorted({*self._new.corrupt, *(self._new.files.keys() & set(self.suspects))})
-            if self.partial:
-                self.partial.seal(self._new.files)
-            _require_files(self._new, needs_index=True)
-            self._new.is_empty = emptiness.is_empty(self._new.path / DB)
-            self._backups.finish(self._new)
-        return Copied(self._copied_bytes, self._unlinked_bytes)
+    @abc.abstractmethod
+    def _store(self, part: str, wanted: t.Sequence[Wanted]) -> None:
+        """Put files of the log or the index into the destination, and enter them in ``new.files``.
+
+        Checkpoints are read in the given order. They and the index map must then be readable below ``new.path``.
+        """
+
+    @abc.abstractmethod
+    def _describe_log(self) -> None:
+        """Note what the manifest says about the stored log. The node's own may be read: a truncation is noticed."""
 
     def _copy_index_and_log(self) -> None:
-        """Copy the index, the checkpoints and the log. Raise Moved if the copy has to start over."""
+        """Copy the index, the checkpoints and the log. Raise Moved if the copy has to start over.
+
+        In any other order, one of them could refer to events that the backup lacks.
+        """
         try:
-            self._copy_readable_index()
-            self._link_or_copy(
+            self._copy_index()
+            self._store(
                 DB, [Wanted(name) for name in contents.order_checkpoints(os.listdir(self._refresh_directory(DB)))]
             )
             positions = contents.read_positions(self._new.path / DB)
             contents.require_positions(positions)
             self._new.position, self._new.epoch = positions[WRITER], positions.get(EPOCH, -1)
             chunks = contents.list_chunks(self._refresh_directory(DB), positions[WRITER])
-            self._link_or_copy(DB, [plan_chunk_copy(chunk, positions[WRITER]) for chunk in chunks])
+            self._store(DB, [plan_chunk_copy(chunk, positions[WRITER]) for chunk in chunks])
+            self._describe_log()
             after = contents.read_positions(self._refresh_directory(DB))
         except FileNotFoundError as error:
             raise Moved(f"{error.filename} has vanished") from None
@@ -133,17 +130,6 @@ class Copier:
             raise Moved(str(error)) from error
         if contents.was_truncated(positions, after):
             raise Moved("the node has truncated its log")
-
-    def _copy_readable_index(self) -> None:
-        """Copy the index. With ``keeps_corrupt``, go on without one that has lost a file: a node can rebuild it."""
-        try:
-            with detect_damage(self._data_dirs[INDEX]):
-                self._copy_index()
-        except Corrupt as error:
-            if not (self.keeps_corrupt and self.partial):
-                raise
-            self._new.files.clear()
-            self._new.corrupt = [f"{INDEX}/{error.path.name}"]
 
     def _copy_index(self) -> None:
         """Copy the tables that the map names. A merge replaces tables, and then the map, so it is read again."""
@@ -157,7 +143,7 @@ class Copier:
                 names = contents.read_index_tables(self._refresh_directory(INDEX))
                 filters = [f"{name}{FILTER}" for name in names if self._has_usable_filter(name)]
                 missing = [name for name in (*names, *filters) if f"{INDEX}/{name}" not in self._new.files]
-                self._link_or_copy(INDEX, [*(Wanted(name, is_final=True) for name in missing), Wanted(INDEX_MAP)])
+                self._store(INDEX, [*(Wanted(name, is_final=True) for name in missing), Wanted(INDEX_MAP)])
                 if contents.read_index_tables(self._new.path / INDEX) == names:
                     return
         self._raise_lost_table()
@@ -179,7 +165,7 @@ class Copier:
         index = self._data_dirs[INDEX]
         content = (index / INDEX_MAP).read_bytes()
         lost = [name for name in contents.read_index_tables(index) if not (index / name).exists()]
-        if not (self.partial and lost and content == (index / INDEX_MAP).read_bytes()):
+        if not (self._disk.is_local and lost and content == (index / INDEX_MAP).read_bytes()):
             raise Moved("the node merges its index")
         raise Corrupt(index / lost[0], "it is missing") if is_valid_map(content) else Corrupt(index / INDEX_MAP)
 
@@ -188,7 +174,53 @@ class Copier:
         move_aside.look({part: self._data_dirs[part]}, self._disk)
         return self._data_dirs[part]
 
-    def _link_or_copy(self, part: str, wanted: t.Sequence[Wanted]) -> None:
+
+class Copier(NodeCopy):
+    """One attempt at a backup in a directory. Files that the ``last`` backup of the same node has are linked.
+
+    Set ``partial`` to resume an interrupted one, and ``keeps_corrupt`` to record corrupt files and continue.
+    """
+
+    def __init__(
+        self, backups: Store, new: Backup, data_dirs: move_aside.DataDirectories, last: Backup | None, keep: Keep
+    ) -> None:
+        super().__init__(new, data_dirs, backups.disk)
+        self._backups, self._last, self._keep = backups, last, keep
+        self._must_verify_last = bool(last and _needs_verification(last, self._disk))
+        self._copied_bytes = self._unlinked_bytes = 0
+        self.partial: Partial | None = None
+        self.keeps_corrupt = False
+
+    def fill(self) -> Copied:
+        """Copy the node's files, check that the backup is complete, and publish it. Raise Moved to ask for a retry."""
+        self._new.files, self._new.corrupt, self._new.is_checked = {}, [], self._disk.is_local
+        if self._last:
+            look_at(self._last, self._disk)
+        with self.partial.open(self._new) if self.partial else self._backups.begun(self._new):
+            self._copy_index_and_log()
+            self._new.corrupt = sorted({*self._new.corrupt, *(self._new.files.keys() & set(self.suspects))})
+            if self.partial:
+                self.partial.seal(self._new.files)
+            _require_files(self._new, needs_index=True)
+            self._backups.finish(self._new)
+        return Copied(self._copied_bytes, self._unlinked_bytes)
+
+    def _copy_index(self) -> None:
+        """Copy the index. With ``keeps_corrupt``, go on without one that has lost a file: a node can rebuild it."""
+        try:
+            with detect_damage(self._data_dirs[INDEX]):
+                super()._copy_index()
+        except Corrupt as error:
+            if not (self.keeps_corrupt and self.partial):
+                raise
+            self._new.files.clear()
+            self._new.corrupt = [f"{INDEX}/{error.path.name}"]
+
+    def _describe_log(self) -> None:
+        """Note whether a client has written to the copied log."""
+        self._new.is_empty = emptiness.is_empty(self._new.path / DB)
+
+    def _store(self, part: str, wanted: t.Sequence[Wanted]) -> None:
         """Put files of the log or the index into the backup: link those that have not changed, and copy the others."""
         target = self._new.path / part
         resumed = self.partial.files if self.partial else {}
@@ -260,7 +292,8 @@ class Copier:
 
 def plan_chunk_copy(chunk: Chunk, writer: int) -> Wanted:
     """Say how much of a chunk a copy of the log up to ``writer`` needs, and whether the node can still change it."""
-    return Wanted(chunk.name, contents.count_bytes_to_copy(chunk, writer), is_final=chunk.end <= writer)
+    is_final = chunk.end <= writer
+    return Wanted(chunk.name, contents.count_bytes_to_copy(chunk, writer), is_final, size=0 if is_final else chunk.size)
 
 
 def _needs_verification(last: Backup, disk: Disk) -> bool:
@@ -439,6 +472,7 @@ __all__ = [
     "Corrupt",
     "Moved",
     "NoSpace",
+    "NodeCopy",
     "Wanted",
     "condemn_if_unreadable",
     "copy_file",

@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import os
 import time
 import typing as t
 from pathlib import Path
@@ -22,10 +21,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     emptiness,
     history_marker,
     identity,
+    move_aside,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    EPOCH,
-    INDEX_MAP,
+    CHUNK,
     LAST_BACKUP,
     WRITER,
 )
@@ -150,7 +149,7 @@ def back_up_directly(
     started = time.time()
     repository.rclone.keep_alive = alive
     try:
-        faults = node_backup.require_no_known_corruption(source)
+        node_backup.require_no_known_corruption(source)
         with meter.step("uploading the data", size), upload.begin_upload(repository, node.name) as running:
             _send_complete_chunks(running, db)
             if params.get("current"):
@@ -158,14 +157,10 @@ def back_up_directly(
             with stops.held(node) as renew, _also_calling(repository, renew):
                 began = time.time()
                 new.version, new.time = stops.version(node), _choose_free_time(repository, node.name)
-                made = _read_with_retries(running, source, new, faults)
+                made = node_backup.copy_with_retries(source, new, _RepositoryCopy(running, new, source.data_dirs).queue)
             running.publish(made)
     except disk.Corrupt as error:
-        node_backup.record_corrupt_files(source, [error.path])
-        if not params.get("skip_corrupt"):
-            raise
-        warning = f"{node.name} was not backed up: {error.where}/{error.problem}. Repair that node"
-        return {"changed": False, "corrupt_file": str(error.path), "warnings": [warning]}
+        return node_backup.report_corrupt_node(source, node.name, error, skips=bool(params.get("skip_corrupt")))
     warnings = [*stops.warnings, *_note_for_status(db, [LAST_BACKUP, LAST_SENT], new.name, began)]
     return {
         "changed": True,
@@ -238,92 +233,46 @@ def _send_complete_chunks(running: upload.Upload, db: Path) -> None:
     running.flush()
 
 
-def _read_with_retries(
-    running: upload.Upload, source: node_backup.Source, new: backup_manifest.Backup, faults: t.Container[str]
-) -> manifest.Manifest:
-    """Queue a consistent set of the node's files, and return its manifest. Start again if the node replaces files."""
-    db = source.data_dirs[DB]
-    for attempt in range(1, node_backup.ATTEMPTS + 1):
-        node_backup.require_running_without_scavenge(new.node, source)
-        try:
-            new.keys = node_backup.find_master_keys(source, new.version)
-            return _read_log(running, db, new, _read_index(running, source.data_dirs[INDEX], faults))
-        except (FileNotFoundError, FormatError, node_copy.Moved) as error:
-            if isinstance(error, contents.MissingChunk) and source.machine.has_archive(db, new.version):
-                raise node_backup.build_archive_error(new.node, f"{error.problem} on this host") from None
-            if attempt == node_backup.ATTEMPTS:
-                raise _explain_last_attempt(error, source, new.node) from None
-            explanations.explain(f"starting again after attempt {attempt} of {node_backup.ATTEMPTS}: {error}")
-    raise AssertionError("each attempt returns or raises")  # pragma: no cover
+class _RepositoryCopy(node_copy.NodeCopy):
+    """A copy of a running node whose destination is an upload."""
 
+    def __init__(self, running: upload.Upload, new: backup_manifest.Backup, dirs: move_aside.DataDirectories) -> None:
+        """Prepare to add the files in a node's directories to an upload."""
+        super().__init__(new, dirs)
+        self._upload, self._made = running, manifest.Manifest(new)
+        self._contents: dict[str, upload.Content] = {}
 
-def _explain_last_attempt(error: Exception, source: node_backup.Source, node: str) -> ServiceError:
-    """Return the error for files that never fitted together. A file that stays missing is corruption."""
-    if isinstance(error, contents.BadChunk):
-        return disk.Corrupt(source.data_dirs[DB], error.problem)
-    if isinstance(error, FileNotFoundError) and Path(str(error.filename)).parent == source.data_dirs[INDEX]:
-        return disk.Corrupt(Path(error.filename), "it is missing")
-    return ServiceError(
-        f"{node_backup.REFUSED}: the files did not fit together in {node_backup.ATTEMPTS} attempts (last: {error})",
-        where=node,
-        hint="Check the log of the node, and try again when the cluster is stable",
-    )
+    def queue(self, suspects: t.Collection[str]) -> manifest.Manifest:
+        """Queue the node's files, and return their manifest. Raise Moved to ask for a retry."""
+        self.suspects, self._new.files, self._contents = suspects, {}, {}
+        with make_scratch() as self._new.path, disk.detect_damage(*self._data_dirs.values()):
+            for part in (DB, INDEX):
+                (self._new.path / part).mkdir()
+            self._copy_index_and_log()
+        return self._made
 
+    def _store(self, part: str, wanted: t.Sequence[disk.Wanted]) -> None:
+        """Queue files. The checkpoints and the index map go by way of ``new.path``, where they no longer change."""
+        directory = self._data_dirs[part]
+        small = [file for file in wanted if not (file.is_final or CHUNK.fullmatch(file.name))]
+        list(self._disk.copy(directory, self._new.path / part, small, lambda: None))
+        for file in wanted:
+            path = (self._new.path / part if file in small else directory) / file.name
+            content = self._upload.add(path, file.used, is_final=file.is_final)
+            content = content._replace(file=content.file._replace(size=max(content.file.size, file.size)))
+            self._contents[f"{part}/{file.name}"], self._new.files[f"{part}/{file.name}"] = content, content.file
+            self._upload.flush_if_full()
 
-def _read_index(running: upload.Upload, index: Path, faults: t.Container[str]) -> dict[str, upload.Content]:
-    """Queue the index map and its tables. They are read before the log, which must not end before the index."""
-    if not (index / INDEX_MAP).exists():  # a small node keeps its index in memory
-        if any(contents.find_table_names(path.name) for path in index.glob("*")):
-            raise node_copy.Moved("the node replaces the map of its index")
-        return {}
-    tables = contents.read_index_tables(index)
-    files = {f"{INDEX}/{INDEX_MAP}": running.add(index / INDEX_MAP, is_final=False)}
-    if contents.read_index_tables(index) != tables:
-        raise node_copy.Moved("the node merges its index")
-    for table in tables:
-        files[f"{INDEX}/{table}"] = running.add(index / table, is_final=True)
-        bloom_filter = f"{table}{node_copy.FILTER}"
-        # The server works without a filter, but a corrupt one hides events.
-        if (index / bloom_filter).exists() and f"{INDEX}/{bloom_filter}" not in faults:
-            files[f"{INDEX}/{bloom_filter}"] = running.add(index / bloom_filter, is_final=True)
-        running.flush_if_full()
-    return files
-
-
-def _read_log(
-    running: upload.Upload, db: Path, new: backup_manifest.Backup, index_files: t.Mapping[str, upload.Content]
-) -> manifest.Manifest:
-    """Queue the checkpoints and then the chunks up to them, and return the manifest of the whole backup."""
-    files = dict(index_files)
-    with make_scratch() as scratch:
-        for name in contents.order_checkpoints(os.listdir(db)):
-            with disk.detect_damage(db), contents.open_without_links(db / name) as stream:
-                (scratch / name).write_bytes(stream.read(disk.MIB))
-            files[f"{DB}/{name}"] = running.add(scratch / name, is_final=False)
-        positions = contents.read_positions(scratch)
-    contents.require_positions(positions)
-    new.position, new.epoch = positions[WRITER], positions.get(EPOCH, -1)
-    for chunk in contents.list_chunks(db, new.position):
-        wanted = node_copy.plan_chunk_copy(chunk, new.position)
-        content = running.add(db / chunk.name, wanted.used, is_final=wanted.is_final)
-        if (
-            not wanted.is_final
-        ):  # the node trims a chunk when it completes it, but a restored node writes on in this one
-            content = content._replace(file=content.file._replace(size=max(content.file.size, chunk.size)))
-        files[f"{DB}/{chunk.name}"] = content
-        running.flush_if_full()
-    new.database, new.is_empty = _identify(db, new.position), emptiness.is_empty(db)
-    new.history = history_marker.read_history(db, if_unmarked=ORIGINAL_HISTORY).name
-    made = upload.begin_manifest(new, files, db)
-    if contents.was_truncated(positions, contents.read_positions(db)):
-        raise node_copy.Moved("the node has truncated its log")
-    return made
-
-
-def _identify(db: Path, position: int) -> str:
-    """Read the database ID from the first chunk of a log that ends at ``position``; empty if that is encrypted."""
-    with contents.open_without_links(db / contents.list_chunks(db, 0)[0].name) as stream:
-        return identity.read_database_id(stream.read(HEAD_BYTES), position)
+    def _describe_log(self) -> None:
+        """Read the database, the history and the last epoch from the node, and begin the manifest."""
+        db, new = self._data_dirs[DB], self._new
+        with contents.open_without_links(db / contents.list_chunks(db, 0)[0].name) as stream:
+            new.database = identity.read_database_id(stream.read(HEAD_BYTES), new.position)
+        new.is_empty = emptiness.is_empty(db)
+        new.history = history_marker.read_history(db, if_unmarked=ORIGINAL_HISTORY).name
+        tables = set(contents.read_index_tables(new.path / INDEX))  # a merge can have replaced some that were queued
+        files = {name: each for name, each in self._contents.items() if tables >= set(contents.find_table_names(name))}
+        self._made = upload.begin_manifest(new, files, db)
 
 
 __all__ = ["back_up_directly", "open_stored", "report_not_uploaded", "run", "upload_local"]

@@ -299,8 +299,15 @@ def test_a_file_is_identified_without_reading_its_middle(tmp_path: Path, content
 
 
 def test_a_copy_that_cannot_drop_the_index_starts_over_if_a_table_is_missing(node: Node) -> None:
+    node.disk.is_local = False
     (node.path / TABLE_FILE).unlink()
     node.refuse(node_copy.Moved, "merges its index")
+
+
+def test_a_chunk_that_is_trimmed_during_the_copy_keeps_its_room_for_new_events(node: Node) -> None:
+    node.disk.before[ACTIVE] = lambda: os.truncate(node.chunk(2), 756)
+    made = node.back_up()
+    assert (made.path / ACTIVE).stat().st_size == made.files[ACTIVE].size == 1256
 
 
 def test_a_resumed_backup_keeps_no_records_after_the_end_of_the_log(node: Node) -> None:

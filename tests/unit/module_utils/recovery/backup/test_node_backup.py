@@ -285,7 +285,7 @@ def test_an_encrypted_backup_notes_the_fingerprint_of_its_key_if_that_can_be_rea
     host.config.write_text("EncryptionAtRest: {MasterKey: {File: {KeyPath: .}}}")
     assert backup_manifest.load(Path(host.back_up()["directory"])).keys == {"7": "ba7816bf8f01cfea"}
     host.config.unlink()
-    assert node_backup.find_master_keys(host.source, VERSION) == {"7": ""}
+    assert node_backup._find_master_keys(host.source, VERSION) == {"7": ""}
 
 
 def test_only_a_running_node_of_a_version_with_archives_has_one(host: Host) -> None:

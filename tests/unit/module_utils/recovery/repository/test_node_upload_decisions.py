@@ -189,7 +189,19 @@ def test_a_merge_or_a_truncation_makes_the_backup_start_again(node: Node, monkey
     node.changes[ACTIVE] = lambda: [point(node.db / name, 1200) for name in ("writer.chk", "chaser.chk")]
     files = node.back_up()
     assert (OTHER_TABLE in files, files["writer.chk"]) == (True, (1200).to_bytes(8, "little"))
-    assert TABLE not in node.events
+    assert TABLE not in files
+
+
+def test_a_table_that_is_merged_away_during_the_backup_is_left_out(node: Node) -> None:
+    def merge() -> None:
+        node.database.add_table(OTHER_TABLE)
+        (node.index / FILTER).unlink()
+
+    (node.index / FILTER).write_bytes(b"filter")
+    node.changes[TABLE] = merge
+    files = node.back_up()
+    assert files.keys() & {TABLE, FILTER, OTHER_TABLE} == {OTHER_TABLE}
+    assert OTHER_TABLE.encode() in files["indexmap"]
 
 
 def test_a_log_that_is_about_to_be_truncated_is_not_backed_up(node: Node) -> None:
