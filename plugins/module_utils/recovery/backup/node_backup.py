@@ -235,7 +235,10 @@ def run(
                 backups.clear()  # what a killed run has left takes space
                 node_copy.require_space(backups.path, needed, disk)
         try:
-            with meter.step("copying the data", needed), _classify_copy_errors(source):
+            with (
+                meter.step("copying the data", _count_new_bytes(data_dirs, last, partial)),
+                _classify_copy_errors(source),
+            ):
                 copied = copy_with_retries(source, new, copy_once, keeps_corrupt=keeps_corrupt)
         except node_copy.Corrupt as error:
             return report_corrupt_node(source, node.name, error, skips=not keeps_corrupt)
@@ -260,6 +263,16 @@ def run(
         "removed": outcome.removed,
         **({"warnings": warnings} if warnings else {}),
     }
+
+
+def _count_new_bytes(
+    data_dirs: move_aside.DataDirectories, last: backup_manifest.Backup | None, partial: partial_backup.Partial | None
+) -> int:
+    """Return how much a backup has to copy, without what it can link or resume."""
+    had = {**(last.files if last else {}), **(partial.files if partial else {})}
+    whole = {name for name, file in had.items() if file.used == file.size}
+    files = node_copy.list_large_files(data_dirs)
+    return sum(file.used for part, file in files if not (file.is_final and f"{part}/{file.name}" in whole))
 
 
 def _format_time(seconds: float) -> str:

@@ -296,6 +296,19 @@ def plan_chunk_copy(chunk: Chunk, writer: int) -> Wanted:
     return Wanted(chunk.name, contents.count_bytes_to_copy(chunk, writer), is_final, size=0 if is_final else chunk.size)
 
 
+def list_large_files(data_dirs: move_aside.DataDirectories) -> list[tuple[str, Wanted]]:
+    """List the chunks, tables and filters that a copy would need now, each with its part and its used bytes."""
+    db, index = data_dirs[DB], data_dirs[INDEX]
+    found: list[tuple[str, Wanted]] = []
+    with contextlib.suppress(OSError, FormatError):  # the copy itself starts again, or reports the fault
+        writer = contents.read_positions(db).get(WRITER, 0)
+        found += [(DB, plan_chunk_copy(chunk, writer)) for chunk in contents.list_chunks(db, writer)]
+        for table in contents.read_index_tables(index):
+            paths = [path for path in (index / table, index / f"{table}{FILTER}") if path.exists()]
+            found += [(INDEX, Wanted(path.name, path.stat().st_size, is_final=True)) for path in paths]
+    return found
+
+
 def _needs_verification(last: Backup, disk: Disk) -> bool:
     """Tell whether the files of the previous backup must be verified before a new backup links to them."""
     if disk.is_local and not last.is_checked:
@@ -482,6 +495,7 @@ __all__ = [
     "has_failed",
     "has_whole_index",
     "is_sound",
+    "list_large_files",
     "lock_directory",
     "look_at",
     "note_failure",

@@ -85,6 +85,9 @@ def find_database(path: Path) -> Path:
         hint = f"{REFUSED}. Check import_path, the host in --limit, and that the playbook runs with --become"
         raise ServiceError(f"cannot be searched for a database: {error.strerror}", where=error.filename, hint=hint)
 
+    if os.path.isfile(path):
+        hint = f"{REFUSED}. If it is an archive, unpack it, as with tar -xf, and name that directory in import_path"
+        raise ServiceError("expected a directory, found a file", where=str(path), hint=hint)
     found = []
     for directory, subdirectories, files in os.walk(path, onerror=refuse_unreadable):
         subdirectories.sort()

@@ -10,7 +10,7 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import HEAD_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
@@ -23,11 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     identity,
     move_aside,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
-    CHUNK,
-    LAST_BACKUP,
-    WRITER,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK, LAST_BACKUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, LAST_SENT
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
@@ -115,10 +111,10 @@ def upload_local(settings_path: str, directory: Path) -> list[str]:
         backup = backup_manifest.load(directory)
         repository = open_stored(settings_path, backup.cluster)
         storage.require_apart_from_data(repository.rclone.settings, backup.cluster)
-        step = meter.step(f"uploading backup {backup.name}", backup.size)
-        with _await_turn(settings_path, lambda: None), node_copy.condemn_if_unreadable(backup), step:
-            upload.upload_backup(repository, backup)
-    return [] if backup_manifest.BackupName.parse(backup.name).is_imported else aftercare.run(repository)
+        warnings: list[str] = []
+        with _await_turn(settings_path, lambda: None), node_copy.condemn_if_unreadable(backup):
+            upload.upload_backup(repository, backup, warnings.extend)
+    return warnings + ([] if backup_manifest.BackupName.parse(backup.name).is_imported else aftercare.run(repository))
 
 
 def back_up_directly(
@@ -150,8 +146,11 @@ def back_up_directly(
     repository.rclone.keep_alive = alive
     try:
         node_backup.require_no_known_corruption(source)
-        with meter.step("uploading the data", size), upload.begin_upload(repository, node.name) as running:
-            _send_complete_chunks(running, db)
+        large = {
+            source.data_dirs[part] / file.name: file for part, file in node_copy.list_large_files(source.data_dirs)
+        }
+        with upload.begin_upload(repository, node.name) as running, running.measure("uploading the data", large):
+            _send_complete_chunks(running, [path for path in large if large[path].is_final and path.parent == db])
             if params.get("current"):
                 stops.require_current(node)
             with stops.held(node) as renew, _also_calling(repository, renew):
@@ -171,7 +170,7 @@ def back_up_directly(
         "copied": running.sent_bytes,
         "seconds": round(time.time() - started, 1),
         "removed": [],
-        "warnings": [*warnings, *aftercare.run(repository)],
+        "warnings": [*warnings, *running.list_warnings(), *aftercare.run(repository)],
     }
 
 
@@ -220,14 +219,12 @@ def _note_for_status(db: Path, notes: t.Sequence[str], name: str, when: float) -
     return []
 
 
-def _send_complete_chunks(running: upload.Upload, db: Path) -> None:
+def _send_complete_chunks(running: upload.Upload, chunks: t.Iterable[Path]) -> None:
     """Send the chunks that the node has completed, as far as it does not replace them meanwhile."""
     try:
-        writer = contents.read_positions(db).get(WRITER, 0)
-        for chunk in contents.list_chunks(db, writer):
-            if chunk.end <= writer:
-                running.add(db / chunk.name, is_final=True)
-                running.flush_if_full()
+        for chunk in chunks:
+            running.add(chunk, is_final=True)
+            running.flush_if_full()
     except (FileNotFoundError, FormatError) as error:  # the pass under the lock sends the rest, or reports the fault
         explanations.explain(f"ending the first pass over the chunks early: {error}")
     running.flush()

@@ -19,8 +19,9 @@ import typing as t
 import zlib
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP
@@ -69,17 +70,20 @@ class Upload:
         self._by_fingerprint: dict[str, Content] = {}
         self._stored_sizes: dict[str, set[int]] = {}
         self._unproven: dict[str, list[layout.Copy]] = {}
+        # What has become of contents that earlier backups need: by SHA-256, and by the names of the files sent again.
+        self._losses: dict[str, str] = {}
+        self._replaced: dict[str, str] = {}
         self._queue: dict[str, t.IO[bytes]] = {}
         self._queued_bytes = self._last_sequence = self.sent_bytes = 0
 
     def announce(self) -> None:
         """Write a note that keeps an expiry from deleting files during this upload, and list those already stored."""
-        published = set()
+        published: dict[str, int] = {}
         for found in self._repository.read_manifests():
             if not isinstance(found, Unreadable):
                 self._last_sequence = max(self._last_sequence, found.backup.sequence)
                 for path, stored in found.objects.items():
-                    published.add(stored.sha256)
+                    published[stored.sha256] = found.backup.files[path].used
                     self._by_fingerprint[stored.fingerprint] = Content(found.backup.files[path], stored)
         self._by_fingerprint.pop(manifest.NO_FINGERPRINT, None)
         self._rclone.write(self._note, json.dumps({"node": self._node, "sequence": self._last_sequence}).encode())
@@ -87,12 +91,35 @@ class Upload:
         is_directory = self._rclone.settings.is_directory
         notes = self._rclone.list_files(layout.UPLOADS) if is_directory else {}
         unfinished = tuple(f".{note.rpartition('.')[2]}" for note in notes)
-        for sha256, copies in self._repository.list_copies().items():
-            usable = [each for each in copies if not (each.is_damaged or each.path in condemned)]
+        listed = self._repository.list_copies()
+        self._losses = {sha256: _describe_loss(listed.get(sha256, []), size) for sha256, size in published.items()}
+        for sha256, copies in listed.items():
+            usable = [each for each in copies if each.is_intact(each.size) and each.path not in condemned]
             if is_directory and (sha256 not in published or any(each.path.endswith(unfinished) for each in usable)):
                 self._unproven[sha256] = usable
             else:
                 self._stored_sizes[sha256] = {each.size for each in usable}
+
+    def measure(self, title: str, files: t.Mapping[Path, disk.Wanted | disk.File]) -> t.ContextManager[meter.Meter]:
+        """Return the step that shows the progress through these files, without those that are known to be stored."""
+        total = 0
+        for path, file in files.items():
+            self._rclone.keep_alive()
+            with contextlib.suppress(OSError), contents.open_without_links(path) as source:  # add reports the fault
+                known = self._by_fingerprint.get(manifest.fingerprint(source.fileno()))
+                total += 0 if known and self._has(known) else file.used
+        return meter.step(title, total)
+
+    def list_warnings(self) -> list[str]:
+        """Return one warning if files of earlier backups had to be stored again."""
+        if not self._replaced:
+            return []
+        fates, names = " or ".join(sorted(set(self._replaced.values()))), join_names(list(self._replaced))
+        return [
+            f"{self._rclone.location}: files that earlier backups need were {fates}, and have been stored again: "
+            f"{names}. The likely cause is a lifecycle rule of the storage. Remove any rule that deletes or archives "
+            "current objects, because new backups rely on old files. The playbook backups shows what can be restored"
+        ]
 
     def add(self, path: Path, used: int = sys.maxsize, *, is_final: bool) -> Content:
         """Queue the first ``used`` bytes of a file, unless the repository has them. Raise Corrupt for a corrupt file.
@@ -105,7 +132,7 @@ class Upload:
             known = self._by_fingerprint.get(mark)
             if known and self._has(known):
                 return known
-            spool = None if is_final else held.enter_context(tempfile.TemporaryFile(dir=_SPOOL))
+            spool = None if is_final else held.enter_context(_open_spool())
             stream = spool or held.enter_context(open(os.dup(source.fileno()), "rb"))
             content = self._read(path, source.fileno(), used, spool, mark)
             if is_recognisable:
@@ -115,6 +142,8 @@ class Upload:
                 self._stored_sizes[content.stored.sha256] = {content.file.used}
                 self._queued_bytes += content.file.used
                 held.pop_all()
+                if loss := self._losses.get(content.stored.sha256):
+                    self._replaced[path.name] = loss
         return content
 
     def _has(self, content: Content) -> bool:
@@ -177,8 +206,7 @@ class Upload:
 
     def publish(self, new: manifest.Manifest) -> None:
         """Check that the repository has all files of a backup, and then write its manifest."""
-        self.flush()
-        self._require_complete(new)
+        self.require_complete(new)
         listed = self._repository.list_backups().backups
         new.backup.sequence = _choose_sequence(new.backup, [each.backup for each in listed])
         new.size = new.backup.size
@@ -191,13 +219,19 @@ class Upload:
             self._rclone.delete([path])
             raise self._build_error("another run has taken this upload for dead, and may have deleted its files")
 
-    def _require_complete(self, new: manifest.Manifest) -> None:
-        """Raise StorageError unless the repository lists a copy of the right size for each file of a backup."""
+    def require_complete(self, new: manifest.Manifest) -> None:
+        """Send the queued files; raise StorageError unless each file of a backup then has an intact copy."""
+        self.flush()
         copies = self._repository.list_copies()
         for path, stored in new.objects.items():
-            sizes = [each.size for each in copies.get(stored.sha256, ()) if not each.is_damaged]
-            if new.backup.files[path].used not in sizes:
-                raise self._build_error(f"the repository has no intact copy of {path} after the upload")
+            same = copies.get(stored.sha256, [])
+            if any(each.is_intact(new.backup.files[path].used) for each in same):
+                continue
+            problem = f"the repository has no intact copy of {path} after the upload"
+            if any(each.is_archived for each in same):
+                hint = "It is archived. Choose a storage class that can be read at once, and check the lifecycle rules"
+                raise StorageError(problem, where=self._rclone.location, hint=hint, codes=[STORAGE])
+            raise self._build_error(problem)
 
     def _build_error(self, problem: str) -> StorageError:
         """Return the error for an upload that has to be repeated."""
@@ -213,6 +247,15 @@ class Upload:
         if has_succeeded:
             with contextlib.suppress(StorageError):  # the backup is complete, and the next one deletes the note
                 self._rclone.delete(self._own_notes)
+
+
+def _describe_loss(copies: t.Sequence[layout.Copy], size: int) -> str:
+    """Say what the storage has done to the copies of a content; empty if one is intact, or a check has reported it."""
+    if any(each.is_intact(size) or each.is_damaged for each in copies):
+        return ""
+    if any(each.is_archived for each in copies):
+        return "archived"
+    return "emptied or cut short" if copies else "deleted"
 
 
 def _choose_sequence(new: Backup, others: t.Sequence[Backup]) -> int:
@@ -242,11 +285,24 @@ def _read_checked(path: Path, descriptor: int, used: int) -> t.Iterator[bytes]:
         raise disk.Corrupt(path)
 
 
+def _open_spool() -> t.IO[bytes]:
+    """Open a temporary file. It has no buffer, which on a full disk would fail once more when it is closed."""
+    with _blame_spool():
+        return tempfile.TemporaryFile(buffering=0, dir=_SPOOL)
+
+
 def _write_to_spool(spool: t.IO[bytes], block: bytes) -> None:
-    """Append a block to a temporary file; a full disk is not the fault of the file that is read."""
+    """Append a whole block to a temporary file."""
+    with _blame_spool():
+        while block:
+            block = block[spool.write(block) :]
+
+
+@contextlib.contextmanager
+def _blame_spool() -> t.Iterator[None]:
+    """Name the temporary directory in an error: a full disk is not the fault of the file that is read."""
     try:
-        spool.write(block)
-        spool.flush()
+        yield
     except OSError as error:
         hint = "An upload needs room there for one chunk"
         raise StorageError(str(error.strerror), where=_SPOOL, hint=hint, codes=[STORAGE]) from None
@@ -275,10 +331,12 @@ def begin_manifest(backup: Backup, files: t.Mapping[str, Content], db: Path) -> 
     return new
 
 
-def upload_backup(repository: Repository, backup: Backup) -> manifest.Manifest:
+def upload_backup(
+    repository: Repository, backup: Backup, warn: t.Callable[[list[str]], None] = lambda _warnings: None
+) -> manifest.Manifest:
     """Store a local backup, and return its manifest. Raise Corrupt if a file differs from its ``backup.json``."""
-    files = {}
-    with begin_upload(repository, backup.node) as upload:
+    files, paths = {}, {backup.path / name: file for name, file in backup.files.items()}
+    with begin_upload(repository, backup.node) as upload, upload.measure(f"uploading backup {backup.name}", paths):
         for name, file in backup.files.items():
             files[name] = upload.add(backup.path / name, file.used, is_final=file.used == file.size)
             if files[name].file != file:
@@ -288,9 +346,12 @@ def upload_backup(repository: Repository, backup: Backup) -> manifest.Manifest:
         # An earlier run can have been killed after its last write. A second manifest would change the order.
         for found in list(repository.read_manifests([backup.name] if backup.name in repository.list_names() else [])):
             if not isinstance(found, Unreadable) and found.objects == new.objects:
-                upload.flush()
-                return found
-        upload.publish(new)
+                upload.require_complete(found)
+                new = found
+                break
+        else:
+            upload.publish(new)
+    warn(upload.list_warnings())
     return new
 
 

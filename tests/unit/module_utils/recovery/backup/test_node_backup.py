@@ -15,7 +15,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations, meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk, history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
@@ -211,6 +211,15 @@ def test_only_errors_of_the_backup_disk_are_blamed_on_it(host: Host, monkeypatch
     assert host.refuse("no backup was made: denied")
     with pytest.raises(PermissionError):
         host.back_up()
+
+
+def test_progress_counts_neither_linked_files_nor_the_unused_end_of_the_log(
+    host: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host.back_up()
+    monkeypatch.setattr(meter, "step", step := Mock(wraps=meter.step))
+    host.back_up()
+    step.assert_called_once_with("copying the data", 128 + 500)
 
 
 def test_a_backup_stays_if_retention_fails(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,6 +14,7 @@ from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_BACKUP
@@ -131,13 +132,8 @@ def test_a_backup_has_each_file_as_it_was_when_it_was_read(node: Node) -> None:
     )
 
 
-def test_a_chunk_that_is_trimmed_during_the_backup_keeps_its_room_for_new_events(
-    node: Node, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    plan = node_upload.node_copy.plan_chunk_copy
-    monkeypatch.setattr(
-        node_upload.node_copy, "plan_chunk_copy", lambda *given: shorten(node.db / ACTIVE, 756) and plan(*given)
-    )
+def test_a_chunk_that_is_trimmed_during_the_backup_keeps_its_room_for_new_events(node: Node) -> None:
+    node.changes["writer.chk"] = lambda: node.changes.update({COMPLETE: lambda: shorten(node.db / ACTIVE, 756)})
     assert len(node.back_up()[ACTIVE]) == 1256
 
 
@@ -265,3 +261,55 @@ def test_an_outage_fails_a_dry_run_but_prevents_no_local_backup(node: Node, monk
     monkeypatch.setattr(node_upload, "open_stored", mock.Mock(side_effect=StorageError("outage")))
     node.refuse("outage", local=True, check=True)
     assert node.run(local=True) == node.run(repository="") == {"changed": False}
+
+
+@pytest.mark.parametrize("is_local", [False, True])
+@pytest.mark.parametrize("fate", ["deleted", "emptied", "archived"])
+def test_a_file_that_the_storage_has_lost_is_stored_again_with_one_warning(
+    node: Node, tmp_path: Path, fate: str, is_local: bool
+) -> None:
+    """The log does not change, and the local backup is the one that was already sent."""
+    local = back_up(node.db, tmp_path, "20261201T000000Z")
+
+    def send() -> list[str]:
+        return node_upload.upload_local(str(node.settings), local.path) if is_local else node.run()["warnings"]
+
+    assert send() == []
+    wanted = {path.read_bytes() for path in (node.db / COMPLETE, node.index / TABLE)}
+    lost = [path for path, content in node.files.items() if content in wanted]
+    for path in lost:
+        if fate == "deleted":
+            del node.files[path]
+        elif fate == "emptied":
+            node.files[path] = b""
+        else:
+            node.repository.rclone.archived.add(path)
+    (warning,) = send()
+    assert all(word in warning for word in (fate, COMPLETE, TABLE, "lifecycle rule"))
+    assert wanted <= {content for path, content in node.files.items() if path not in lost}
+    assert send() == []
+
+
+def test_no_lifecycle_rule_is_blamed_for_damage_or_an_expiry(node: Node) -> None:
+    node.run()
+    damaged, condemned, *_rest = (copies[0] for copies in node.repository.list_copies().values())
+    node.repository.note_damage(damaged)
+    node.files["expiries/1"] = condemned.path.encode()
+    made = node.run()
+    assert (made["copied"], made["warnings"]) == (damaged.size + condemned.size, [])
+
+
+def test_storage_that_archives_new_files_at_once_gets_no_backup(node: Node) -> None:
+    node.changes[ACTIVE] = lambda: node.repository.rclone.archived.update(node.files)
+    node.refuse("storage class")
+
+
+@pytest.mark.parametrize("is_local", [False, True])
+def test_progress_counts_neither_stored_files_nor_the_unused_end_of_the_log(
+    node: Node, tmp_path: Path, is_local: bool
+) -> None:
+    local = back_up(node.db, tmp_path, "20261201T000000Z")
+    for expected in (1256 + 500 + 628, 628):
+        with mock.patch.object(meter, "step", wraps=meter.step) as step:
+            _made = node_upload.upload_local(str(node.settings), local.path) if is_local else node.run()
+        assert expected <= step.call_args.args[1] < expected + 150  # the checkpoints and the map

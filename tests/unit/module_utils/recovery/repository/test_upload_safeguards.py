@@ -203,10 +203,16 @@ def test_another_manifest_of_the_same_name_does_not_pass_for_the_upload(backup: 
 
 
 def test_a_full_temporary_directory_fails_the_upload(source: Path) -> None:
-    with mock.patch("tempfile.TemporaryFile") as create, upload.begin_upload(connect({}), NODE) as running:
-        create.return_value.__enter__.return_value.write.side_effect = OSError(28, "No space left on device")
-        with pytest.raises(StorageError, match="No space left"):
-            running.add(source, is_final=False)
+    def open_full(buffering: int = -1, **_where: str) -> t.IO[bytes]:
+        return open("/dev/full", "r+b", buffering)
+
+    for effect in (open_full, OSError(28, "No space left on device")):
+        with (
+            mock.patch("tempfile.TemporaryFile", side_effect=effect),
+            pytest.raises(StorageError, match="No space left") as caught,
+        ):
+            upload.Upload(connect({}), NODE).add(source, is_final=False)
+        assert caught.value.where == upload._SPOOL
 
 
 @pytest.mark.parametrize(
