@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -25,7 +26,10 @@ SAME = {
 
 
 def test_nothing_that_a_release_offered_is_gone() -> None:
-    assert set(offered.read_promises()) - offered.offered(offered.ROOT) - SAME == set()
+    today = offered.offered(offered.ROOT)
+    gone = set(offered.read_promises()) - today - SAME
+    # A variable whose type has become raw still takes all values that it took.
+    assert [fact for fact in sorted(gone) if re.sub(r"^(role .*) \(\w+\)$", r"\1 (raw)", fact) not in today] == []
 
 
 def test_a_release_adds_only_what_is_new(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
