@@ -29,8 +29,7 @@ Metrics and alerts
 ==================
 
 Each built-in manager serves these metrics at ``/metrics`` on its external port, and in clusters without managers the
-exporter. :ref:`The guide
-<ansible_collections.eventstore.cluster.docsite.guide_monitoring>` says how to collect them.
+exporter. `The guide <guide_monitoring.rst>`__ says how to collect them.
 """
 SERVED = """\
 Metrics of the nodes themselves

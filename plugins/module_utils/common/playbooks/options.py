@@ -8,7 +8,7 @@ import typing as t
 
 BOOLEAN, NUMBER, STRING, LIST, PATH, SECRET = "boolean", "number", "string", "list", "path", "secret"
 HOSTS, CLUSTER, VERSION = "host list", "cluster name", "version"
-TIME, POINT, EXACT_POINT = "time", "time or position", "exact time or position"
+TIME, EXACT_TIME, POINT, EXACT_POINT = "time", "exact time", "time or position", "exact time or position"
 
 
 class Option(t.NamedTuple):
@@ -21,6 +21,7 @@ class Option(t.NamedTuple):
     aliases: tuple[str, ...] = ()  # other names that work
     guesses: str = ""  # a regular expression for wrong names that people try; misspellings are found anyway
     is_critical: bool = False  # if it went unnoticed, the playbook would do harm
+    unit: str = ""  # of a number that is a duration, which may also be written with any other unit
 
 
 OPTIONS = {
@@ -33,7 +34,7 @@ OPTIONS = {
     "backup_name": Option(
         STRING, "The backup to use, as ``backups`` lists it.", guesses="backup|backup_id|restore_(backup|name)"
     ),
-    "backup_timeout": Option(NUMBER, "Seconds to wait for an isolated node to open a backup.", 900),
+    "backup_timeout": Option(NUMBER, "Seconds to wait for an isolated node to open a backup.", 900, unit="seconds"),
     "before": Option(
         POINT,
         "The end of the range. Ansible warns that the name ``until`` is reserved.",
@@ -46,6 +47,7 @@ OPTIONS = {
         "Removes logs older than this many days.",
         30,
         guesses="days|clean_days|clean_logs_(age|keep)",
+        unit="days",
         is_critical=True,
     ),
     "clone_password": Option(SECRET, "The admin password in the backup. Pass it in a vault file."),
@@ -89,11 +91,17 @@ OPTIONS = {
     ),
     "new_cluster": Option(CLUSTER, "Lets empty hosts form a cluster. Other hosts lose their data when they return."),
     "new_repository": Option(CLUSTER, "Gives up a backup repository that is gone or was replaced."),
-    "patch_reboot_timeout": Option(NUMBER, "Seconds to wait for a host to reboot; by default 600, or 1800 on Windows."),
+    "patch_reboot_timeout": Option(
+        NUMBER, "Seconds to wait for a host to reboot; by default 600, or 1800 on Windows.", unit="seconds"
+    ),
     "release_hold": Option(HOSTS, "Starts hosts that an interrupted playbook keeps stopped, and abandons its work."),
     "render_directory": Option(PATH, "The directory to write to.", "eventstore-rendered", guesses="render_(dir|to)"),
     "renew_days": Option(
-        NUMBER, "Also renews certificates from your own CA that expire within this many days.", 30, guesses="days"
+        NUMBER,
+        "Also renews certificates from your own CA that expire within this many days.",
+        30,
+        guesses="days",
+        unit="days",
     ),
     "repair_discard": Option(
         CLUSTER, "Confirms that a torn log may be cut although no other node has its last events."
@@ -106,7 +114,7 @@ OPTIONS = {
     ),
     "replay_stream": Option(STRING, "The stream of the subscription.", guesses="stream"),
     "repository_as_of": Option(
-        STRING,
+        EXACT_TIME,
         "Reads the repository's versioned bucket as it was at this time, such as ``2026-12-18T14:05:00Z``.",
         guesses=r"(backup_|bucket_)?as_of|(repository|bucket)_(at|time)|(s3_)?version_at",
         is_critical=True,
@@ -140,7 +148,10 @@ OPTIONS = {
         BOOLEAN, "Scavenges even if that removes events whose deletion was undone.", False
     ),
     "scavenge_every": Option(
-        NUMBER, "Skips nodes that were scavenged within this many hours, to resume an interrupted run.", guesses="every"
+        NUMBER,
+        "Skips nodes that were scavenged within this many hours, to resume an interrupted run.",
+        guesses="every",
+        unit="hours",
     ),
     "scavenge_stop": Option(
         BOOLEAN,
@@ -159,10 +170,13 @@ OPTIONS = {
     "start_empty": Option(HOSTS, "Starts these hosts without their data. They copy it from the other nodes."),
     "status_fail": Option(BOOLEAN, "Fails if the cluster is not healthy.", True),
     "status_watch": Option(
-        NUMBER, "Watches consumers for this many seconds, from 5 to 3600, to find stalled ones.", guesses="watch"
+        NUMBER,
+        "Watches consumers for this many seconds, from 5 to 3600, to find stalled ones.",
+        guesses="watch",
+        unit="seconds",
     ),
     "stop_cluster": Option(CLUSTER, "Confirms an outage: allows a stop that leaves the cluster without quorum."),
-    "stop_wait": Option(NUMBER, "Seconds to wait for a stop to become safe before it is refused.", 15),
+    "stop_wait": Option(NUMBER, "Seconds to wait for a stop to become safe before it is refused.", 15, unit="seconds"),
     "stream": Option(STRING, "Shows only this stream.", guesses="stream_(name|id)|inspect_stream"),
     "support_directory": Option(
         PATH, "Where to write the zip file; by default, the current directory.", guesses="support_dir"
@@ -195,6 +209,7 @@ __all__ = [
     "BOOLEAN",
     "CLUSTER",
     "EXACT_POINT",
+    "EXACT_TIME",
     "HOSTS",
     "LIST",
     "NAMES",
