@@ -18,7 +18,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
     blueprint,
     cut_task,
+    derived_backup,
     node_restore,
+    sources,
 )
 from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
 from tests.crash.disks import Disks, Fault
@@ -141,6 +143,13 @@ class Host(RestoredNode):
     def restore_until_from_its_own_log(self) -> None:
         self.restore_until(path=str(self.backups / "none"))  # so that a complete chunk becomes the active one
 
+    def derive_backup(self) -> None:
+        """Cut the node's own log, so that a complete chunk is copied and filled up with zeros."""
+        asked = {**self._ask(until=str(self._cut)), "path": str(self.backups / "derived")}
+        offer = cut_task.choose(asked, {"es1": cut_task.survey(asked)})["offer"]
+        backups, new = store.Store(asked["path"], "orders"), blueprint.plan_backup(offer, "orders", "orders", "26.1.0")
+        derived_backup.derive(backups, new, offer, sources.list_sources(backups, [str(self.db)]))
+
     def _ask(self, backup: str = "", until: str | None = None) -> dict[str, t.Any]:
         params = {"path": str(self.backups), "data": [str(self.db)], "cluster": "orders", "target": "orders"}
         return {**params, "version": "26.1.0", "history": "", "backup": backup, "until": until}
@@ -225,3 +234,12 @@ def test_a_bad_sector_in_the_backup_marks_it_and_changes_no_data(disks: Disks, h
         assert f"{name} is corrupt" in str(failure.error) or f"{name} cannot be read" in str(failure.error)
         assert host.list_backup_notes() == [f"{host.backup.name}.failed"] or name == "backup.json"
         assert read_content(host.db, host.index) == host.old
+
+
+def test_a_derived_backup_is_whole_or_absent(disks: Disks) -> None:
+    host = Host(disks)
+    for crash in disks.cut_power(host.derive_backup):
+        made = list(host.backups.glob("derived/orders/[!.]*"))
+        assert len(made) >= crash.is_done
+        for path in made:
+            assert read_content(path / "db").log == host.new.log
