@@ -6,11 +6,14 @@ from __future__ import annotations
 import json
 import ssl
 import typing as t
+import uuid
 
 import pytest
 import yaml
 
-from tests.lab_site import Site, changed, curl, lose_power, wait_for
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from tests.lab_site import HOSTS, Site, append, changed, curl, lose_power, stored, wait_for
+from tests.plays.conftest import KINDS
 from tests.watcher import Writer
 
 NET = "127.0.234"
@@ -63,6 +66,27 @@ def read_sizes(site: Site) -> dict[str, int]:
 
 def list_hosts_with_data(site: Site) -> list[str]:
     return sorted(path.parts[-3] for path in site.lab.glob("node*/data/writer.chk"))
+
+
+def test_the_last_node_first_gets_the_events_that_only_leaving_nodes_have(
+    tmp_path_factory: pytest.TempPathFactory, request: pytest.FixtureRequest
+) -> None:
+    """A run was killed after it had stopped and held all nodes, and the one that stays has missed a write."""
+    site = Site(tmp_path_factory.mktemp("ahead"), NET, **KINDS["modern"])
+    request.addfinalizer(site.remove)
+    site.deploy()
+    leader, event = site.master(), str(uuid.uuid4())
+    last, address = next(pair for pair in zip(HOSTS, site.nodes) if pair[1] != leader)
+    lose_power(site, last)
+    assert append(leader, event) == 201
+    lose_power(site, *HOSTS)
+    for config in site.lab.glob("node*/config/database.yaml"):
+        holds.acquire(str(config), holds.SCALE, "a killed run")
+
+    keep_only(site, last)
+    site.done(*SCALE)
+    assert event in stored(address)
+    assert (read_sizes(site), list_hosts_with_data(site)) == ({last: 1}, [last])
 
 
 @pytest.mark.slow  # the decisions: tests/unit/module_utils/deploy/plan/test_conversion.py
