@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Two hosts upload and expire at once, request by request in a seeded order, with outages, kills and wrong clocks."""
+"""Two hosts upload and expire at once: in every order with few turns, and in seeded orders with faults."""
 
 from __future__ import annotations
 
 import contextlib
+import itertools
 import json
 import random
 import threading
@@ -14,7 +15,15 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import upload
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.expiry import expire
-from tests.doubles.memory_storage import DATABASE, add_segment, connect, list_broken_backups, make_manifest
+from tests.doubles.memory_storage import (
+    DATABASE,
+    add_backup,
+    add_segment,
+    connect,
+    list_broken_backups,
+    locate,
+    make_manifest,
+)
 
 KEEP_DAYS, RUNS = 3, 14
 # Few contents, so that an upload often wants one that an expiry is deleting.
@@ -119,3 +128,77 @@ def test_no_backup_is_broken_and_none_is_deleted_before_its_time(seed, tmp_path)
             run.result()
     world.check()
     assert {"backups", "segments"} <= world.deleted
+
+
+class Race:
+    """An upload wants a copy that an expiry is about to delete. They make their requests in turns.
+
+    ``turns``: the number of requests in each of the first turns. After those, each run goes on to its end.
+    Requests count from the first one for a note of an upload, and only if the other run can change their effect.
+    """
+
+    def __init__(self, chunk, turns):
+        self.chunk, self.turns, self.files = chunk, list(turns), {}
+        for day in range(KEEP_DAYS + 2):
+            add_backup(self.files, day)
+        self.waiting, self.has_begun = {}, False
+
+    def upload(self, repository):
+        new = make_manifest(KEEP_DAYS + 2, [self.chunk.read_bytes()], node="es2/database", position=100_000)
+        with upload.begin_upload(repository, new.backup.node) as running:
+            running.add(self.chunk, is_final=True)
+            running.publish(new)
+
+    def expire(self, repository):
+        expire(repository, KEEP_DAYS)
+
+    def run(self, first, second):
+        """Return the number of turns that were not used up, because a run had ended."""
+        self.waiting = {first: threading.Semaphore(1), second: threading.Semaphore(0)}
+        with ThreadPoolExecutor(2) as pool:
+            list(pool.map(self.take_part, (first, second), (second, first)))
+        return len(self.turns)
+
+    def take_part(self, own, other):
+        def request(kind, path):
+            self.has_begun |= path.startswith("uploads")
+            is_contested = kind != "get" and not path.startswith(("damaged", "segments"))
+            if not (self.has_begun and is_contested and other in self.waiting):
+                return
+            if self.turns[:1] == [0]:
+                del self.turns[0]
+                self.waiting[other].release()
+                assert self.waiting[own].acquire(timeout=60)
+            if self.turns and other in self.waiting:
+                self.turns[0] -= 1
+
+        assert self.waiting[own].acquire(timeout=60)
+        try:
+            own(self, connect(self.files, request))
+        finally:
+            del self.waiting[own]
+            if other in self.waiting:
+                self.waiting[other].release()
+
+
+def run_each_order(chunk, runs, switches, earlier=()):
+    """Yield the turns and the resulting files of each race in which the runs are interrupted at most so many times."""
+    for requests in itertools.count(1):
+        turns = (*earlier, requests)
+        race = Race(chunk, turns)
+        if race.run(*runs):
+            return
+        yield turns, race.files
+        if switches > 1:
+            yield from run_each_order(chunk, runs, switches - 1, turns)
+
+
+@pytest.mark.parametrize(("runs", "switches"), [((Race.expire, Race.upload), 3), ((Race.upload, Race.expire), 2)])
+def test_no_order_of_the_requests_of_an_upload_and_an_expiry_breaks_a_backup(runs, switches, tmp_path):
+    chunk = tmp_path / "chunk"
+    chunk.write_bytes(b"only in backup 1")
+    is_kept = set()
+    for turns, files in run_each_order(chunk, runs, switches):
+        assert not list_broken_backups(files), turns
+        is_kept.add(locate(chunk.read_bytes()) in files)
+    assert is_kept == {True, runs[0] is Race.upload}, "an expiry that comes first must win some of the races"
