@@ -101,14 +101,14 @@ class Machines:
 
 
 def list_files(directory: str) -> dict[str, File]:
-    """Describe the files below a directory, by path."""
+    """Describe the files below a directory, by path. The links of a killed upload lead to reused descriptors."""
     files = {}
     with os.scandir(directory) as entries:
         for entry in entries:
-            if entry.is_dir():
+            if entry.is_dir(follow_symlinks=False):
                 files.update(list_files(entry.path))
             else:
-                status = entry.stat()
+                status = entry.stat(follow_symlinks=False)
                 files[entry.path] = File(status.st_ino, status.st_size, status.st_mtime_ns)
     return files
 

@@ -20,7 +20,7 @@ from tests.simulation.world import Layout
 # Between them they have each effect, and catch wrong versions of the checks that guard data. Choose them again after a
 # change in the way histories are drawn.
 SEEDS = (1, 3, 13, 27, 32, 36, 37, 38, 57, 71, 82, 104, 152, 159, 194, 255, 279, 449, 1626, 40092, 70516, 80622)
-REPOSITORY_SEEDS = (8, 20, 23, 26, 30583, 30609, 30769, 31557, 41585, 70131, 30)
+REPOSITORY_SEEDS = (8, 20, 23, 26, 30583, 30609, 30769, 31557, 41585, 70131, 480247, 30)
 HISTORIES = [*((seed, False) for seed in SEEDS), *((seed, True) for seed in REPOSITORY_SEEDS)]
 ONE_RESTORE = history.History(
     8, Layout(1, 0, RECENT), dict(enumerate([activity.rejoin, restores.restore, activity.write]))
