@@ -35,7 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.ser
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import new_host_diff
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import compute_checksum
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import mismatches, settings
 from ansible_collections.eventstore.cluster.plugins.modules.es_machine import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner
@@ -352,18 +352,14 @@ class ActionModule(Action):
             self._call("es_repository", {})
 
     def _set_up_timers(self) -> Result:
-        """Run es_timers if there are schedules, or timers to remove. Most machines have neither, and save the call."""
-        schedules = self._read_schedules()
+        """Run es_timers if there are schedules or timers. Most machines have neither, and save the call."""
         deployed = settings.list_deployed_jobs(self._machine, self.variables.get("preflight_look") or {})
-        deleted = ", ".join(settings.SCHEDULES[job] for job in deployed if settings.SCHEDULES[job] not in schedules)
-        # Another play may have only the variables that it needs, and must not end the backups for that.
-        is_whole = schedules or self.resolve(self.variables.get("preflight_playbook")) == "site"
-        if deleted:
-            remove = Remedy("To remove it", Playbook("site"))
-            outcome = "so its timer is removed" if is_whole else f"but its timer stays. {remove}"
-            self._results.append({"warnings": [f"{self.host}: the inventory no longer sets {deleted}, {outcome}"]})
-        if schedules or (deleted and is_whole):
+        if self._read_schedules() or (deployed and self.resolve(self.variables.get("preflight_playbook")) == "site"):
             return {"next_runs": self._call("es_timers", {}).get("next_runs", {})}
+        if deployed:  # another play may have only the variables that it needs
+            names = ", ".join(settings.SCHEDULES[job] for job in deployed)
+            text = f"{self.host}: the inventory no longer sets {names}, but its timer stays"
+            self._results.append({"warnings": [f"{text}. {mismatches.advise_removal(deployed)}"]})
         return {}
 
     def _build_common_arguments(self, cluster: Result | None) -> Result:

@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import hashlib
-import typing as t
 from pathlib import Path
 
 from ansible.errors import AnsibleError
@@ -24,27 +23,12 @@ class ActionModule(HostAction):
 
     def run_on_posix(self) -> Result:
         variables, is_complete = self._read_variables()
-        machine, wanted = (
-            self.plan["hosts"][self.host],
-            self._task.args.get("schedules", settings.read_schedules(variables)),
-        )
+        wanted = self._task.args.get("schedules", settings.read_schedules(variables))
         obstacles = [each for each in self.plan.get("continuous_backup_problems", ()) if each["where"] == self.host]
         is_left_out = bool(obstacles) and units.CONTINUOUS in wanted and not self._task.args.get("inspect")
         if is_left_out:
             wanted = {job: when for job, when in wanted.items() if job != units.CONTINUOUS}
-        planned: t.Mapping[str, object] = {}
-        if wanted and is_complete:
-            planned = settings.build_settings(self.plan, self.host, variables, self._find_peers(), wanted)
-        arguments = {
-            "name": settings.build_unit_prefix(machine),
-            "program": settings.locate_program(machine),
-            "config": join(machine["config_dir"], "jobs.json"),
-            "settings": planned,
-            **self._task.args,
-            "schedules": wanted,
-        }
-        if wanted and "program" not in self._task.args and not self._task.args.get("inspect"):
-            arguments["checksum"] = hashlib.sha256(Path(manager()).read_bytes()).hexdigest()
+        arguments = self._build_arguments(wanted, variables, is_complete=is_complete)
         result = self.run_module(arguments)
         if result.get("needs_program"):
             program = {"src": manager(), "dest": arguments["program"], "mode": "0755"}
@@ -59,16 +43,34 @@ class ActionModule(HostAction):
             result["problems"] += [{**each, "code": "job-mismatch"} for each in obstacles]
         return result
 
+    def _build_arguments(self, wanted: Result, variables: Result, *, is_complete: bool) -> Result:
+        """Return the arguments of the module for these schedules."""
+        machine, given = self.plan["hosts"][self.host], self._task.args
+        undefined = [] if "schedules" in given else settings.list_undefined_jobs(variables)
+        arguments: Result = {
+            "name": settings.build_unit_prefix(machine),
+            "program": settings.locate_program(machine),
+            "config": join(machine["config_dir"], "jobs.json"),
+            "settings": {},
+            "undefined": undefined,
+        }
+        if (wanted or undefined) and is_complete and machine["nodes"]:
+            arguments["settings"] = settings.build_settings(self.plan, self.host, variables, self._find_peers(), wanted)
+        if (wanted or undefined) and "program" not in given and not given.get("inspect"):
+            arguments["checksum"] = hashlib.sha256(Path(manager()).read_bytes()).hexdigest()
+        return {**arguments, **given, "schedules": wanted}
+
     def _read_variables(self) -> tuple[Result, bool]:
-        """Return the variables of the jobs, and whether they are all. An inspection also works without the vault."""
+        """Return the variables of the jobs, and whether they are all. Only setting up a job needs the vault."""
         given = {name: self.variables[name] for name in settings.VARIABLES if name in self.variables}
+        names = [name for name in settings.SCHEDULES.values() if name in given]
+        schedules = decrypt(self._templar.template({name: given[name] for name in names}))
         try:
             return decrypt(self._templar.template(given)), True
         except AnsibleError:
-            if not self._task.args.get("inspect"):
+            if self._task.args.get("schedules", any(schedules.values())) and not self._task.args.get("inspect"):
                 raise
-        schedules = {name: given[name] for name in settings.SCHEDULES.values() if name in given}
-        return decrypt(self._templar.template(schedules)), False
+        return schedules, False
 
     def _warn_of_steps(self) -> list[str]:
         """Name the commands that could work with release 2.0, whose shell went on after a failure, and fail now."""

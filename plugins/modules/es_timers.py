@@ -40,6 +40,14 @@ options:
       - Stops and removes the jobs that are not listed, and without any job also the settings.
     type: dict
     default: {}
+  undefined:
+    description:
+      - The jobs whose variable is not defined, set by the action plugin unless the task has O(schedules).
+      - Those that are installed stay as they are, with their settings and a warning. Only C(scavenge) is removed.
+    type: list
+    elements: str
+    default: []
+    version_added: 2.6.0
   program:
     description: The built-in manager.
     type: path
@@ -119,13 +127,19 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
     timers,
     units,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import SCHEDULES
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import (
+    KEPT,
+    SCHEDULES,
+    SOURCES,
+    keep_jobs,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import continuous_note
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
     "schedules": {"type": "dict", "default": {}},
+    "undefined": {"type": "list", "elements": "str", "default": []},
     "program": {"type": "path", "required": True},
     "checksum": {"type": "str"},
     "config": {"type": "path", "required": True},
@@ -149,6 +163,14 @@ class Steps(t.NamedTuple):
     reload: bool
     enable: list[str]
     start: list[str]
+
+
+class Jobs(t.NamedTuple):
+    """The jobs that a host is to have. ``kept``: those among them that stay although their variable is not defined."""
+
+    schedules: t.Mapping[str, str]
+    settings: t.Mapping[str, t.Any]
+    kept: t.Sequence[str] = ()
 
 
 class TimersModule(DiscreetModule):
@@ -175,34 +197,60 @@ def run(module: TimersModule) -> dict[str, t.Any]:
     if params["inspect"]:
         normalized = {**schedules, **{job: schedule.normalized for job, schedule in read.items()}}
         return {"changed": False, "problems": [problem.facts() for problem in _inspect(module, normalized)]}
-    is_outdated = bool(params["checksum"]) and module.sha256(params["program"]) != params["checksum"]
+    stored = atomic.read_text(params["config"])
+    jobs = _choose_jobs(module, schedules, _parse_settings(stored))
+    checksum = params["checksum"] if jobs.schedules else None
+    is_outdated = bool(checksum) and module.sha256(params["program"]) != checksum
     if is_outdated and not module.check_mode:  # the program of an earlier release does not know all jobs
         return {"changed": False, "needs_program": True}
-    stored = atomic.read_text(params["config"])
+    warnings = [*_warn_of_schedules(read), *_warn_of_undefined(params, jobs, _parse_settings(stored))]
     command = [find_python(), params["program"], "job", "--config", params["config"]]
-    texts = units.render_units(params["name"], command, schedules)
-    changes = _find_changes(_list_files(module, texts))
-    found = timers.read_units(units.list_unit_files(params["name"]) if texts or changes else [])
+    texts = units.render_units(params["name"], command, jobs.schedules)
+    kept_timers = {f"{params['name']}-{job}.timer" for job in jobs.kept}  # one that is stopped stays stopped
+    names = [name for name in units.list_unit_files(params["name"]) if name not in kept_timers]
+    changes = _find_changes(_list_files(params["config"], jobs, names, texts))
+    found = timers.read_units(names if texts or changes else [])
     steps = _plan_steps(texts, changes, found)
     if not module.check_mode:
-        if params["checksum"]:  # the action plugin may just have copied it
+        if checksum:  # the action plugin may just have copied it
             atomic.sync_file(params["program"])
             atomic.sync_parent(params["program"])
         for name in steps.stop:
             timers.run_systemctl("stop", name)
-        _note_cancellations(_list_stopped_jobs(params["name"], steps), stored)
-        if f"{params['name']}-{units.CONTINUOUS}.timer" in steps.disable:
-            for data in _list_data_directories(stored):
-                _forget_continuous_backup(data)
+        _end_notes(params["name"], steps, stored)
         _apply(steps, changes, secret=params["config"])
     return {
         "changed": any((changes, steps.stop, steps.enable, steps.start, is_outdated)),
-        "timers": sorted(filter(_is_timer, texts)),
+        "timers": sorted(kept_timers.union(filter(_is_timer, texts))),
         "next_runs": _find_next_runs(params["name"], read, found, steps),
         "diff": [_build_diff(path, change) for path, change in changes.items()],
-        "warnings": [*_warn_of_schedules(read), *_warn_of_steps(params["name"], steps, changes)],
+        "warnings": [*warnings, *_warn_of_steps(params["name"], steps, found)],
         **({"was_lenient": True} if _is_of_release_2_0(stored) else {}),
     }
+
+
+def _parse_settings(text: str | None) -> dict[str, t.Any]:
+    """Return the stored settings; empty if their file is missing or corrupt."""
+    try:
+        stored = parse_json((text or "").encode())
+    except FormatError:
+        return {}
+    return stored if isinstance(stored, dict) else {}
+
+
+def _list_leftovers(params: t.Mapping[str, t.Any]) -> list[str]:
+    """Return the jobs that have a timer, although their variable is not defined."""
+    return [job for job in params["undefined"] if (systemd.UNITS / f"{params['name']}-{job}.timer").exists()]
+
+
+def _choose_jobs(module: TimersModule, schedules: t.Mapping[str, str], stored: t.Mapping[str, t.Any]) -> Jobs:
+    """Add the jobs that stay to those of the task. Without their stored settings, none can stay."""
+    kept = [job for job in _list_leftovers(module.params) if job in KEPT]
+    if not (kept and stored):
+        return Jobs(schedules, module.settings)
+    planned = module.settings or {**stored, "password": None}  # a run without schedules needs no vault
+    settings = keep_jobs(kept, {**planned, "schedules": schedules}, stored)
+    return Jobs(settings["schedules"], settings, kept)
 
 
 def _inspect(module: TimersModule, schedules: t.Mapping[str, str]) -> t.Iterator[Problem]:
@@ -225,7 +273,7 @@ def _inspect(module: TimersModule, schedules: t.Mapping[str, str]) -> t.Iterator
         if not isinstance(stored, dict):
             yield mismatches.report_unusable_file(params["config"])
         elif module.settings:
-            yield from mismatches.compare_settings(module.settings, stored)
+            yield from mismatches.compare_settings(_choose_jobs(module, schedules, stored).settings, stored)
 
 
 def _is_of_release_2_0(settings: str | None) -> bool:
@@ -233,11 +281,10 @@ def _is_of_release_2_0(settings: str | None) -> bool:
     return settings is not None and '"send"' in settings and '"peers"' not in settings
 
 
-def _list_files(module: TimersModule, texts: t.Mapping[str, str]) -> dict[str, str | None]:
-    """Map the path of the settings and of each possible unit to its content; None if it must not exist."""
-    settings = json.dumps(module.settings, indent=1, sort_keys=True) + "\n" if texts else None
-    unit_files = {str(systemd.UNITS / name): texts.get(name) for name in units.list_unit_files(module.params["name"])}
-    return {module.params["config"]: settings, **unit_files}
+def _list_files(config: str, jobs: Jobs, names: t.Iterable[str], texts: t.Mapping[str, str]) -> dict[str, str | None]:
+    """Map the path of the settings and of each named unit to its content; None if it must not exist."""
+    settings = json.dumps(jobs.settings, indent=1, sort_keys=True) + "\n" if texts else None
+    return {config: settings, **{str(systemd.UNITS / name): texts.get(name) for name in names}}
 
 
 def _find_changes(wanted: t.Mapping[str, str | None]) -> dict[str, Change]:
@@ -289,11 +336,14 @@ def _list_stopped_jobs(name: str, steps: Steps) -> list[str]:
     return [job for job in units.JOBS if f"{name}-{job}.service" in steps.stop]
 
 
-def _note_cancellations(jobs: t.Sequence[str], stored: str | None) -> None:
+def _end_notes(name: str, steps: Steps, stored: str | None) -> None:
     """Keep removed jobs from counting as failed: no later run would end their alert. ``stored``: their settings."""
     for data in _list_data_directories(stored)[:1]:
-        for job in jobs:
+        for job in _list_stopped_jobs(name, steps):
             results.note_cancellation(data, job)
+    if f"{name}-{units.CONTINUOUS}.timer" in steps.disable:
+        for data in _list_data_directories(stored):
+            _forget_continuous_backup(data)
 
 
 def _forget_continuous_backup(data: str) -> None:
@@ -348,9 +398,23 @@ def _warn_of_schedules(schedules: t.Mapping[str, calendar.Schedule]) -> t.Iterat
             yield f"eventstore_{job}_schedule: {schedule.normalized} is no time in the future, so the job will not run"
 
 
-def _warn_of_steps(name: str, steps: Steps, changes: t.Container[str]) -> t.Iterator[str]:
+def _warn_of_undefined(params: t.Mapping[str, t.Any], jobs: Jobs, stored: t.Mapping[str, t.Any]) -> t.Iterator[str]:
+    if jobs.kept:
+        variables = ", ".join(SCHEDULES[job] for job in jobs.kept)
+        outcome = "their timers stay" if jobs.kept[1:] else "its timer stays"
+        yield f"The inventory no longer sets {variables}, but {outcome}. {mismatches.advise_removal(jobs.kept)}"
+    for job in _list_leftovers(params):
+        if job not in jobs.kept:
+            reason = f", and {params['config']} is missing or corrupt" if job in KEPT else ""
+            yield f"The inventory no longer sets {SCHEDULES[job]}{reason}, so its timer is removed"
+    for key in ("repository", "send"):
+        if units.BACKUP in jobs.schedules and stored.get(key) and not jobs.settings.get(key):
+            yield f"The inventory no longer sets {SOURCES[key]}, so scheduled backups no longer leave the host that way"
+
+
+def _warn_of_steps(name: str, steps: Steps, found: t.Mapping[str, timers.Unit]) -> t.Iterator[str]:
     for timer in steps.start:
-        if str(systemd.UNITS / timer) not in changes:
+        if (found[timer].is_loaded or found[timer].is_masked) and not found[timer].is_active:
             yield f"{timer} was stopped, and is started again. The runs that it has missed are not made up"
     stop = Remedy("To stop that too", Playbook("scavenge", {"scavenge_stop": "true"}))
     for job in _list_stopped_jobs(name, steps):

@@ -34,6 +34,7 @@ __services_upgrade:
 __services_exporter_version: 5.0.11
 # Also without a time, which removes the timers.
 __services_has_timers: "{{ (eventstore_backup_schedule is defined or eventstore_scavenge_schedule is defined or eventstore_certificates_schedule is defined
-  or eventstore_verify_schedule is defined or eventstore_backup_verify_schedule is defined) and __services_names | length > 0 }}"
+  or eventstore_verify_schedule is defined or eventstore_backup_verify_schedule is defined or preflight_look.deployed.timers | default([]) | length > 0)
+  and __services_names | length > 0 }}"
 # A schedule that was deleted from the inventory has left its timer.
 __services_may_have_timers: "{{ __services_host.platform == 'linux' and preflight_plan.provider != 'process' and __services_names | length > 0 }}"

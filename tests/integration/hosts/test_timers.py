@@ -114,5 +114,7 @@ def test_deleted_schedules_take_their_timers_and_jobs_along(host: Host) -> None:
     host.run(f"systemctl start {JOB}")
     assert "the job scavenge still has a timer" in host.play("status", {})
     assert "so its timer is removed" in host.play("site", {})
+    assert host.show("es-cluster1-job-backup.timer", "ActiveState") == "active"
+    host.play("site", {"eventstore_backup_schedule": ""})
     assert host.run("systemctl list-units --no-legend --state=active,activating 'es-cluster1-job-*'") == ""
     assert host.run("find /etc /var/lib/systemd -name '*-job-*' -o -name jobs.json") == ""

@@ -252,7 +252,7 @@ def test_timers_are_set_also_to_remove_them(run):
 @pytest.mark.parametrize(
     ("playbook", "cluster", "is_removed", "warned"),
     [
-        ("site", "cluster1", True, ["so its timer is removed"]),
+        ("site", "cluster1", True, []),
         ("", "cluster1", False, ["but its timer stays"]),
         ("site", "cluster1-staging", False, []),
     ],
@@ -533,12 +533,6 @@ def test_no_update_is_installed_before_the_stop(run) -> None:
 
 def test_an_unchanged_exporter_keeps_running(run) -> None:
     assert list_steps(run, ["services"], cluster_mode="nodes", exporter_port=9400) == "service watchdog copy service"
-
-
-def test_a_play_with_schedules_removes_only_the_timers_without_one(run) -> None:
-    look = {"deployed": {"nodes": [], "timers": [f"es-cluster1-job-{job}.timer" for job in ("backup", "scavenge")]}}
-    warnings = run(["services"], look=look, backup_schedule="02:00")[0]["warnings"]
-    assert warnings == ["node1: the inventory no longer sets eventstore_scavenge_schedule, so its timer is removed"]
 
 
 @pytest.fixture

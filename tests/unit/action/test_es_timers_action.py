@@ -31,6 +31,8 @@ CONTINUOUS = {
     "eventstore_version": "24.10.14",
     "eventstore_tls": "insecure",
 }
+UNDEFINED = "not defined"
+FORGOTTEN = {"eventstore_backup_schedule": UNDEFINED}
 IN_THE_VAULT = "{{ vault_password }}"
 read_schedule = functools.cache(calendar.read_schedule)  # it starts a program
 
@@ -69,6 +71,7 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, run_module, systemd: Sy
         places = {"eventstore_root": str(tmp_path), "eventstore_config_dir": str(tmp_path / "etc")}
         places["eventstore_data_dir"] = str(tmp_path)
         variables = {"eventstore_backup_schedule": "02:30", **places, **given}
+        variables = {name: value for name, value in variables.items() if value != UNDEFINED}
         task = MagicMock(args={"inspect": True} if inspect else arguments or {})
         action = es_timers.ActionModule(task, *[MagicMock()] * 5)
         planned = variables if "eventstore_continuous_backup" in given else places
@@ -156,7 +159,9 @@ def test_a_job_that_waits_is_stopped_with_its_schedule(tmp_path: Path, run: Run,
     run(**WEEKLY)
     systemd.active.add("es-cluster1-job-scavenge.service")
     assert list_mismatches(run)[0].startswith("the job scavenge still has a timer")
-    assert "scavenge_stop=true" in run()["warnings"][0]
+    removal, stop = run()["warnings"]
+    assert removal == "The inventory no longer sets eventstore_scavenge_schedule, so its timer is removed"
+    assert "scavenge_stop=true" in stop
     assert [name for name in (*systemd.active, *systemd.enabled) if "scavenge" in name] == []
     assert list(tmp_path.rglob("*scavenge.*")) == []
     assert list_mismatches(run) == []
@@ -211,7 +216,7 @@ def test_a_job_that_is_stopped_for_its_removal_is_named_and_has_not_failed(
     assert json.loads(note.read_text())["code"] == "interrupted"
     result = run(**left)
     assert json.loads(note.read_text())["code"] == ""  # no later run would end the alert
-    assert result["warnings"] == [f"The job {job} has not finished, and is stopped because it is no longer scheduled"]
+    assert result["warnings"][-1] == f"The job {job} has not finished, and is stopped because it is no longer scheduled"
 
 
 def test_a_continuous_backup_that_site_would_refuse_is_left_out_and_reported(run: Run, systemd: Systemd) -> None:
@@ -229,7 +234,7 @@ def test_a_removed_continuous_backup_leaves_no_alert(tmp_path: Path, run: Run, s
     systemd.active.add("es-cluster1-job-continuous.service")
     (tmp_path / "last-uploaded").touch()
     (tmp_path / "last-run-continuous").write_text('{"job": "continuous", "code": "backup-storage"}')
-    assert not run().get("warnings")
+    assert not run(**{**CONTINUOUS, "eventstore_continuous_backup": ""}).get("warnings")
     assert not (tmp_path / "last-uploaded").exists()
     assert json.loads((tmp_path / "last-run-continuous").read_text())["code"] == ""
 
@@ -382,3 +387,77 @@ def test_settings_count_by_their_content_and_a_job_needs_no_time(tmp_path: Path,
     (tmp_path / "a-continuous.timer").touch()
     run_module("es_timers", {**given, "schedules": {}})
     assert (systemd.active, list(tmp_path.glob("last-*"))) == (set(), [])
+
+
+VARIABLES_FILE = {
+    "eventstore_backup_dir": "/backups",
+    "eventstore_backup_keep": "30",
+    "eventstore_backup_repository": "/mnt/backups",
+    "eventstore_backup_verify_schedule": "monthly",
+    "eventstore_verify_schedule": "weekly",
+    "eventstore_verify_rate": "5",
+    "eventstore_certificates_schedule": "hourly",
+}
+
+
+@pytest.mark.parametrize("inventory", [{}, WEEKLY])
+def test_a_forgotten_file_of_variables_changes_no_job(run: Run, inventory: dict[str, str]) -> None:
+    before = run(**VARIABLES_FILE, **inventory)
+    result = run(**FORGOTTEN, **inventory)
+    assert (result["changed"], result["timers"]) == (False, before["timers"])
+    (warning,) = result["warnings"]
+    assert "their timers stay" in warning
+    assert "eventstore_backup_schedule=" in warning
+    assert ["still has a timer" in text for text in list_mismatches(run, **FORGOTTEN, **inventory)] == [True] * 4
+
+
+def test_jobs_stay_without_the_vault_and_the_password_leaves_with_the_scavenge(tmp_path: Path, run: Run) -> None:
+    run(**VARIABLES_FILE, **WEEKLY)
+    left = run(**FORGOTTEN, eventstore_admin_password=IN_THE_VAULT)["timers"]
+    stored = json.loads((tmp_path / "etc/jobs.json").read_text())
+    assert (BACKUP in left, SCAVENGE in left, stored["keep"], stored["password"]) == (True, False, 30, None)
+
+
+@pytest.mark.parametrize("emptied", ["continuous_backup", "backup_schedule", "backup_repository"])
+def test_the_continuous_backup_stays_until_a_variable_that_it_needs_is_empty(tmp_path: Path, run: Run, emptied) -> None:
+    run(**CONTINUOUS)
+    assert "es-cluster1-job-continuous.timer" in run()["timers"]
+    stored = json.loads((tmp_path / "etc/jobs.json").read_text())
+    assert (stored["schedules"]["continuous"], stored["local"], "repository" in stored) == ("10s", False, True)
+    run(**{f"eventstore_{emptied}": ""})
+    assert list(tmp_path.glob("*continuous*")) == []
+
+
+def test_a_job_that_stays_follows_its_node_and_is_not_started(tmp_path: Path, run: Run, systemd: Systemd) -> None:
+    run()
+    config = tmp_path / "etc/jobs.json"
+    stored = json.loads(config.read_text())
+    del stored["schedules"]  # as in release 2.0
+    config.write_text(json.dumps({**stored, "nodes": [{"data": "/former"}]}))
+    systemd.active.remove(BACKUP)
+    run(**FORGOTTEN)
+    assert json.loads(config.read_text())["nodes"] == stored["nodes"]
+    assert "OnCalendar=02:30" in (tmp_path / BACKUP).read_text()
+    assert BACKUP not in systemd.active
+
+
+def test_a_job_whose_settings_are_lost_does_not_go_on_with_the_defaults(tmp_path: Path, run: Run) -> None:
+    run(eventstore_backup_keep="30")
+    (tmp_path / "etc/jobs.json").write_text("")
+    result = run(**FORGOTTEN)
+    assert result["timers"] == []
+    assert "corrupt, so its timer is removed" in result["warnings"][0]
+
+
+@pytest.mark.parametrize("variable", ["eventstore_backup_repository", "eventstore_backup_send"])
+def test_backups_do_not_lose_their_destination_in_silence(run: Run, variable: str) -> None:
+    run(**{variable: "/away"})
+    (warning,) = run()["warnings"]
+    assert f"no longer sets {variable}" in warning
+
+
+def test_the_start_of_a_stopped_timer_is_reported_also_if_its_file_changes(run: Run, systemd: Systemd) -> None:
+    assert not run(**WEEKLY).get("warnings")
+    systemd.active.remove(SCAVENGE)
+    (warning,) = run(eventstore_scavenge_schedule="Mon 04:00", eventstore_backup_schedule="03:00")["warnings"]
+    assert warning.startswith(f"{SCAVENGE} was stopped")

@@ -38,7 +38,14 @@ def compare_units(name: str, schedules: t.Mapping[str, str], found: t.Mapping[st
             yield from _compare_timer(job, timer, schedules.get(job, ""), found[timer])
         elif job != units.RESUME and (found[timer].is_active or found[timer].is_enabled):
             variable = settings.SCHEDULES.get(job, "its schedule")
-            yield _report(f"the job {job} still has a timer, although {variable} is not set", _DEPLOY)
+            remedy = advise_removal([job]) if job in settings.KEPT else _DEPLOY
+            yield _report(f"the job {job} still has a timer, although {variable} is not set", remedy)
+
+
+def advise_removal(jobs: t.Iterable[str]) -> Remedy:
+    """Return the command that removes jobs which stay without their variables."""
+    empty = {settings.SCHEDULES[job]: "" for job in jobs}
+    return Remedy("Unless a file of variables was left out, to remove what is not set", Playbook("site", empty))
 
 
 def _compare_timer(job: str, name: str, schedule: str, timer: Unit) -> t.Iterator[Problem]:
@@ -80,4 +87,4 @@ def _report(text: str, *remedies: Remedy) -> Problem:
     return Problem("job-mismatch", text, "", "", remedies)
 
 
-__all__ = ["compare_settings", "compare_units", "report_unknown", "report_unusable_file"]
+__all__ = ["advise_removal", "compare_settings", "compare_units", "report_unknown", "report_unusable_file"]

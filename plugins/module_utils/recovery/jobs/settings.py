@@ -51,6 +51,15 @@ SOURCES = {
 }
 # The variables that are read here.
 VARIABLES = (*SCHEDULES.values(), *SOURCES.values())
+# The jobs that stay if their schedule is not defined, as when a file of variables is forgotten -> the settings that
+# stay with them. A scavenge does not stay, because it removes events.
+KEPT = {
+    units.BACKUP: ("path", "keep", "send", "list", "peers", "repository", "local"),
+    units.CONTINUOUS: (),
+    units.PROOF: (),
+    units.VERIFY: ("verify_rate", "archive"),
+    units.CERTIFICATES: (),
+}
 
 
 class JobNode(t.TypedDict):
@@ -100,6 +109,31 @@ def read_schedules(variables: Variables) -> dict[str, str]:
     if units.BACKUP in found and (variables.get("eventstore_backup_send") or _uploads_local_backups(variables)):
         found[units.SEND] = ""
     return found
+
+
+def list_undefined_jobs(variables: Variables) -> list[str]:
+    """Return the jobs that the variables neither schedule nor turn off, by emptying a variable that the job needs."""
+    decided = {job for job, name in SCHEDULES.items() if name in variables}
+    if not variables.get(repository_settings.LOCATION, True):
+        decided |= {units.CONTINUOUS, units.PROOF}
+    if not variables.get(SCHEDULES[units.BACKUP], True):
+        decided.add(units.CONTINUOUS)
+    return [job for job in SCHEDULES if job not in decided]
+
+
+def keep_jobs(jobs: t.Collection[str], planned: Variables, stored: Variables) -> dict[str, t.Any]:
+    """Return the planned settings, with the stored schedules and settings of these jobs.
+
+    The defaults must not replace them: those would send no backup away, and delete all but the last seven.
+    """
+    keys = [key for job in jobs for key in KEPT[job]]
+    if "repository" not in planned and (units.CONTINUOUS in jobs or units.PROOF in jobs):
+        keys += KEPT[units.BACKUP]
+    merged = {**planned, **{key: stored[key] for key in keys if key in stored}}
+    schedules = {**planned["schedules"], **{job: stored.get("schedules", {}).get(job, "") for job in jobs}}
+    if units.BACKUP in schedules and (merged.get("send") or merged.get("local")):
+        schedules[units.SEND] = ""
+    return {**merged, "schedules": schedules}
 
 
 def _uploads_local_backups(variables: Variables) -> bool:
@@ -219,6 +253,7 @@ def _get_ca_path(options: Options) -> str:
 
 
 __all__ = [
+    "KEPT",
     "SCHEDULES",
     "SOURCES",
     "VARIABLES",
@@ -227,7 +262,9 @@ __all__ = [
     "build_settings",
     "build_unit_prefix",
     "find_certificate_files",
+    "keep_jobs",
     "list_deployed_jobs",
+    "list_undefined_jobs",
     "locate_program",
     "read_schedules",
 ]

@@ -387,7 +387,7 @@ def load_certificates(settings: JobSettings) -> str:
         raise ServiceError(
             "the job knows no certificate file of this node",
             where=", ".join(unseen),
-            hint="Set CertificateFile, or remove eventstore_certificates_schedule",
+            hint="Set CertificateFile, or set eventstore_certificates_schedule to an empty string",
             remedies=[Remedy("Then", Playbook("site"))],
         )
     done, fence = [], read_fence(settings["config_dir"]) if "config_dir" in settings else None
