@@ -23,6 +23,7 @@ if t.TYPE_CHECKING:
 
 STREAM = "$persistentSubscriptionConfig"
 CONSUMERS = "$lab-consumers"
+FILTER = {"filter": {"context": "eventtype", "type": "regex", "data": "^order", "isAllStream": True}}
 NO_TIME = 2**31 - 1 if server_traits.has(VERSION, "26.0.0") else -(2**31)
 DEFAULTS: dict[str, t.Any] = {
     "resolveLinktos": False,
@@ -82,6 +83,14 @@ class Subscriptions:
             found[key] = config
         await keep(self._node, STREAM, "$PersistentConfig", found)
         return Response(201 if request.method == "PUT" else 200)
+
+    async def show_configuration(self, _request: Request) -> Response:
+        """The last event of STREAM as a server has it, with the fields that tell which groups have a filter."""
+        entries = []
+        for key in self._node.streams.last(STREAM) or {}:
+            stream, _colons, group = key.partition("::")
+            entries.append({"stream": stream, "group": group, **(FILTER if self._read(key)["filtered"] else {})})
+        return Response.of_json({"version": "2", "entries": entries}) if entries else Response(404)
 
     def _read(self, key: str) -> dict[str, t.Any]:
         return dict(self._node.streams.last(f"{CONSUMERS}-{key}") or STORED)

@@ -59,6 +59,7 @@ class ModernWeb:
         self._scavenges = scavenges
         self._appends = Appends(node, "ES-RequireLeader")
         self._projections = Projections(node)
+        self._subscriptions = Subscriptions(node)
         self._users = node.users
         self._unread = server_traits.traits(VERSION).unread_in_passwords
         self._users_web = UsersWeb(node.users, message_ids=self._series.message_ids, is_modern=True)
@@ -69,7 +70,7 @@ class ModernWeb:
         yield Route("GET", "/info", OPEN, self._info)
         yield Route("OPTIONS", "/info", OPEN, self._nothing)
         yield Route("GET", "/info/options", OPERATOR, self._options)
-        subscriptions = Subscriptions(self._node).answer
+        subscriptions = self._subscriptions.answer
         yield Route("GET", "/subscriptions(/[^/]+/[^/]+/info)?", USER, subscriptions)
         parked = "/subscriptions/viewparkedmessages/[^/]+/[^/]+/(head/backward|[0-9]+/forward)/1"
         yield Route("GET", parked, USER, subscriptions, ("application/vnd.eventstore.competingatom+json",))
@@ -106,7 +107,9 @@ class ModernWeb:
                 yield Route(method, r"/users(/[^/]*(/command/(change-password|reset-password|disable|enable))?)?", OPEN,
                             self._answer_about_users)  # fmt: skip
         if named["EnableAtomPubOverHttp"]:
-            yield Route("GET", "/streams/.+", USER, self._appends.read, (JSON, TEXT))
+            groups = r"\$persistentSubscriptionConfig/head"
+            yield Route("GET", f"/streams/{groups}", ADMIN, self._subscriptions.show_configuration)
+            yield Route("GET", f"/streams/(?!{groups}$).+", USER, self._appends.read, (JSON, TEXT))
             yield Route("POST", "/streams/.+", USER, self._appends.write, (JSON, TEXT))
 
     def _administration(self) -> t.Iterator[Route]:

@@ -48,9 +48,8 @@ class Operator:
         self.user = str(value("eventstore_admin_user") or "admin")
         self.password = str(value("eventstore_admin_password") or "")
         self.has_canary = bool((value("eventstore_turn") or {}).get("canary"))
-        allowed = value(backlogs.OVERRIDE) or []
-        names = allowed if isinstance(allowed, list) else str(allowed).split(",")
-        self.may_skip = [str(name).strip() for name in names]
+        self.may_skip = _list_groups(value(backlogs.OVERRIDE))
+        self.unfiltered = _list_groups(value(backlogs.UNFILTERED))
         self.rerun: backlogs.Rerun = Again
 
     def protect_subscriptions(self, cluster: ClusterView, trust: ssl.SSLContext | None, wait_s: float) -> list[str]:
@@ -64,7 +63,13 @@ class Operator:
         """Return the subscription groups; None if there is no leader from 20.6 on to ask."""
         if not (cluster.is_modern and cluster.master and cluster.master.target):
             return None
-        return Groups(cluster.master.target, Admin(trust, self.user, self.password if trust else ""))
+        return Groups(cluster.master.target, Admin(trust, self.user, self.password if trust else ""), self.unfiltered)
+
+
+def _list_groups(given: object) -> list[str]:
+    """Return the names in a list, or in a text with commas."""
+    names = given if isinstance(given, list) else str(given).split(",")
+    return [str(name).strip() for name in names] if given else []
 
 
 def _show_once(line: str) -> None:

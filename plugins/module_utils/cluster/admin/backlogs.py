@@ -9,8 +9,8 @@ A new leader skips unprocessed events in three ways (measured on 24.10.14 and 26
   checkpoint is at an event that does not match.
 - A group that starts at the end of its stream, and has no checkpoint yet, starts at the end again.
 
-The server shows neither the filter nor the position of the oldest waiting event. So a group on ``$all`` is taken to
-have a filter if nobody processes its events. If a consumer does, the loss has to be proved from a series of samples.
+A group on ``$all`` is taken to have a filter unless it is known to have none. The server does not show the position of
+the oldest waiting event, so if a consumer processes the events, the loss has to be proved from a series of samples.
 """
 
 from __future__ import annotations
@@ -38,6 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait imp
 
 CODE = "subscription-would-skip"
 OVERRIDE = "allow_skipped_events"
+UNFILTERED = "eventstore_unfiltered_subscriptions"
 REDELIVER = (
     "Any events that are skipped stay in the log. To have them delivered, use a gRPC client to create the group again "
     "with the same settings, starting at the last position that the application processed"
@@ -64,10 +65,10 @@ class Risk(enum.Enum):
 class Backlog:
     """The recent samples of one group. ``is_restored``: the group will get an earlier checkpoint, or none."""
 
-    def __init__(self, *, is_restored: bool = False) -> None:
+    def __init__(self, *, is_restored: bool = False, may_have_filter: bool = True) -> None:
         self.samples: collections.deque[Group] = collections.deque(maxlen=_KEPT_SAMPLES)
         self._risks: collections.deque[Risk] = collections.deque(maxlen=_PROOF_SAMPLES)
-        self._is_restored = is_restored
+        self._is_restored, self.may_have_filter = is_restored, may_have_filter
 
     def add(self, now: Group | None) -> None:
         """Record a sample; None if the group could not be read."""
@@ -78,7 +79,7 @@ class Backlog:
             self.samples.clear()
             self._risks.clear()
         self.samples.append(now)
-        if now.name.stream == ALL and self._is_checkpoint_ahead(now):
+        if self._is_filtered(now) and self._is_checkpoint_ahead(now):
             self._risks.append(Risk.SKIPS)
         elif not self.is_exposed or self._is_drained(now):
             self._risks.clear()
@@ -92,7 +93,7 @@ class Backlog:
         if not self.samples:
             return True
         now = self.samples[-1]
-        return now.name.stream == ALL or (now.starts_at_end and (self._is_restored or not now.checkpoint))
+        return self._is_filtered(now) or (now.starts_at_end and (self._is_restored or not now.checkpoint))
 
     @property
     def risk(self) -> Risk:
@@ -115,6 +116,9 @@ class Backlog:
         if not now.connections:
             return "has no consumer"
         return "gets no acknowledgements" if self._is_stuck() else ""
+
+    def _is_filtered(self, now: Group) -> bool:
+        return now.name.stream == ALL and self.may_have_filter
 
     def _is_checkpoint_ahead(self, now: Group) -> bool:
         """Tell whether the checkpoint covers all events known at some sample, although one of them is still pending."""
@@ -150,7 +154,9 @@ def _count_settled(then: Group, now: Group) -> int:
 
 def _watch(groups: Groups, wait_s: float, *, is_restored: bool = False) -> dict[Name, Backlog]:
     """Sample the groups until none is at risk, or for ``wait_s``. Return those that a new leader can harm."""
-    backlogs = {name: Backlog(is_restored=is_restored) for name in groups.count_connections()}
+    names = groups.count_connections()
+    filtered = groups.find_filtered(names)
+    backlogs = {name: Backlog(is_restored=is_restored, may_have_filter=name in filtered) for name in names}
 
     def are_drained() -> bool:
         exposed = [name for name, backlog in backlogs.items() if backlog.is_exposed]
@@ -185,11 +191,11 @@ def await_backlogs(
         if backlog.risk is Risk.NONE:
             drained.append(name)
         elif backlog.risk is Risk.UNCERTAIN:
-            condition = "has a filter" if name.stream == ALL else "starts at the end and has no checkpoint"
+            condition = "has a filter" if backlog.may_have_filter else "starts at the end and has no checkpoint"
             warnings.append(
                 f"If subscription {name} ({counts}) {condition}, the election may make it skip events. {REDELIVER}"
             )
-        elif name.group in allowed or str(name) in allowed:
+        elif name.is_among(allowed):
             warnings.append(f"Subscription {name} ({counts}) will skip events, as {OVERRIDE} permits. {REDELIVER}")
         else:
             refused[name] = f"{name} ({counts}) {backlog.cause}"
@@ -204,7 +210,10 @@ def _report_refusal(refused: t.Mapping[Name, str], allowed: t.Collection[str], w
     names = dict.fromkeys([*allowed, *(name.group if name.is_plain else "GROUP" for name in refused)])
     hint = "Start the consumers, and let them catch up. "
     if any(name.stream == ALL for name in refused):
-        hint += "A group on $all that has no filter resumes at its checkpoint, but the server does not show filters. "
+        hint += (
+            "A group on $all that has no filter resumes at its checkpoint. Filters can be read only with "
+            f"EnableAtomPubOverHttp and an administrator's password; otherwise list such groups in {UNFILTERED}. "
+        )
     return Problem(
         CODE,
         "A new leader would make persistent subscriptions skip events. "
@@ -242,4 +251,4 @@ def warn_of_restore(groups: Groups, wait_s: float) -> list[str]:
     ]
 
 
-__all__ = ["CODE", "OVERRIDE", "Backlog", "Rerun", "Risk", "await_backlogs", "warn_of_restore"]
+__all__ = ["CODE", "OVERRIDE", "UNFILTERED", "Backlog", "Rerun", "Risk", "await_backlogs", "warn_of_restore"]

@@ -29,6 +29,7 @@ if t.TYPE_CHECKING:
 ALL = "$all"
 READ_S = 10.0
 POLL_S = 0.5
+_CONFIGURATION = "/streams/%24persistentSubscriptionConfig/head"
 _FEED = {"Accept": "application/vnd.eventstore.competingatom+json"}
 _POSITION = re.compile(r"C:(\d{1,19})/P:(\d{1,19})|(\d{1,19})")
 
@@ -47,6 +48,10 @@ class Name(t.NamedTuple):
     def is_plain(self) -> bool:
         """Tell whether the name can go into a suggested command. Ansible evaluates templates in extra variables."""
         return all(part.isprintable() and "{" not in part for part in self)
+
+    def is_among(self, names: t.Container[str]) -> bool:
+        """Tell whether an operator has named this group, as GROUP or STREAM::GROUP."""
+        return self.group in names or str(self) in names
 
     def __str__(self) -> str:
         return make_printable(f"{self.stream}::{self.group}", 300)
@@ -129,6 +134,18 @@ def parse_group(body: bytes) -> Group | None:
     )
 
 
+def parse_filters(body: bytes) -> dict[Name, bool]:
+    """Map each group in the server's stored configuration to whether it has a filter; empty for any other response."""
+    try:
+        stored = parse_json(body)
+    except FormatError:
+        return {}
+    entries = stored.get("entries") if isinstance(stored, dict) and stored.get("version") == "2" else None
+    if not isinstance(entries, list) or not all(isinstance(entry, dict) for entry in entries):
+        return {}
+    return {Name(str(each.get("stream")), str(each.get("group"))): each.get("filter") is not None for each in entries}
+
+
 def _starts_at_end(config: object) -> bool:
     """For a group on ``$all``, ``startFrom`` is always 0, and only ``startPosition`` counts."""
     start = (config.get("startPosition") or config.get("startFrom")) if isinstance(config, dict) else None
@@ -150,10 +167,22 @@ def _read_position(value: object) -> tuple[int, ...]:
 
 
 class Groups:
-    """The groups of one cluster."""
+    """The groups of one cluster. ``unfiltered``: those on ``$all`` that have no filter, according to the operator."""
 
-    def __init__(self, leader: Target, admin: Admin) -> None:
-        self._leader, self._admin = leader, admin
+    def __init__(self, leader: Target, admin: Admin, unfiltered: t.Container[str] = ()) -> None:
+        self._leader, self._admin, self._unfiltered = leader, admin, unfiltered
+
+    def find_filtered(self, names: t.Iterable[Name]) -> set[Name]:
+        """Return the groups that have a filter, or may have one. The server's word counts before the operator's.
+
+        The server shows filters only to an administrator, and only with EnableAtomPubOverHttp.
+        """
+        on_all = [name for name in names if name.stream == ALL]
+        if not on_all:
+            return set()
+        (answer,) = self._admin.get_paths(self._leader, [_CONFIGURATION], timeout_s=READ_S)
+        shown = parse_filters(answer.body)
+        return {name for name in on_all if shown.get(name, not name.is_among(self._unfiltered))}
 
     def count_connections(self) -> dict[Name, int]:
         """Map every group to its number of consumers. Raise EventStoreError if the leader does not list them."""
@@ -188,4 +217,4 @@ class Groups:
             return None
 
 
-__all__ = ["ALL", "POLL_S", "Group", "Groups", "Name", "parse_group"]
+__all__ = ["ALL", "POLL_S", "Group", "Groups", "Name", "parse_filters", "parse_group"]

@@ -170,7 +170,7 @@ def test_a_leader_from_20_6_on_is_asked_and_gets_the_password_only_over_tls(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(switchover, "Admin", lambda _trust, *account: account)
-    monkeypatch.setattr(switchover, "Groups", lambda target, account: [target, *account])
+    monkeypatch.setattr(switchover, "Groups", lambda target, account, _unfiltered: [target, *account])
     monkeypatch.setattr(backlogs, "await_backlogs", lambda groups, *_limits, show, **_more: show("checked") or groups)
     operator, leader = (
         make_operator(**{"eventstore_admin_user": "ann", "eventstore_admin_password": "word"}),

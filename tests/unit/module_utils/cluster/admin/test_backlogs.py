@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import typing as t
 from types import SimpleNamespace
 
@@ -10,7 +11,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.backlogs import Backlog, Risk
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Group, Name
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Group, Groups, Name
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, ServiceError
 from tests.doubles.waited_time import WaitedTime
 from tests.unit.module_utils.cluster.admin.test_consumers import CAPTURES, load, load_groups, read_group, serve
@@ -165,7 +166,10 @@ def test_a_group_stops_an_election_only_if_its_samples_show_a_loss(name: str) ->
 def serve_together(*groups: Group) -> t.Any:
     by_name, asked = {group.name: group for group in groups}, list[Name]()
     return SimpleNamespace(
-        count_connections=lambda: by_name, sample=lambda names: asked.extend(names) or by_name, asked=asked
+        count_connections=lambda: by_name,
+        find_filtered=serve().find_filtered,
+        sample=lambda names: asked.extend(names) or by_name,
+        asked=asked,
     )
 
 
@@ -209,5 +213,39 @@ def test_a_group_that_was_idle_in_between_is_not_stuck() -> None:
 def test_the_wait_goes_on_while_any_group_is_at_risk(monkeypatch: pytest.MonkeyPatch) -> None:
     clock = WaitedTime(monkeypatch)
     found = {Name("$all", name): group for name, group in zip("abc", (IDLE, BUSY, IDLE))}
-    backlogs._watch(SimpleNamespace(count_connections=lambda: found, sample=lambda _names: found), 10)
+    backlogs._watch(
+        SimpleNamespace(count_connections=lambda: found, find_filtered=set, sample=lambda _names: found), 10
+    )
     assert clock.now >= 10
+
+
+ENTRY = {"stream": "$all", "group": "billing"}
+FILTER = {"context": "eventtype", "type": "regex", "data": "^order", "isAllStream": True}
+
+
+@pytest.mark.parametrize(
+    ("group", "stored", "named", "is_refused"),
+    [
+        (LEFT, {"version": "2", "entries": [ENTRY]}, [], False),
+        (LEFT, {"version": "2", "entries": [{**ENTRY, "filter": FILTER}]}, ["billing"], True),
+        (LEFT, {"version": "2", "entries": [{**ENTRY, "stream": "orders"}]}, [], True),
+        (LEFT, {"version": "3", "entries": [ENTRY]}, [], True),
+        (LEFT, None, ["other"], True),
+        (LEFT, None, ["billing"], False),
+        (LEFT, None, ["$all::billing"], False),
+        (LEFT._replace(starts_at_end=True, checkpoint=()), {"version": "2", "entries": [ENTRY]}, ["billing"], True),
+    ],
+)
+def test_only_a_group_with_a_checkpoint_and_no_filter_may_keep_its_backlog(
+    group: Group, stored: object, named: list[str], is_refused: bool
+) -> None:
+    answer = SimpleNamespace(body=json.dumps(stored).encode() if stored else b"")
+    admin: t.Any = SimpleNamespace(get_paths=lambda *_asked, **_how: [answer])
+    leader = serve(group)
+    leader.find_filtered = Groups(admin, admin, named).find_filtered
+    if is_refused:
+        with pytest.raises(ServiceError, match="would-skip"):
+            backlogs.await_backlogs(leader, [], 1)
+    else:
+        assert backlogs.await_backlogs(leader, [], 1, show=pytest.fail) == []
+        assert backlogs.warn_of_restore(leader, 1) == []

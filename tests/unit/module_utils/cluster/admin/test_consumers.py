@@ -64,6 +64,9 @@ def serve(*samples: Group | None) -> t.Any:
         def count_connections(self) -> dict[Name, int]:
             return {each.name: each.connections for each in samples if each}
 
+        def find_filtered(self, names: t.Iterable[Name]) -> set[Name]:
+            return {name for name in names if name.stream == "$all"}
+
         def sample(self, names: t.Collection[Name]) -> dict[Name, Group]:
             found = samples[min(self.asked, len(samples) - 1)]
             self.asked += len(names)
