@@ -34,6 +34,8 @@ _Facts = t.TypeVar("_Facts", bound="ClusterFacts")
 Versions = t.Mapping[str, str]  # the address of a node -> the version that it runs
 
 EVERY = "*"
+# Before a playbook aborts a projection unasked, it watches for this many more periods, in which a slow one advances.
+_PATIENCE = 3
 
 
 class Watch(t.NamedTuple):
@@ -153,18 +155,33 @@ def _check_projections(health: Health, asked: projections.Projections, enable: t
     found = asked.settled()
     health.needs_user |= asked.needs_user
     stalled = asked.find_stalled(found, watch_s)
+    if any(name in enable for name in _list_names(stalled)):
+        stalled = asked.find_stalled(stalled, _PATIENCE * watch_s)
     faulted = [projection for projection in found or () if projection.is_faulted]
     # One that retries recovers by itself. An abort while writes fail could leave it disabled, so that needs a request.
     hung = [projection for projection in stalled or () if EVERY in enable or not projection.is_retrying]
     names = [name for name in _list_names([*faulted, *hung]) if EVERY in enable or name in enable]
     if names:
-        try:
-            found = asked.enable(names, _list_names(stalled))
-            stalled = asked.find_stalled(found, watch_s)
-        except GossipError as error:
-            health.problems.append(error.as_problem("projections-faulted"))
+        suspects = {*names, *_list_names(stalled)}
+        found, names = _enable_projections(health, asked, names, _list_names(stalled))
+        stalled = asked.find_stalled([each for each in found or () if each.name in suspects], _PATIENCE * watch_s)
     health.add_projections(found, stalled, names, watch_s)
     health.problems += projections.report_stopped(found, enable)
+
+
+def _enable_projections(
+    health: Health, asked: projections.Projections, names: list[str], stalled: list[str]
+) -> tuple[projections.Found, list[str]]:
+    """Return the state of all projections afterwards, and the names of those that are known to have been enabled."""
+    try:
+        return asked.enable(names, stalled), names
+    except GossipError as error:
+        found = asked.settled()
+        do_all_run = {each.name for each in found or () if each.is_running}.issuperset(names)
+        health.problems.append(
+            error.as_problem("projections-unknown") if do_all_run else error.as_problem("projections-faulted")
+        )
+        return found, []
 
 
 def _list_names(found: projections.Found) -> list[str]:

@@ -9,7 +9,6 @@ asks the leader, any user may ask, and there is no answer at all in the first se
 
 from __future__ import annotations
 
-import operator
 import re
 import typing as t
 from urllib.parse import quote
@@ -37,6 +36,8 @@ ANSWER_S = 3.0
 # Faulted for so long under one leader is no state of its first seconds; after a command they run within 5 s.
 CONFIRM_S = 10.0
 LONGEST_PAUSE_S = 1.0
+# An overloaded 26.1.0 took up to 10 s for one message of a projection, and carried out commands after answering 408.
+BUSY_S = 60.0
 # A healthy projection that retried a checkpoint looked stalled for up to 2.6 s.
 WATCH_S, SHORTEST_WATCH_S = 10.0, 5.0
 ALL_STOPPED = "EventReaderCoreService is stopped"
@@ -171,39 +172,54 @@ class Projections:
 
     def enable(self, names: t.Sequence[str], stalled: t.Container[str] = ()) -> Found:
         """Enable these projections again, and return the state of all afterwards."""
+        failures = {}
         for name in names:
             if name in stalled:
                 self._restart(name)
-            else:
+                continue
+            try:
                 self._command(name, "enable")
-        return self.settled()
+            except GossipError as error:
+                failures[name] = error
+        found = self.settled()
+        for name, failure in failures.items():  # a busy server carries out a command after its timeout
+            if not any(each.name == name and each.is_running for each in found or ()):
+                raise failure
+        return found
 
     def _restart(self, name: str) -> None:
         """Restart a projection from its last checkpoint. ``disable`` would wait for the stalled write forever."""
 
-        def reaches(*states: str) -> bool:
+        def reaches(timeout_s: float, *states: str) -> bool:
             def has_state(found: Found) -> bool:
                 return any(each.name == name and each.status.startswith(states) for each in found or ())
 
-            return wait_until(self.read, has_state, timeout_s=CONFIRM_S, longest_pause_s=LONGEST_PAUSE_S).ok
+            return wait_until(self.read, has_state, timeout_s=timeout_s, longest_pause_s=LONGEST_PAUSE_S).ok
 
-        def send(command: str) -> str:
+        failures = {}
+
+        def send(command: str) -> None:
             try:
                 self._command(name, command)
-            except GossipError as error:
-                return error.problem
-            return ""
+            except GossipError as error:  # it may take effect nevertheless, so only the state counts
+                failures[command] = f" ({error.problem})"
 
-        # An abort without a response may still have taken effect. It also disables the projection for later leaders.
+        def enable() -> bool:
+            send("enable")
+            return reaches(CONFIRM_S, "Running", "Faulted")
+
+        # An abort also disables the projection for later leaders.
         try:
-            refusal = send("abort")
-            reaches("Aborted", "Stopped", "Faulted")
+            send("abort")
+            was_aborted = reaches(BUSY_S, "Aborted", "Stopped", "Faulted")
         finally:  # also on Ctrl-C
-            failure = wait_until(lambda: send("enable"), operator.not_, timeout_s=CONFIRM_S, longest_pause_s=1.0).last
-        if refusal or failure or not reaches("Running", "Faulted"):
-            reason = failure or refusal or f"it is not running after {CONFIRM_S:g} s"
-            hint = "If it is left aborted or stopped, enable it in the web UI"
-            raise GossipError(f"the restart of {name} failed: {reason}", hint=hint)
+            is_enabled = wait_until(enable, bool, timeout_s=2 * BUSY_S, longest_pause_s=LONGEST_PAUSE_S).ok
+        if not is_enabled:
+            text = f"{name} is not running {2 * BUSY_S:g} s after its restart{failures.get('enable', '')}"
+            raise GossipError(text, hint="If it is left aborted or stopped, enable it in the web UI")
+        if not was_aborted:
+            text = f"{name} was not restarted: its abort had no effect in {BUSY_S:g} s{failures.get('abort', '')}"
+            raise GossipError(text, hint="A busy server may still abort it. If so, enable it in the web UI")
 
     def _command(self, name: str, command: str) -> None:
         self._admin.change(self._leader, Change("POST", f"/projection/{quote(name)}/command/{command}", {}, command))
@@ -246,7 +262,7 @@ def report_stall(projection: Projection, watch_s: float) -> Problem:
     now = projection.progress
     text = f"{projection.name} is {projection.status}, but made no progress in {watch_s:.0f} s"
     text += f" (buffered events {now.buffered or 0}, checkpoint {now.checkpoint_status or 'idle'})"
-    hint = ""
+    hint = "On an overloaded server it may only be slow, which a longer status_watch shows"
     if projection.is_retrying:
         hint = "It is retrying a checkpoint write, with pauses of up to 256 s. Check whether the cluster accepts writes"
     elif now.pending_before or now.pending_after:

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projections
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import health, projections
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Change
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projections import Progress, Projection
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
@@ -19,25 +19,28 @@ BUSY = Projection("p", "Running", progress=Progress(buffered="5"))
 
 
 class Leader:
-    """Has the projections in ``states``. A command has its ``effects`` two seconds later, even if ``unanswered``."""
+    """Has the projections in ``states``. A command has its ``effects`` after ``delay_s``, even if ``unanswered``."""
 
     def __init__(self, clock: WaitedTime) -> None:
         self.clock, self.role, self.status = clock, "leader", 200
         self.states = {"p": "Running", "other": "Stopped"}
+        self.buffered = 5
         self.effects = {"abort": "Aborted/Stopped", "enable": "Running"}
-        self.unanswered = ""
+        self.unanswered, self.delay_s = "", 2
         self.commands: list[tuple[str, str]] = []  # each with the state in which it found the projection
 
     def get(self, *_asked: object, as_user: bool, **_how: object) -> list[object]:
         assert not as_user  # a wrong password would fail a request that is open to all
-        listed = [{"name": name, "status": state, "bufferedEvents": 5} for name, state in self.states.items()]
+        listed = [
+            {"name": name, "status": state, "bufferedEvents": self.buffered} for name, state in self.states.items()
+        ]
         body = json.dumps({"state": self.role, "projections": listed}).encode()
         return [SimpleNamespace(status=self.status, error="" if self.status == 200 else "status", body=body)]
 
     def change(self, _target: object, change: Change) -> None:
         command = change.path.removeprefix("/projection/p/command/")
         self.commands.append((command, self.states["p"]))
-        self.clock.events[self.clock.now + 2] = lambda: self.states.update(p=self.effects[command])
+        self.clock.events[self.clock.now + self.delay_s] = lambda: self.states.update(p=self.effects[command])
         if command == self.unanswered:
             raise GossipError("no answer")
 
@@ -127,17 +130,43 @@ def test_a_stalled_projection_is_enabled_as_soon_as_its_abort_has_taken_effect(l
     assert (leader.commands, leader.clock.now) == ([("abort", "Running"), ("enable", "Aborted/Stopped")], 4)
 
 
+@pytest.mark.parametrize("unanswered", ["abort", "enable"])
+@pytest.mark.parametrize("delay_s", [2, 25])
+def test_a_restart_on_a_busy_server_is_judged_by_the_state(leader: Leader, unanswered: str, delay_s: int) -> None:
+    leader.unanswered, leader.delay_s = unanswered, delay_s
+    assert list_states(leader.connect().enable(["p"], ["p"]))["p"] == "Running"
+    assert set(leader.commands[1:]) == {("enable", "Aborted/Stopped")}
+
+
+def test_an_unanswered_enable_fails_only_if_the_projection_stays_faulted(leader: Leader) -> None:
+    leader.unanswered, leader.states["p"] = "enable", "Faulted"
+    assert list_states(leader.connect().enable(["p"]))["p"] == "Running"
+    leader.states["p"] = leader.effects["enable"] = "Faulted"
+    with pytest.raises(GossipError, match="no answer"):
+        leader.connect().enable(["p"])
+
+
+def list_codes_after_an_election(leader: Leader) -> list[str]:
+    found = health.Health()
+    health._check_projections(found, leader.connect(), ["p"], projections.WATCH_S)
+    return [problem.code.removeprefix("projections-") for problem in found.problems]
+
+
 @pytest.mark.parametrize(
-    ("unanswered", "state", "reason"),
-    [("abort", "Running", "no answer"), ("enable", "Running", "no answer"), ("", "Stopped", "not running")],
+    ("effect", "codes"),
+    [({"enable": "Aborted/Stopped"}, ["faulted", "stopped"]), ({"abort": "Running"}, ["unknown", "stalled"])],
 )
-def test_a_doubtful_restart_ends_with_an_enable_and_an_error(
-    leader: Leader, unanswered: str, state: str, reason: str
+def test_a_failed_restart_ends_with_an_enable_and_reports_the_state_after_it(
+    leader: Leader, effect: dict[str, str], codes: list[str]
 ) -> None:
-    leader.unanswered, leader.effects["enable"] = unanswered, state
-    with pytest.raises(GossipError, match=reason):
-        leader.connect().enable(["p"], ["p"])
+    leader.effects.update(effect)
+    assert list_codes_after_an_election(leader) == codes
     assert leader.commands[-1][0] == "enable"
+
+
+def test_a_slow_projection_is_not_aborted(leader: Leader) -> None:
+    leader.clock.events[25] = lambda: setattr(leader, "buffered", 0)
+    assert (list_codes_after_an_election(leader), leader.commands) == ([], [])
 
 
 @pytest.mark.parametrize(
