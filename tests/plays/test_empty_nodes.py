@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import shlex
 import shutil
 import subprocess
@@ -96,6 +97,22 @@ def test_new_machines_copy_what_the_last_one_has_by_the_way_that_recover_names(c
     assert event in stored(cluster.nodes[2])
     cluster.done(SITE)
     wait_for(lambda: all(event in stored(address) for address in cluster.nodes))
+
+
+@pytest.mark.slow  # the test above has the advice, and test_exit_reasons.py the decision
+@pytest.mark.parametrize("cluster", ["modern"], indirect=True)
+def test_that_way_also_works_if_the_election_makes_the_last_node_exit(cluster: Site) -> None:
+    event = str(uuid.uuid4())
+    wait_for(lambda: append(cluster.nodes[0], event) == 201)
+    wait_for(lambda: event in stored(cluster.nodes[2]))
+    renew(cluster, "node1", "node2")
+    lose_power(cluster, "node3")
+    (cluster.lab / "node3/data/proposal.chk").write_bytes(b"\xff" * 8)  # it has never voted
+    for command in next(advice for advice in read_advice(cluster.refused(RECOVER)) if advice.discards).commands:
+        cluster.done(SITE, *command.arguments)
+    wait_for(lambda: all(event in stored(address) for address in cluster.nodes))
+    has_exited = any("Cannot add Epoch" in path.read_text() for path in (cluster.lab / "node3").rglob("log*.json"))
+    assert has_exited or os.environ.get("ARCHIVE")  # a real node exits only in some runs
 
 
 def test_a_new_machine_is_not_started_where_the_one_that_it_replaces_may_return(

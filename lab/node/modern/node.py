@@ -132,7 +132,10 @@ class ModernNode(Node):
 
     def _make_raft(self, **parts: t.Any) -> ModernRaft:
         allows = self.named.get("UnsafeAllowSurplusNodes", False)
-        return ModernRaft(**parts, is_replica=self.named["ReadOnlyReplica"], allows_surplus=allows)
+        is_behind = isinstance(parts["box"], ProposalBox) and parts["box"].was_behind
+        return ModernRaft(
+            **parts, is_replica=self.named["ReadOnlyReplica"], allows_surplus=allows, accepts_low_epoch=is_behind
+        )
 
     def _make_membership(self, own: Member) -> Membership:
         return gossip.ModernMembership(own, rng=self._rng, now=membership.utc_now)

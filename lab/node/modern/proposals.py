@@ -21,6 +21,7 @@ class ProposalBox(FileBallotBox):
         self._proposal = directory / "proposal.chk"
         self._is_replica = is_replica
         with contextlib.closing(Checkpoint(self._proposal, -1)) as proposal:
+            self.was_behind = last_term > max(proposal.position, 0)
             super().__init__(directory, max(last_term, proposal.position))
 
     def save(self, ballot: Ballot) -> None:

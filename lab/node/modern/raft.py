@@ -6,6 +6,8 @@
 * A leader takes the first ``cluster_size - 1`` voting nodes that subscribe. One more is told to end.
 * A node with entries that its new leader has not does not cut its log while it runs: it ends, and the next start cuts.
 * A read-only replica gets the log, and neither votes nor counts.
+* A node whose proposal.chk is behind its log ends if an empty node proposes its election. Of 26.1.0 that was seen in 2
+  of 4 runs; here the empty node always proposes the first election, and never the second.
 """
 
 from __future__ import annotations
@@ -13,7 +15,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, replace
 
-from lab.node.raft import Answer, Append, Raft, Request, Role, Vote
+from lab.node.raft import Answer, Append, Raft, Request, Role, Unsafe, Vote
 
 
 class TruncationNeeded(Exception):
@@ -34,6 +36,7 @@ class ModernRaft(Raft):
     is_replica: bool = False
     allows_surplus: bool = False
     copies_slowly: bool = False
+    accepts_low_epoch: bool = False
 
     def __post_init__(self) -> None:
         self._subscribed: list[str] = []
@@ -98,7 +101,15 @@ class ModernRaft(Raft):
         answer = super()._handle_vote(vote)
         if not vote.pre and (answer.ok or had_leader):
             self._elected_in = vote.term
-        return answer
+        return replace(answer, last_index=self.log.last_index)
+
+    def _count_vote(self, peer: str, request: Vote, answer: Answer) -> None:
+        is_first = self.role is Role.CANDIDATE and not (request.pre or self.last_leader)
+        if self.accepts_low_epoch and is_first and answer.ok and not answer.last_index:
+            raise Unsafe(
+                f"Cannot add Epoch 0, new Epoch numbers must be greater than the Last Epoch  {request.last_term}."
+            )
+        super()._count_vote(peer, request, answer)
 
     def _lead(self) -> None:
         self._elected_in = self.term

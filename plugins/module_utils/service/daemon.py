@@ -186,7 +186,7 @@ class ProcessProvider(Provider):
             "output": str(self._output),
             "output_start": self._output_start,
             "record": record.__dict__,
-            "pattern": exit_reasons.TRUNCATES.pattern,
+            "pattern": exit_reasons.WANTS_RESTART,
             "check": boot.make_check(self._definition.config),
             "launch": _choose_launch(self._definition),
         }

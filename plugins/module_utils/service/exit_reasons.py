@@ -26,7 +26,11 @@ class End(t.NamedTuple):
 
 
 # The node has more than the leader, truncates its log at the next start, and from 24.10 on exits once more after that.
-TRUNCATES = re.compile("(?i)offline truncation|Setting the truncate checkpoint to|Truncation successful")
+_TRUNCATES = re.compile("(?i)offline truncation|Setting the truncate checkpoint to|Truncation successful")
+# An empty node has proposed the election, and numbered the epoch from its own log (measured on 26.1.0). The elected
+# node accepts that if its proposal.chk is behind its log, and exits before it writes (read in ElectionsService.cs).
+_LOW_EPOCH = "new Epoch numbers must be greater than the Last Epoch"
+WANTS_RESTART = f"{_TRUNCATES.pattern}|{_LOW_EPOCH}"
 _ORDERLY = re.compile("Shut|Cancel|Received|WhatIf")
 _SURPLUS = "SURPLUS OF NODES IN THE CLUSTER"
 _LICENCE = re.compile("Shutting down due to licensing error: (.+)")
@@ -66,7 +70,13 @@ def read(output: str) -> End:
     """Find why a node has exited, in all that it printed since its start."""
     if _OOM_KILL.search(output):
         return End("the kernel killed it because memory ran out", "Add memory, or reduce the caches of the node")
-    if TRUNCATES.search(output):
+    if _LOW_EPOCH in output:
+        return End(
+            "it was elected with too low an epoch number, which a node without data had proposed",
+            "Its data is intact. Start it again, for another election",
+            again=True,
+        )
+    if _TRUNCATES.search(output):
         return End("the node must restart to truncate its log to the leader's position", "Start it again", again=True)
     if _SURPLUS in output:
         return End(
@@ -141,7 +151,7 @@ __all__ = [
     "EARLY_SIGTERM",
     "EARLY_SIGTERM_LINE",
     "EXIT_REASON",
-    "TRUNCATES",
+    "WANTS_RESTART",
     "End",
     "read",
     "read_manager_output",

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Starts a node of the provider ``process`` again when it has exited to truncate its log.
+"""Starts a node of the provider ``process`` again when an election has made it exit, usually to truncate its log.
 
-Any election can make a follower exit for that, also while no task runs on its machine. So a small process waits beside
+Any election can have that consequence, also while no task runs on its machine. So a small process waits beside
 each node, and exits with it. It outlives the module, whose files are deleted then: it gets this file on stdin, and
 needs the standard library only.
 

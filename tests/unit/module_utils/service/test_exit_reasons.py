@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.exit_re
 )
 
 AGAIN = [
+    "Cannot add Epoch 0, new Epoch numbers must be greater than the Last Epoch  0",
     '[  812,15,11:50:09.332,INF] Offline truncation will happen, shutting down "ReplicationTrackingService"',
     "[  812, 1,11:50:09.332,INF] TFChunkDb                      Truncation successful. Shutting down.\n"
     "[  812, 1,11:50:09.340,FTL] EventStore                     Exiting\n"
