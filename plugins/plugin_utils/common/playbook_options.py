@@ -40,6 +40,7 @@ _ALIKE = 0.85  # two wrong letters in a long name, but not backup_node for backu
 _LIKE_A_POINT = re.compile(r"\b\d|day|noon|night|morning|evening|ago|last", re.IGNORECASE)
 _OBJECTIVE = re.compile(r"recovery_(time|point)=\d+(\.\d+)? ?[a-z]*", re.IGNORECASE)  # an RTO or RPO, such as 4h
 _FALSE = ("", "false", "no", "n", "f", "off", "0")
+_OF_REPOSITORY = ("new_repository", "repository_as_of")
 _DRY_RUN = re.compile(r"check(_mode)?|dry[_-]?run", re.IGNORECASE)
 
 
@@ -173,13 +174,21 @@ def _check_name(name: str, playbook: str, given: Given, command: CommandLine) ->
     if meant and _may_stand_for(name, meant, given):
         text, hint = f"playbook {playbook} has no option {name}", f"Did you mean {meant}?"
         is_point, is_critical = OPTIONS[meant].type == options.EXACT_POINT, OPTIONS[meant].is_critical
-        if (is_point or is_typed or (is_critical and "_" in name)) and _is_likely(name, meant, given):
+        is_meant_for_us = is_point or is_typed or (is_critical and "_" in name)
+        if is_meant_for_us and _is_likely(name, meant, given) and not _was_added_later(meant, playbook, given):
             advice = f"{hint} {_UNCHANGED}. If the variable is your own, set it in the inventory instead"
             yield Problem("point-misnamed" if is_point else "option-unknown", text, advice)
         elif is_typed or is_critical or ("_" in name and name not in NAMES):
             yield f"{text}. {hint}"
     elif is_typed:
         yield from _check_ignored(name, playbook, given, command)
+
+
+def _was_added_later(option: str, playbook: str, given: Given) -> bool:
+    """Tell whether a release could make this run without knowing the option, and so ignored names that resemble it."""
+    if option == table.REPORT:
+        return playbook in ("backups", "verify_data")
+    return option in _OF_REPOSITORY and not given.is_set("eventstore_backup_repository")
 
 
 def _check_ignored(name: str, playbook: str, given: Given, command: CommandLine) -> t.Iterator[Problem | str]:

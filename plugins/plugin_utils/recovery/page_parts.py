@@ -13,15 +13,19 @@ import jinja2
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts, group_problem_places
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import REPORT
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import BAD, DOUBTFUL
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import read_command_line
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.own_group import add_group_to_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 
 View = dict[str, t.Any]
 
 BAR = 1000  # width of a bar's viewBox
+# Only the report of the cluster's state has this heading, also if an earlier release wrote it.
+_OF_CLUSTER = "<h2>Replication</h2>"
 
 
 class Banner(t.NamedTuple):
@@ -80,8 +84,16 @@ def format_moment(moment: datetime) -> str:
 
 
 def write_report(path: str, page: str) -> None:
-    """Write a report on the controller, replacing any file at ``path``, and tell the operator where it is."""
+    """Write a report on the controller, and tell the operator where it is.
+
+    A path in a file of variables reaches all playbooks. So a report of another kind replaces that of the cluster's
+    state only if the path is on the command line.
+    """
     full = os.path.abspath(os.path.expanduser(path))
+    is_typed = any(REPORT in typed for typed in read_command_line().typed)
+    if not is_typed and _OF_CLUSTER not in page and _shows_cluster(full):
+        show(f"No HTML report was written, because {full} has the cluster's status. Name a file with -e {REPORT}=FILE")
+        return
     try:
         atomic.write(full, page.encode(errors="replace"), mode=0o644, durable=False)
     except OSError as error:
@@ -90,6 +102,13 @@ def write_report(path: str, page: str) -> None:
             "Set eventstore_report to a file in a directory that exists on the controller."
         ) from None
     show(f"HTML report written to {full}")
+
+
+def _shows_cluster(path: str) -> bool:
+    try:
+        return Path(path).is_file() and _OF_CLUSTER.encode() in Path(path).read_bytes()
+    except OSError:  # an unreadable file is no report, as those are readable by all
+        return False
 
 
 __all__ = [

@@ -354,3 +354,21 @@ def test_a_secret_between_public_variables_is_not_printed() -> None:
 
 def test_lost_of_the_inventory_is_the_option_if_any_word_can_be_a_host() -> None:
     assert not Given({"lost": "one,10.0.0.2,three"}.get, ())._is_unrelated("lost")
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        *(f"restore -e {name}=14:05" for name in ("as_of", "backup_as_of", "version_at", "bucket_time")),
+        "backups -e as_of=14:05",
+        "site -e nexus_repository=releases",
+    ],
+)
+def test_a_name_like_an_option_of_the_repository_stops_only_a_run_that_has_one(line: str) -> None:
+    assert check(line) == ["warning"]
+    assert check(line, {"eventstore_backup_repository": "/backups"})[0].startswith("option-unknown")
+
+
+@pytest.mark.parametrize("playbook", ["backups", "verify_data"])
+def test_a_playbook_that_once_had_no_report_accepts_a_variable_of_that_name(playbook: str) -> None:
+    assert check(f"{playbook} -e report=own.html") == ["warning"]

@@ -37,3 +37,24 @@ def test_only_failures_are_in_the_banner() -> None:
         page_parts.DOUBTFUL,
         page_parts.BAD,
     ]
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "typed", "is_replaced"),
+    [
+        ("page", "page_backups", {}, False),
+        ("page", "page_verification", {"other": "a.html"}, False),
+        ("page", "page_backups", {"eventstore_report": "a.html"}, True),
+        ("page", "page", {}, True),
+        ("page_backups", "page_backups", {}, True),
+        ("page_backups", "page", {}, True),
+    ],
+)
+def test_another_report_replaces_the_status_only_on_request(
+    tmp_path: Path, before: str, after: str, typed: dict[str, str], is_replaced: bool
+) -> None:
+    old, new = (Path(page_parts.__file__).with_name(f"{name}_html.j2").read_text() for name in (before, after))
+    (tmp_path / "a.html").write_text(f"old {old}")
+    with mock.patch.object(page_parts, "read_command_line", return_value=mock.Mock(typed=[typed])):
+        page_parts.write_report(str(tmp_path / "a.html"), new)
+    assert (tmp_path / "a.html").read_text() == (new if is_replaced else f"old {old}")
