@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What commit 50ea5d59, between 2.4.0 and 2.5.0, stores for restores, repairs and verifications stays usable."""
+"""What commit 50ea5d59 and release 2.5.0 store for restores, repairs, imports and the like stays usable."""
 
 from __future__ import annotations
 
@@ -11,20 +11,27 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import exchange, history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    backup_manifest,
+    exchange,
+    history_marker,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import (
     parse_command_version,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import units
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import sources
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from es_manager import inspection, jobs
 from tests.doubles.logs import Writer
+from tests.doubles.memory_storage import connect
 
 STORED = Path(__file__).parent / "stored"
+IMPORTED = "20261218T120040Z-import-4304-d1a530b3"
 RESTORE = RestoreName("20261227T163213Z-es1-database", "2026-12-27T16:32:00Z", "20261227T170000Z", 1256)
 
 
@@ -102,3 +109,28 @@ def test_an_exported_link_is_still_marked_as_generated(stored: Path, capfd: pyte
     line, expected = (json.loads(text) for text in (capfd.readouterr().out, (stored / "export.jsonl").read_text()))
     assert expected["generated"] is True
     assert line == expected
+
+
+def test_an_imported_backup_is_recognised_and_intact(stored: Path) -> None:
+    shutil.unpack_archive(stored / "imported/files.tar.xz", stored / "imported")
+    (listed,) = store.Store(str(stored / "imported/backups"), "orders").all()
+    backup = backup_manifest.load(listed.path)
+    assert (listed.name, listed.is_imported, backup.position, len(backup.files)) == (IMPORTED, True, 4304, 6)
+    node_copy.require_whole(backup)
+    assert node_copy.require_sound(backup) == []
+
+
+def test_an_imported_backup_is_found_and_verified_in_a_repository(stored: Path) -> None:
+    shutil.unpack_archive(stored / "imported/files.tar.xz", stored / "imported")
+    root = stored / "imported/repository"
+    repository = connect({str(path.relative_to(root)): path.read_bytes() for path in root.glob("*/*")})
+    (listed,) = repository.list_backups().backups
+    assert (listed.backup.name, listed.backup.sequence, listed.backup.position) == (IMPORTED, 0, 4304)
+    report = verification.verify(repository, "es1", IMPORTED)
+    assert (report.backup, report.faults) == (IMPORTED, [])
+
+
+def test_the_hold_of_a_conversion_keeps_its_node_down_until_scale_ends_it(stored: Path) -> None:
+    config = str(stored / "scaling/database.yaml")
+    assert "scale -e stop_cluster=orders -e lost=node3`" in boot.find_obstacle(config)
+    assert not holds.read_hold(config).may_be_released
