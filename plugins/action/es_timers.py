@@ -68,7 +68,8 @@ class ActionModule(HostAction):
         try:
             return decrypt(self._templar.template(given)), True
         except AnsibleError:
-            if self._task.args.get("schedules", any(schedules.values())) and not self._task.args.get("inspect"):
+            wanted = self._task.args.get("schedules", settings.read_schedules(schedules))
+            if wanted and not self._task.args.get("inspect"):
                 raise
         return schedules, False
 

@@ -8,6 +8,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import is_off, read_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import read_service_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import DIRECTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import units
@@ -105,7 +106,7 @@ class JobSettings(_OptionalSettings):
 
 def read_schedules(variables: Variables) -> dict[str, str]:
     """Map each job to its schedule, which is empty for a job that another one starts."""
-    found = {job: str(variables[name]) for job, name in SCHEDULES.items() if variables.get(name)}
+    found = {job: str(variables[name]) for job, name in SCHEDULES.items() if not is_off(variables.get(name))}
     if units.BACKUP in found and (variables.get("eventstore_backup_send") or _uploads_local_backups(variables)):
         found[units.SEND] = ""
     return found
@@ -116,7 +117,7 @@ def list_undefined_jobs(variables: Variables) -> list[str]:
     decided = {job for job, name in SCHEDULES.items() if name in variables}
     if not variables.get(repository_settings.LOCATION, True):
         decided |= {units.CONTINUOUS, units.PROOF}
-    if not variables.get(SCHEDULES[units.BACKUP], True):
+    if is_off(variables.get(SCHEDULES[units.BACKUP], True)):
         decided.add(units.CONTINUOUS)
     return [job for job in SCHEDULES if job not in decided]
 
@@ -144,7 +145,7 @@ def _uploads_local_backups(variables: Variables) -> bool:
 def _build_repository_settings(machine: MachinePlan, variables: Variables) -> _OptionalSettings:
     """Return the path of the repository's own settings, and whether backups are also kept on the host."""
     if not variables.get(repository_settings.LOCATION):
-        if variables.get(SCHEDULES[units.PROOF]):
+        if units.PROOF in read_schedules(variables):
             problem = f"is set, but {repository_settings.LOCATION} is not"
             hint = "The playbook backup_verify verifies the backups on the hosts"
             raise ConfigError(problem, where=SCHEDULES[units.PROOF], hint=hint)
@@ -225,8 +226,8 @@ def _build_maintenance_settings(plan: Plan, variables: Variables) -> _OptionalSe
     if str(variables.get("eventstore_scavenge_verify")).lower() in _NO:
         found["verify"] = False
     if variables.get("eventstore_verify_rate"):
-        found["verify_rate"] = int(variables["eventstore_verify_rate"])
-    if variables.get(SCHEDULES[units.VERIFY]):
+        found["verify_rate"] = int(read_size(variables["eventstore_verify_rate"], "MiB") or 0)
+    if units.VERIFY in read_schedules(variables):
         nodes = []
         for machine in plan["hosts"].values():
             nodes += machine["nodes"]

@@ -119,3 +119,8 @@ def test_the_jobs_run_the_program_that_the_host_has() -> None:
 def test_each_variable_reaches_its_setting(plan: t.Any, key: str, variable: str) -> None:
     assert key in settings.JobSettings.__annotations__
     assert settings.build_settings(plan, "es1", {variable: "0"}).get(key) != build(plan).get(key)
+
+
+def test_values_are_read_as_people_write_them(plan: t.Any) -> None:
+    found = build(plan, continuous_backup="false", backup_verify_schedule="off", verify_rate="1G")
+    assert (found["schedules"], found["verify_rate"]) == ({}, 1024)
