@@ -12,7 +12,12 @@ from pathlib import Path
 import jinja2
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts, group_problem_places
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    ProblemFacts,
+    Remedy,
+    group_problem_places,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import REPORT
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import BAD, DOUBTFUL
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
@@ -92,7 +97,8 @@ def write_report(path: str, page: str) -> None:
     full = os.path.abspath(os.path.expanduser(path))
     is_typed = any(REPORT in typed for typed in read_command_line().typed)
     if not is_typed and _OF_CLUSTER not in page and _shows_cluster(full):
-        show(f"No HTML report was written, because {full} has the cluster's status. Name a file with -e {REPORT}=FILE")
+        elsewhere = Remedy("To write it to another file", Again({REPORT: f"{os.path.splitext(full)[0]}-2.html"}))
+        show(f"No HTML report was written, because {full} has the cluster's status. {elsewhere}")
         return
     try:
         atomic.write(full, page.encode(errors="replace"), mode=0o644, durable=False)

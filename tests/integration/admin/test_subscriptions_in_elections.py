@@ -80,11 +80,9 @@ def test_the_leader_stays_while_a_group_would_skip_events(nodes: ModernNodes) ->
     assert group(nodes, "$all/billing")["skipped"] == 50
 
 
-def test_without_atompub_the_inventory_names_the_groups_that_have_no_filter(nodes: ModernNodes) -> None:
+def test_a_group_without_a_filter_may_keep_its_backlog(nodes: ModernNodes) -> None:
     group(nodes, "$all/archive", waiting=50)
-    with pytest.raises(EventStoreError, match="eventstore_unfiltered_subscriptions"):
-        prepare_stop(nodes.leader())
-    assert prepare_stop(nodes.leader(), eventstore_unfiltered_subscriptions="archive") == ""
+    assert prepare_stop(nodes.leader()) == ""
     assert group(nodes, "$all/archive", waiting=0)["skipped"] == 0
 
 

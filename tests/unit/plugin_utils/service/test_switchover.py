@@ -190,3 +190,10 @@ def test_a_leader_from_20_6_on_is_asked_and_gets_the_password_only_over_tls(
 def test_a_leader_without_gossip_counts_as_stopped_after_a_failure(cluster: Cluster) -> None:
     cluster.view, cluster.refusal = ClusterView([node(1, FROZEN, "Master")], 1), "no successor"
     assert "no successor" in cluster.stop(1).after({"failed": True})[-1]
+
+
+@pytest.mark.parametrize("names", [["archive", "audit"], "archive, audit"])
+def test_the_inventory_names_the_groups_without_a_filter(monkeypatch: pytest.MonkeyPatch, names: object) -> None:
+    monkeypatch.setattr(switchover, "Groups", lambda _leader, _admin, unfiltered: unfiltered)
+    cluster = SimpleNamespace(is_modern=True, master=SimpleNamespace(target="n1"))
+    assert make_operator(eventstore_unfiltered_subscriptions=names).find_groups(cluster, None) == ["archive", "audit"]

@@ -176,7 +176,9 @@ def serve_together(*groups: Group) -> t.Any:
 def test_neither_a_safe_nor_a_permitted_group_speaks_for_another(clock: WaitedTime) -> None:
     safe = changed(name=Name("orders", "safe"))
     leader = serve_together(safe, NEW, LEFT, LEFT._replace(name=Name("$all", "{{ x }}")))
-    with pytest.raises(ServiceError, match=r"does not show filters.*allow_skipped_events=billing,new,GROUP"):
+    with pytest.raises(
+        ServiceError, match=r"eventstore_unfiltered_subscriptions.*allow_skipped_events=billing,new,GROUP"
+    ):
         backlogs.await_backlogs(leader, ["billing"], 3)
     assert (clock.now, leader.asked.count(safe.name)) == (3, 1)
     with pytest.raises(ServiceError) as refused:
