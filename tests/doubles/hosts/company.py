@@ -47,9 +47,14 @@ systemctl restart ssh
 """
 
 
-def in_a_box(*argv: str, depends: str = DEPENDS) -> int:
+def in_a_box(*argv: str, depends: str = DEPENDS, **variables: str) -> int:
     """Run a program of Python where a company can be made; 77 where that is not possible."""
-    environment = {**os.environ, "LAB_HOSTS_DEPENDS": depends, "PYTHONPATH": f"{ROOT}:{ROOT / 'collections'}"}
+    environment = {
+        **os.environ,
+        **variables,
+        "LAB_HOSTS_DEPENDS": depends,
+        "PYTHONPATH": f"{ROOT}:{ROOT / 'collections'}",
+    }
     if os.geteuid() or not shutil.which("ssh"):
         print("no company here: it needs root, and the ssh of OpenSSH", file=sys.stderr)
         return 77
