@@ -13,6 +13,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import Others, opened
 
@@ -54,11 +55,17 @@ def remove(directory: Directory) -> None:
     with opened(directory.path, Others()) as descriptor:
         if descriptor is None:
             return
-        gate.remove_database(f"/proc/self/fd/{descriptor}", keep_directory=True)
+        gate.remove_database(_pin(descriptor, directory.real), keep_directory=True)
     if not directory.stays:
-        with opened(os.path.dirname(directory.real), Others()) as parent:
+        above, name = os.path.split(directory.real)
+        with opened(above, Others()) as parent:
             if parent is not None:
-                gate.remove_database(f"/proc/self/fd/{parent}/{os.path.basename(directory.real)}")
+                gate.remove_database(f"{_pin(parent, above)}/{name}")
+
+
+def _pin(descriptor: int, path: str) -> str:
+    """Return a path to an open directory that no one can redirect; on a controller without /proc, its own ``path``."""
+    return f"/proc/self/fd/{descriptor}" if procfs.PROC.is_dir() else path
 
 
 def _examine_directory(path: str, mounted: set[str]) -> Directory | None:
@@ -68,8 +75,8 @@ def _examine_directory(path: str, mounted: set[str]) -> Directory | None:
     with opened(path, Others()) as descriptor:
         if descriptor is None:
             return None
-        real = os.readlink(f"/proc/self/fd/{descriptor}")
-        content = gate.survey(f"/proc/self/fd/{descriptor}")
+        real = os.path.realpath(_pin(descriptor, path))
+        content = gate.survey(_pin(descriptor, path))
     has_mount = any(f"{mount}/".startswith(f"{real}/") for mount in mounted)
     return Directory(path, real, has_mount or real != os.path.normpath(path), content)
 

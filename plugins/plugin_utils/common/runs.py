@@ -8,7 +8,7 @@ import os
 import re
 import socket
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 
 _OWNER = re.compile(r"[^@]*@(?P<controller>[^:]+):(?P<pid>\d+)(?::.*)?")
@@ -20,7 +20,14 @@ def is_other_run_here(owner: str) -> bool:
     found = _OWNER.fullmatch(owner)
     if not found or found["controller"] != socket.gethostname() or int(found["pid"]) == os.getppid():
         return False
-    return bool(_PLAYBOOK.search(" ".join(procfs.command_line(int(found["pid"])))))
+    return bool(_PLAYBOOK.search(_read_command(int(found["pid"]))))
+
+
+def _read_command(pid: int) -> str:
+    """Return the command line of a process, also on macOS, which has no /proc; empty if it does not run."""
+    if procfs.PROC.is_dir():
+        return " ".join(procfs.command_line(pid))
+    return programs.said("ps", "-ww", "-o", "args=", "-p", str(pid))
 
 
 def identify_play() -> str:

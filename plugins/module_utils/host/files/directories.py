@@ -24,7 +24,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.link
 # What a file system makes in its root, and its check needs.
 KEPT = frozenset({"lost+found"})
 
-_STEP = os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
+# A controller with macOS has no O_PATH.
+_STEP = getattr(os, "O_PATH", os.O_RDONLY) | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC
 _READ = os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC
 
 

@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import socket
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -33,6 +35,16 @@ def test_only_a_living_playbook_on_this_controller_is_another_run(
     monkeypatch.setattr("socket.gethostname", lambda: "here")
     monkeypatch.setattr("os.getppid", lambda: 10)
     assert runs.is_other_run_here(owner) is is_other
+
+
+def test_another_run_is_also_found_without_proc(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(runs.procfs, "PROC", tmp_path / "proc")
+    with subprocess.Popen(
+        ["/bin/sh", "-c", "read -r line", "/usr/bin/ansible-playbook"], stdin=subprocess.PIPE
+    ) as other:
+        owner = f"ann@{socket.gethostname()}:{other.pid}"
+        assert runs.is_other_run_here(owner)
+    assert not runs.is_other_run_here(owner)
 
 
 def test_a_run_holds_only_the_services_that_it_has_not_released(
