@@ -144,7 +144,8 @@ class ActionModule(HostAction):
         message = str(failure.get("msg"))
         is_hopeless = self.is_on_windows or failure.get("is_late") or _NO_LOGIN in message
         output = None if is_hopeless else self._ask_shell()
-        problem = shell_look.explain_failed_look(find_last_reason(message), output or "")
+        may_await_sudo = self.sends_sudo_password and bool(failure.get("is_late") or shell_look.NO_PROMPT in message)
+        problem = shell_look.explain_failed_look(find_last_reason(message), output or "", may_await_sudo=may_await_sudo)
         problems = [each.facts() for each in (problem, *shell_look.report_full_disk(output or ""))]
         return {"problems": problems, "is_silent": output is None and failure.get("is_silent")}
 

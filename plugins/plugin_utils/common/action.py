@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import shell_look
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
     collect_preflight_results,
 )
@@ -140,6 +141,14 @@ class Action(ansible_internals.Base):
                     result.update(self.act())
             except EventStoreError as error:
                 raise TaskFailure(str(error), codes=error.codes, remedies=error.remedies) from None
+            except AnsibleError as error:
+                if (
+                    shell_look.NO_PROMPT in str(error)
+                    and shell_look.SUDO_RS not in str(error)
+                    and self.sends_sudo_password
+                ):
+                    error.message = f"{error.message.rstrip(': ')}. {shell_look.SUDO_RS}."
+                raise
             if result.get("failed"):
                 result = own_group.add_group_to_failure(result)
         if not self._task.diff:  # with --diff, Ansible shows one also where the task has diff: false
@@ -163,6 +172,12 @@ class Action(ansible_internals.Base):
     def target(self) -> str:
         """The host to which the task connects."""
         return str(self._task.delegate_to or self.host)
+
+    @property
+    def sends_sudo_password(self) -> bool:
+        """Whether Ansible waits for sudo's prompt on this connection."""
+        become = self.connection.become
+        return bool(become and become.name == "sudo" and become.expect_prompt())
 
     def query_from(self) -> object:
         """Return the value of eventstore_query_from, which says who sends the requests to the nodes; None if unset."""
