@@ -413,7 +413,7 @@ def _check_addresses_and_ports(host: WindowsHost, machine: InspectedMachine, *, 
             yield Problem(
                 "address-absent",
                 f"{ip} is not an address of this host, which has {', '.join(own) or 'none'}",
-                "Fix eventstore_int_ip or eventstore_ext_ip, or enable the interface",
+                peers.advise_on_absent_address(machine, ip),
             )
     if runs:  # the owner of the process is unknown, but the service is there and so are its ports
         return

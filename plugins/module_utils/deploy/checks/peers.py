@@ -4,7 +4,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
+import re
+import shlex
 import socket
 import typing as t
 from concurrent import futures
@@ -15,7 +18,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
     resolve,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    EventStoreError,
+    Problem,
+    Remedy,
+    Shell,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
@@ -34,24 +42,36 @@ MAX_THREADS = 64
 CONNECTED, REFUSED = "", "refused"
 # Below this port a server needs a capability that no service gets.
 UNPRIVILEGED = Path("/proc/sys/net/ipv4/ip_unprivileged_port_start")
+# In this file systemd-resolved lists the name servers that it asks.
+UPSTREAM_SERVERS = Path("/run/systemd/resolve/resolv.conf")
 
 
 def check_listening(machine: InspectedMachine) -> t.Iterator[Problem]:
     """Yield the reasons why the planned servers could not listen on their addresses and ports."""
     endpoints = [Endpoint.parse(text) for service in list_machine_servers(machine) for text in service["listen"]]
     refusals = {endpoint: procfs.refusal(endpoint) for endpoint in endpoints}
-    yield from _check_addresses(refusals)
+    yield from _check_addresses(machine, refusals)
     yield from _check_permissions(machine, refusals)
     yield from _check_taken_ports(machine, refusals)
 
 
-def _check_addresses(refusals: t.Mapping[Endpoint, int]) -> t.Iterator[Problem]:
+def advise_on_absent_address(machine: InspectedMachine, ip: str) -> str:
+    """Return the hint that follows a list of the addresses that a machine has in place of the planned ``ip``."""
+    if ip != machine["int_ip"]:
+        return "Set eventstore_ext_ip to one of them, or enable the interface"
+    return (
+        "Set eventstore_int_ip to one of them, or enable the interface. The default is the address to which Ansible "
+        "connects, which may be a public one behind NAT"
+    )
+
+
+def _check_addresses(machine: InspectedMachine, refusals: t.Mapping[Endpoint, int]) -> t.Iterator[Problem]:
     for ip in dict.fromkeys(endpoint.host for endpoint, error in refusals.items() if error == errno.EADDRNOTAVAIL):
         own = programs.said("hostname", "-I").split()
         yield Problem(
             "address-absent",
             f"{ip} is not an address of this host, which has {', '.join(own) or 'others'}",
-            "Fix eventstore_int_ip or eventstore_ext_ip, or enable the interface",
+            advise_on_absent_address(machine, ip),
         )
 
 
@@ -126,8 +146,10 @@ def check_cluster_dns(
     try:
         found = resolve(name, nameservers=dns["nameservers"])
     except EventStoreError as error:
-        hint = f"{error.hint}. To do without a DNS name, set eventstore_discovery: seeds"
-        yield Problem("dns-unresolved", error.problem, hint, error.where)
+        is_own_resolver = machine["platform"] == "linux" and not dns["nameservers"]  # the controller checks Windows
+        cause, remedies = _explain_withheld_name(name) if is_own_resolver else ("", [])
+        hint = f"{cause or error.hint}. To do without a DNS name, set eventstore_discovery: seeds"
+        yield Problem("dns-unresolved", error.problem, hint, error.where, remedies)
         return
     own = {Endpoint.parse(text).host for service in list_machine_servers(machine) for text in service["listen"]}
     missing, extra = compare_records(found, expected)
@@ -141,6 +163,27 @@ def check_cluster_dns(
             f"DNS name {name} has a record for {ip}, which is not a planned host",
             f"Remove: {name} A {ip}; or put the host into the inventory",
         )
+
+
+def _explain_withheld_name(name: str) -> tuple[str, list[Remedy]]:
+    """Return the cause and its remedy if systemd-resolved asks no name server for this name; else both are empty."""
+    name, servers = name.lower().rstrip("."), []
+    with contextlib.suppress(OSError):  # the host does not use systemd-resolved
+        servers = re.findall(r"(?m)^nameserver (\S+)", UPSTREAM_SERVERS.read_text("ascii", "replace"))
+    if not servers or not name.endswith(".local"):
+        return "", []
+    routed = programs.said("resolvectl", "domain").lower().split()
+    if not routed or any(f".{name}".endswith(f".{domain.lstrip('~')}") for domain in routed):
+        return "", []
+    domain, directory = name.partition(".")[2], "/etc/systemd/resolved.conf.d"
+    # A domain in this file applies only to the servers in it, and not to those that an interface has from DHCP.
+    lines = shlex.join(["[Resolve]", f"DNS={' '.join(servers)}", f"Domains=~{domain}"])
+    path = shlex.quote(f"{directory}/{domain}.conf")
+    write = f'mkdir -p -m 755 {directory} && for line in {lines}; do echo "$line"; done >{path} && chmod 644 {path}'
+    return (
+        "systemd-resolved reserves names under .local for multicast DNS, and asks no name server for them",
+        [Remedy(f"To make it ask for {domain}", Shell("", f"{write} && systemctl restart systemd-resolved"))],
+    )
 
 
 def _map_peers(machine: InspectedMachine) -> dict[Endpoint, str]:
@@ -158,10 +201,13 @@ def check_peer_names(machine: InspectedMachine, resolved: Addresses) -> t.Iterat
     for name, host in whose.items():
         found = resolved[name]
         if isinstance(found, names.Unresolved):
+            cause, remedies = _explain_withheld_name(name)
+            hint = "Add the name to the DNS that this host asks, or to its /etc/hosts; or fix eventstore_advertise_host"
             yield Problem(
                 "name-unresolved",
                 f"{name}, by which nodes find {host}, has no address on this host: {found.text}",
-                "Add the name to the DNS that this host asks, or to its /etc/hosts; or fix eventstore_advertise_host",
+                cause or hint,
+                remedies=remedies,
             )
 
 
@@ -228,6 +274,7 @@ def _try_to_connect(endpoint: Endpoint) -> str:
 
 
 __all__ = [
+    "advise_on_absent_address",
     "check_cluster_dns",
     "check_listening",
     "check_peer_names",
