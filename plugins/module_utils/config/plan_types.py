@@ -177,6 +177,7 @@ class Plan(_OfPlaybook):
 class _Inspection(t.TypedDict, total=False):
     start_empty: bool
     certificate_files: list[str]  # those that the operator puts on the machine
+    program_head: str  # the first bytes, in hex, of the program in an archive that is not installed yet
 
 
 class InspectedMachine(MachinePlan, _Inspection):

@@ -8,6 +8,7 @@ Without it they do not start, or are silent, and their own message does not name
 from __future__ import annotations
 
 import contextlib
+import glob
 import os
 import pwd
 import re
@@ -22,13 +23,26 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths im
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import isolated, keyed
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import InspectedMachine
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, programs, vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 
 Problems = t.Iterator[Problem]
 
 # .NET has 320 to 380 files open before a node does anything, and with 256 it does not start (23.10.6, 24.10.4).
 LEAST_FILES = 512
+
+_INVARIANT, _LIBRARY_PATH = "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT", "LD_LIBRARY_PATH"
+# The variables of a node's environment that check_icu reads.
+ICU_VARIABLES = (_INVARIANT, _LIBRARY_PATH)
+# The dynamic loader searches these even if its cache is out of date. ld.so(8).
+LIBRARY_DIRECTORIES = ("/usr/lib", "/usr/lib64", f"/usr/lib/{os.uname().machine}-linux-gnu")
+_ICU_LIBRARIES = ("libicuuc.so", "libicui18n.so", "libicudata.so")
+_INSTALL_ICU = {
+    # Each release of Debian and Ubuntu has another number in the package's name.
+    "apt-get": "apt-get update; apt-get install -y --reinstall '^libicu[0-9]+$'",
+    "dnf": "dnf install -y libicu",
+}
 
 
 def check_dotnet_needs(machine: InspectedMachine, last_versions: t.Mapping[str, str]) -> Problems:
@@ -47,6 +61,40 @@ def check_dotnet_needs(machine: InspectedMachine, last_versions: t.Mapping[str, 
     if get_planned_version(machine) not in last_versions.values():  # that one has started here before
         yield from _check_file_limit(machine)
         yield from _check_home(machine)
+
+
+def check_icu(machine: InspectedMachine, head: bytes) -> Problems:
+    """Report a missing ICU library, without which .NET aborts. ``head``: the first bytes of the program, if known."""
+    version, home = get_planned_version(machine), machine["software"]["home"]
+    if server_traits.traits(version).managers or executables.is_python(head) or _is_built_without_icu(home):
+        return
+    if any(_lacks_icu(node["environment"], home) for node in machine["nodes"]):
+        install = _INSTALL_ICU.get(vendor.program())
+        yield Problem(
+            "no-runtime",
+            f"version {version} cannot start without the ICU library (libicu), which this host does not have",
+            "" if install else "Install the distribution's package of ICU",
+            remedies=[Remedy("To install it", Shell("", install))] if install else [],
+        )
+
+
+def _is_built_without_icu(home: str) -> bool:
+    with contextlib.suppress(OSError):
+        texts = (path.read_bytes() for path in Path(home).glob("*.runtimeconfig.json"))
+        return any(re.search(rb'"System\.Globalization\.Invariant"\s*:\s*"?true', text) for text in texts)
+    return False
+
+
+def _lacks_icu(environment: t.Mapping[str, str], home: str) -> bool:
+    """Tell whether a node needs ICU and surely would not find it. Without the cache of glibc, that is not known."""
+    if str(environment.get(_INVARIANT)).lower() in ("1", "true"):
+        return False
+    cached = re.findall(r"(?m) => (/.*)$", programs.said("/sbin/ldconfig", "-p"))
+    files = [path for path in cached if "/libicu" in path]
+    for directory in filter(None, [home, *environment.get(_LIBRARY_PATH, "").split(":"), *LIBRARY_DIRECTORIES]):
+        files += glob.glob(f"{glob.escape(directory)}/libicu*")
+    found = {os.path.basename(path).rstrip(".0123456789") for path in files if os.path.exists(path)}
+    return bool(cached) and not found.issuperset(_ICU_LIBRARIES)
 
 
 def get_planned_version(machine: InspectedMachine) -> str:
@@ -138,4 +186,11 @@ def _check_inherited_variables(machine: InspectedMachine) -> Problems:
             )
 
 
-__all__ = ["check_dotnet_needs", "choose_account_home", "find_service_account", "get_planned_version"]
+__all__ = [
+    "ICU_VARIABLES",
+    "check_dotnet_needs",
+    "check_icu",
+    "choose_account_home",
+    "find_service_account",
+    "get_planned_version",
+]

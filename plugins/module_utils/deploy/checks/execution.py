@@ -42,10 +42,7 @@ def check_mount(existing: str, home: str) -> t.Iterator[Problem]:
 
 def check_program(path: str) -> t.Iterator[Problem]:
     """Refuse an installed program that was built for another kind of machine."""
-    misfit = ""
-    with contextlib.suppress(OSError), open(path, "rb") as stream:
-        misfit = executables.explain_misfit(stream.read(executables.HEAD_BYTES))
-    if misfit:
+    if misfit := executables.explain_misfit(executables.read_head(path)):
         yield Problem(NO_EXEC, f"{path} {misfit}", f"Remove {os.path.dirname(path)}. {executables.REMEDY}")
 
 

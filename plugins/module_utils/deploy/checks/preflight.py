@@ -50,6 +50,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.reading import read_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import Record, follow_configs
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import in_use, index
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.linked_index import warn_of_linked_index
@@ -99,6 +100,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
     account = list(_check_account(machine, absent_user, absent_group))
     as_deployed = follow_configs(machine, record)
     tight, nodes = list(_find_tight_disks(machine["nodes"])), list(inspect_nodes(as_deployed))
+    icu_problems, icu_notes = _check_icu(machine, last_versions, runs=any(running.values()))
     problems = [
         *_check_clock(machine, now, controller_time),
         *_check_provider(machine),
@@ -110,6 +112,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
         *peers.check_listening(machine),
         *([] if account else _check_directories(machine)),  # root can write to all of them
         *dotnet.check_dotnet_needs(machine, last_versions),
+        *icu_problems,
         *_check_space(machine, installed=installed),
         *_check_files(machine),
         *_check_indexes(machine),
@@ -122,7 +125,7 @@ def inspect(machine: InspectedMachine, *, controller_time: float | None = None) 
     ]
     return {
         "problems": [problem.facts() for problem in problems],
-        "notes": [*map(format_space_note, tight), *_collect_notes(machine)],
+        "notes": [*map(format_space_note, tight), *icu_notes, *_collect_notes(machine)],
         "full_disks": [problem.facts() for problem in tight if problem.code == space.FULL],
         "unreached_peers": list(
             peers.find_unreachable_peers(machine, resolved, runs=any(node["running"] for node in nodes))
@@ -156,6 +159,21 @@ def _find_first_passwords_marker(machine: InspectedMachine) -> str:
 
 def _locate_executable(machine: InspectedMachine) -> str:
     return os.path.join(machine["software"]["home"], machine["software"]["executable"])
+
+
+def _read_archive_head(machine: InspectedMachine) -> bytes:
+    return bytes.fromhex(machine.get("program_head", ""))
+
+
+def _check_icu(
+    machine: InspectedMachine, last_versions: t.Mapping[str, str], *, runs: bool
+) -> tuple[list[Problem], list[str]]:
+    """Return a missing ICU as a problem, or as a note if this version runs here: it may find ICU in an unknown way."""
+    head = executables.read_head(_locate_executable(machine)) or _read_archive_head(machine)
+    found = list(dotnet.check_icu(machine, head))
+    if runs and dotnet.get_planned_version(machine) in last_versions.values():
+        return [], [f"{problem.text}, so a restart may fail. {problem.hint}" for problem in found]
+    return found, []
 
 
 def _check_clock(machine: InspectedMachine, now: float, controller_time: float | None) -> Problems:
@@ -306,6 +324,8 @@ def _check_software(machine: InspectedMachine, *, installed: bool) -> Problems:
         yield from execution.check_program(_locate_executable(machine))
         yield from execution.check_selinux(machine, _locate_executable(machine))
         yield from execution.check_fapolicyd(software["root"], _locate_executable(machine))
+    if misfit := executables.explain_misfit(_read_archive_head(machine)):
+        yield Problem("archive", f"{software['executable']} in eventstore_archive {misfit}", executables.REMEDY)
     if not installed and software["package"] and not vendor.program():
         yield Problem(
             "no-repositories",

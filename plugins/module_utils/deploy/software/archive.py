@@ -125,15 +125,19 @@ class Archive:
                 "is right",
             )
 
-    def require_runnable(self, executable: str) -> None:
-        """Refuse an archive whose program cannot start on this Linux machine."""
+    def read_head(self, executable: str) -> bytes:
+        """Return the first bytes of the program; none if the archive lacks it."""
         for entry in self.entries:
             if str(entry) == executable and entry.kind == "file":
                 with _translate_errors(self._path, executable), self._open(entry) as source:
-                    misfit = executables.explain_misfit(source.read(executables.HEAD_BYTES))
-                if misfit:
-                    hint = f"Nothing was unpacked. {executables.REMEDY}"
-                    raise DistributionError(f"{executable} {misfit}", where=self._path, hint=hint)
+                    return source.read(executables.HEAD_BYTES)
+        return b""
+
+    def require_runnable(self, executable: str) -> None:
+        """Refuse an archive whose program cannot start on this Linux machine."""
+        if misfit := executables.explain_misfit(self.read_head(executable)):
+            hint = f"Nothing was unpacked. {executables.REMEDY}"
+            raise DistributionError(f"{executable} {misfit}", where=self._path, hint=hint)
 
     def require_version(self, version: str) -> None:
         """Refuse an archive whose top directory names another version, as the vendor's do: EventStore-OSS-Linux-v4.1.4.

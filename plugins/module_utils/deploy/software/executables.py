@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import struct
 from pathlib import Path
 
@@ -21,6 +22,18 @@ _ELF_64 = b"\x7fELF\x02\x01"  # little-endian, as all of the vendor's builds are
 _MACH_O = (b"\xcf\xfa\xed\xfe", b"\xca\xfe\xba\xbe")
 _PROCESSORS = {62: "x86_64", 183: "aarch64"}
 _INTERPRETER = 3  # PT_INTERP
+
+
+def read_head(path: str) -> bytes:
+    """Return the first bytes of a program; none if it cannot be read."""
+    with contextlib.suppress(OSError), open(path, "rb") as stream:
+        return stream.read(HEAD_BYTES)
+    return b""
+
+
+def is_python(head: bytes) -> bool:
+    """Tell whether a program is written in Python, as the lab's stand-in is, and so needs nothing that .NET needs."""
+    return bool(re.match(rb"#!\S*/python[\d.]*\s", head))
 
 
 def explain_misfit(head: bytes) -> str:
@@ -61,4 +74,4 @@ def _read_loader(head: bytes) -> str:
     return ""
 
 
-__all__ = ["HEAD_BYTES", "REMEDY", "explain_misfit"]
+__all__ = ["HEAD_BYTES", "REMEDY", "explain_misfit", "is_python", "read_head"]

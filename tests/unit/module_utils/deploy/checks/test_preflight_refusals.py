@@ -344,3 +344,67 @@ def test_a_host_without_nodes_is_not_taken_for_a_running_one(host: Host) -> None
 
 def test_the_files_of_both_the_log_and_the_index_are_the_nodes() -> None:
     assert list(filter(preflight._is_the_nodes, ("writer.chk", "indexmap", "notes.txt"))) == ["writer.chk", "indexmap"]
+
+
+ICU = ("libicuuc.so.76", "libicui18n.so.76", "libicudata.so.76")
+
+
+@pytest.fixture
+def without_icu(host: Host) -> Host:
+    """Return a host for 26.0.4 whose cache of libraries still lists an ICU that was deleted."""
+    host.software.update(home=f"{host.root}/26.0.4", archive=True)
+    host.patch(preflight.dotnet, "LIBRARY_DIRECTORIES", (f"{host.root}/lib",))
+    cache = "".join(f"\t{name} (libc6,x86-64) => {host.root}/cached/{name}\n" for name in ICU)
+    host.pretend(preflight.dotnet.programs, "said", cache)
+    return host
+
+
+@pytest.mark.parametrize("manager", ["apt-get", "dnf"])
+def test_a_host_without_icu_is_refused_with_the_command_for_its_packages(without_icu: Host, manager: str) -> None:
+    without_icu.pretend(preflight.vendor, "program", manager)
+    (problem,) = without_icu.look()["problems"]
+    assert problem["code"] == "no-runtime"
+    assert f"{manager} install -y" in problem["remedies"][0]["commands"][0]["shell"]
+
+
+@pytest.mark.parametrize("directory", ["cached", "lib", "26.0.4", "own"])
+def test_all_of_icu_must_be_where_the_loader_looks(without_icu: Host, directory: str) -> None:
+    without_icu.node["environment"] = {"LD_LIBRARY_PATH": f"/absent:{without_icu.root}/own"}
+    for name in ICU:
+        assert without_icu.codes() == ["no-runtime"]
+        without_icu.write(f"{directory}/{name}")
+    assert without_icu.codes() == []
+
+
+@pytest.mark.parametrize(("value", "codes"), [("1", []), ("True", []), ("0", ["no-runtime"])])
+def test_the_invariant_mode_needs_no_icu(without_icu: Host, value: str, codes: list[str]) -> None:
+    without_icu.node["environment"] = {"DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": value}
+    assert without_icu.codes() == codes
+
+
+def test_a_program_that_does_not_use_icu_is_accepted(without_icu: Host) -> None:
+    assert without_icu.codes(program_head=b"#!/bin/sh\n".hex()) == ["no-runtime"]
+    assert without_icu.codes(program_head=b"#!/usr/bin/python3\n".hex()) == []
+    assert without_icu.codes(software={**without_icu.software, "home": f"{without_icu.root}/5.0.11"}) == []
+    without_icu.write("26.0.4/a.runtimeconfig.json", '{"configProperties": {"System.Globalization.Invariant": true}}')
+    assert without_icu.codes() == []
+
+
+def test_unknown_libraries_are_not_missing(without_icu: Host) -> None:
+    without_icu.pretend(preflight.dotnet.programs, "said", "")
+    assert without_icu.codes() == []
+
+
+def test_only_the_version_that_runs_gets_a_warning_about_icu_instead(without_icu: Host) -> None:
+    without_icu.pretend(preflight.last_version, "read_last_versions", {"es-a": "26.0.4"})
+    assert without_icu.codes() == ["no-runtime"]
+    without_icu.pretend(preflight.process_tree, "find_with_config", [os.getpid()])
+    look = without_icu.look()
+    assert (look["problems"], "ICU" in look["notes"][0]) == ([], True)
+    without_icu.pretend(preflight.last_version, "read_last_versions", {"es-a": "24.10.14"})
+    assert "no-runtime" in without_icu.codes()
+
+
+def test_an_archive_for_another_system_is_refused_before_it_is_sent(host: Host) -> None:
+    assert host.codes(program_head=Path("/bin/true").read_bytes()[:4096].hex()) == []
+    assert host.codes(program_head="cffaedfe") == ["archive"]
