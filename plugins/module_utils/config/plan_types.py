@@ -86,6 +86,8 @@ class _Added(t.TypedDict, total=False):
     version: str  # only in a plan that follows the record: the one that the machine ran last, if not the planned one
     is_address_found: bool  # the inventory has only a name, and int_ip is what the machine has told
     service_name: str  # eventstore_service_name, also of a machine that leaves
+    advertise_host: str  # eventstore_advertise_host, only if it is set
+    own_options: list[str]  # the nodes that have options in eventstore_nodes, only if there are any
 
 
 class MachinePlan(_Added):
