@@ -108,7 +108,7 @@ class Action(ansible_internals.Base):
             _is_step.reset(token)
         if (
             result.get("failed")
-            and (result.get("codes") or result.get("remedies"))
+            and ("codes" in result or result.get("remedies"))
             and refusals.is_for_operator_only(self._task)
         ):
             result = refusals.print_once(result, self.target)
