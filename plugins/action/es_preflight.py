@@ -164,8 +164,7 @@ class ActionModule(HostAction):
         if result.get("software_installed") is False:
             result["problems"] += self._check_archive(plan["software"])
         for problem in [*result.get("problems", []), *result.get("unreached_peers", [])]:
-            if conditions.EMPTY_HINT in problem["hint"]:  # only the controller knows the machine's name
-                problem.update(conditions.advise_to_empty(read_problem(problem), self.host).facts())
+            problem.update(conditions.advise_to_empty(read_problem(problem), self.host).facts())
             problem["where"] = ": ".join(filter(None, (self.host, problem["where"])))
         return result
 

@@ -229,6 +229,7 @@ def _check_second_service(service: Service, node: NodePlan, known: t.Sequence[Se
             "in its own version",
             "If you have given the node back to it, start it",
             remedies=[Remedy("Otherwise", *(Shell("", f"systemctl {verb} {service.unit}") for verb in verbs))],
+            subject=service.unit,
         )
     ]
 

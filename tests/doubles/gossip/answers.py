@@ -22,7 +22,7 @@ from tests.doubles.gossip import picture
 Answer = t.Union[Result, dict[str, str]]
 
 REFUSED = Result(b"", sweep.REFUSED, "connection refused", 0, 0.001, 0.0)
-FROZEN = Result(b"", sweep.TIMEOUT, "connected, but no whole answer within 2 s", 0, 2.0, 0.0)
+FROZEN = Result(b"", sweep.TIMEOUT, "connected, but no whole answer within 2 s", 0, 2.0, 0.0, was_connected=True)
 AWAY = Result(b"", sweep.TIMEOUT, "no connection within 2 s", 0, 2.0, 0.0)
 
 

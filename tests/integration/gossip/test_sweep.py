@@ -101,6 +101,7 @@ def test_who_could_not_be_asked_in_time_is_told_so(scripted_cluster, monkeypatch
         scripted_cluster.answer(f"127.0.59.{number}:2113", "/gossip", Act(way="hang"))
     first, second = sweep.Sweeper().sweep(requests_to("127.0.59.1:2113", "127.0.59.2:2113"), timeout_s=0.2)
     assert first.text == "connected, but no whole answer within 0.2 s"
+    assert not first._replace(text="").is_unreached
     assert second.text == "not asked within 0.2 s"
 
 

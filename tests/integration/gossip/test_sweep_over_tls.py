@@ -174,6 +174,7 @@ def test_a_server_that_never_answers_the_hello_costs_the_timeout_and_no_more(roo
     with socket.create_server(("127.0.52.3", 2113)), Sweeper(Access(tls.build_context_from_path(roots))) as sweeper:
         (result,) = sweeper.sweep([Request(Endpoint.parse("127.0.52.3:2113"), "/gossip")], timeout_s=0.3)
     assert (result.error, result.text) == (sweep.TIMEOUT, "connected, but no whole TLS handshake within 0.3 s")
+    assert not result._replace(text="").is_unreached
 
 
 @pytest.mark.parametrize(("password", "expected"), [("right", ""), ("wrong", sweep.STATUS)])

@@ -184,9 +184,10 @@ def test_a_controller_without_the_ca_is_told_to_fetch_it_from_a_machine(make_act
     assert f"{fetch} 'src=/etc/eventstore/certs/ca/ca.crt dest=certificates/ca/ flat=true'" in str(error.value)
 
 
-def test_the_advice_for_missing_data_names_the_machine(make_action, machine):
+@pytest.mark.parametrize("hint", [f"Mount it. {EMPTY_HINT}", "Mount it"])
+def test_the_advice_for_missing_data_names_the_machine(make_action, machine, hint):
     action = make_action({"plan": machine})
-    missing = {"code": "data-missing", "text": "no database", "hint": f"Mount it. {EMPTY_HINT}", "where": ""}
+    missing = {"code": "data-missing", "text": "no database", "hint": hint, "where": ""}
     action._execute_module.return_value = {"changed": False, "problems": [missing]}
     (problem,) = action.run(task_vars={"inventory_hostname": "node1"})["problems"]
     assert problem["remedies"][0]["commands"][0]["variables"] == {"start_empty": "node1"}

@@ -75,6 +75,7 @@ def _report_hanging_gossip(cluster: ClusterView, node: ServerView) -> Problem:
         f"{node.label} answers /info (it is {node.state}), but not /gossip: {why}{_describe_listing(cluster, node)}",
         f"The node is slow, or was frozen until now. {ASK_AGAIN}. If it persists, check the load of {node.place} "
         "and the node's log",
+        subject=node.name,
     )
 
 
@@ -342,9 +343,8 @@ def _explain_silence(cluster: ClusterView, node: ServerView, view: View) -> Prob
     ):
         hint += _TRUNCATES
     text = found.text.format(label=node.label, why=view.text)
-    return Problem(
-        found.code, f"{text}{describe_presented(view.answer.certificate)}{_describe_listing(cluster, node)}", hint
-    )
+    text += f"{describe_presented(view.answer.certificate)}{_describe_listing(cluster, node)}"
+    return Problem(found.code, text, hint, subject=node.name)
 
 
 def _describe_listing(cluster: ClusterView, node: ServerView) -> str:

@@ -79,6 +79,7 @@ class Deadline:
 
     def __init__(self, timeout_s: float) -> None:
         self.stage = "not asked"
+        self.is_connected = False
         self.certificate = b""
         self._timeout_s = timeout_s
         self._end = time.monotonic() + timeout_s
@@ -136,10 +137,10 @@ class Connection:
         self, server: Endpoint, deadline: Deadline, tls: ssl.SSLContext | None, name: str, local_ip: str | None
     ) -> None:
         timeout_s = deadline.left()
-        deadline.stage = "no connection"
+        deadline.stage, deadline.is_connected = "no connection", False
         self._socket = socket.create_connection(server, timeout_s, (local_ip, 0) if local_ip else None)
         if tls:
-            deadline.stage = "connected, but no whole TLS handshake"
+            deadline.stage, deadline.is_connected = "connected, but no whole TLS handshake", True
             self._socket.settimeout(deadline.left())
             self._socket = secured = tls.wrap_socket(self._socket, server_hostname=name.rstrip("."))
             self.certificate = secured.getpeercert(True) or b""
@@ -157,7 +158,7 @@ class Connection:
         self, method: str, path: str, headers: t.Mapping[str, str], deadline: Deadline, *, body: bytes = b""
     ) -> Answer:
         """Send a request and read its answer; one of NO_ANSWER where that does not come whole."""
-        deadline.stage = "connected, but no whole answer"
+        deadline.stage, deadline.is_connected = "connected, but no whole answer", True
         lines = [f"{method} {path} HTTP/1.1", *(f"{name}: {value}" for name, value in headers.items())]
         self._socket.settimeout(deadline.left())
         self._socket.sendall("\r\n".join(lines).encode("latin-1") + b"\r\n\r\n" + body)

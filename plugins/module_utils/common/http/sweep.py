@@ -73,7 +73,8 @@ class Result(t.NamedTuple):
 
     ``seconds``: from the start of the connection to the end of the answer; ``time``: the clock at that end; ``server``:
     what the answer says of the program, where its status is not 200; ``certificate``: over TLS, trusted or not, in DER
-    form; ``detour``: which machine asked for the controller, or why none did.
+    form; ``detour``: which machine asked for the controller, or why none did; ``was_connected``: the failure came after
+    the server had accepted the connection.
     """
 
     body: bytes = b""
@@ -85,15 +86,12 @@ class Result(t.NamedTuple):
     server: str = ""
     certificate: bytes = b""
     detour: str = ""
+    was_connected: bool = False
 
     @property
     def is_unreached(self) -> bool:
-        return is_unreached(self.error, self.text)
-
-
-def is_unreached(error: str, text: str) -> bool:
-    """Tell whether nothing came back, not even a refusal: such a failure says nothing about the server."""
-    return error in (UNREACHABLE, UNRESOLVED) or (error == TIMEOUT and "connected" not in text)
+        """Whether nothing came back, not even a refusal: such a failure says nothing about the server."""
+        return self.error in (UNREACHABLE, UNRESOLVED) or (self.error == TIMEOUT and not self.was_connected)
 
 
 class Sweeper:
@@ -178,6 +176,7 @@ class Sweeper:
     def _diagnose(self, error: Exception, request: Request, server: Endpoint, deadline: Deadline) -> Result:
         """Classify a failure; a second connection shows an untrusted certificate, or another protocol."""
         kind, text = _classify(error, deadline)
+        was_connected = deadline.is_connected
         with contextlib.suppress(*NO_ANSWER):  # then the first failure tells more
             if kind in tls.MISTRUSTED or (kind == CLOSED and not self.tls):
                 with Connection(server, deadline, tls=tls.build_unverified_context(), server_name=request.name) as seen:
@@ -188,7 +187,7 @@ class Sweeper:
                 with Connection(server, deadline) as plain:
                     plain.ask("GET", "/", {"Host": str(server), "Connection": "close"}, deadline)
                     kind, text = tls.PLAIN_HTTP, "it speaks plain HTTP, but was asked over TLS"
-        return Result(error=kind, text=text, certificate=deadline.certificate)
+        return Result(error=kind, text=text, certificate=deadline.certificate, was_connected=was_connected)
 
 
 def _read(answer: Answer, certificate: bytes) -> Result:
@@ -234,5 +233,4 @@ __all__ = [
     "Request",
     "Result",
     "Sweeper",
-    "is_unreached",
 ]

@@ -404,7 +404,7 @@ def _check_shared_databases(host: str, facts: Facts, change: MachineChange | Non
             yield Problem("two-services", text, hint, host)
     replaced = list(change["replaces"].values()) if change else []
     for problem in facts["look"].get("problems", []):
-        unit = problem["text"].partition(".service")[0]
+        unit = problem.get("subject", "").removesuffix(".service")
         # A run that was interrupted has left the node's own service like this.
         if problem["code"] == SECOND and unit not in replaced:
             disable = Remedy("To disable it", Shell(host, f"systemctl disable {unit}"), Again())

@@ -299,7 +299,7 @@ def _derive(given: t.Container[str], values: dict[str, t.Any], *, windows: bool)
         kind = "an IPv6 address" if _is_ipv6(address) else "a name"
         text = f"eventstore_int_ip is not set, and {address!r}, to which Ansible connects, is {kind}"
         hint = "Set eventstore_int_ip to the host's address inside the cluster, for example 192.168.1.11"
-        yield Problem("wrong-value", text, hint)
+        yield Problem("wrong-value", text, hint, subject="eventstore_int_ip")
     traits = server_traits.traits(version)
     has_account = not windows and values["eventstore_service_provider"] != "process"
     derived = {

@@ -107,9 +107,8 @@ def format_node_counts(gossip: ClusterFacts) -> str:
     if is_hidden(gossip):
         if any(member["answers"] and member.get("is_replica") for member in gossip.get("members", ())):
             return "only read-only replicas are reachable"
-        is_unreached = any(sweep.is_unreached(view["error"], view["text"]) for view in gossip.get("views", ()))
         is_mistrusted = any(view["error"] in tls.MISTRUSTED for view in gossip.get("views", ()))
-        return "no node is reached" if is_unreached and not is_mistrusted else "no certificate of its nodes is trusted"
+        return "no certificate of its nodes is trusted" if is_mistrusted else "no node is reached"
     in_sync = sum(1 for member in gossip["members"] if member["in_sync"])
     spare = f", can lose {gossip['can_lose']}" if gossip["has_quorum"] else ""
     return f"{in_sync} of {gossip['cluster_size']} nodes in sync, {gossip['quorum_size']} needed{spare}"

@@ -30,6 +30,18 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 
 EMPTY, DAMAGED = "start-empty", "data-damaged"
+_SOLVED_BY_EMPTYING = frozenset(
+    {
+        DAMAGED,
+        identity.TWO,
+        holds.RESTORE_UNFINISHED,
+        "data-missing",
+        "data-left-behind",
+        "index-left-behind",
+        "data-newer",
+        "data-exchanged",
+    }
+)
 RECOVER_FIRST = Remedy("To see how far each log goes, and start the nodes that have data", Playbook("recover"))
 # Node -> whether it has data; None where no one knows: its machine was not asked, or its disk is away.
 HasData = t.Mapping[str, t.Optional[bool]]
@@ -219,7 +231,7 @@ def report_corruption(findings: t.Sequence[str], machine: str, where: str = "") 
 
 def advise_to_empty(problem: Problem, machine: str) -> Problem:
     """Put the command for this machine in the place of the general advice to start empty."""
-    if not machine or EMPTY_HINT not in problem.hint:
+    if not machine or problem.code not in _SOLVED_BY_EMPTYING:
         return problem
     return replace(
         problem,

@@ -219,7 +219,7 @@ def test_a_service_for_the_data_of_a_node_that_runs_in_another_one_is_not_to_be_
     assert len(find_servers.report_stopped_services()) == 2
     with node_on(db, monkeypatch):
         (problem,) = planned.find_service_conflicts(machine)
-        assert problem.code == "second-service"
+        assert (problem.code, problem.subject) == ("second-service", "orders.service")
         assert problem.hint.endswith("`systemctl disable orders.service`")
         assert find_servers.report_stopped_services() == []
 

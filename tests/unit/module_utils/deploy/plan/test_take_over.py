@@ -252,9 +252,9 @@ def test_two_running_services_with_one_database_are_named(cluster: Cluster) -> N
 
 def test_a_second_enabled_service_is_refused_unless_the_node_has_run_in_it(cluster: Cluster) -> None:
     """Its own service is left enabled and stopped by a run that was killed before it could bar it."""
-    text = "eventstore.service of the package eventstoredb-ee is enabled, and would start another node"
+    text = "another node would start at the next boot"
     second = {"code": "second-service", "text": text, "hint": "systemctl start eventstore.service", "where": "n2"}
-    cluster.machines["n2"]["look"]["problems"] = [second]
+    cluster.machines["n2"]["look"]["problems"] = [{**second, "subject": "eventstore.service"}]
     assert text not in cluster.said()
     cluster.machines["n2"]["servers"] = [node("n2", unit="es2.service")]
     assert f"n2: {text}. To disable it: on n2 `systemctl disable eventstore`" in cluster.said()

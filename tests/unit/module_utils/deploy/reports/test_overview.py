@@ -85,6 +85,7 @@ def test_without_quorum_the_first_line_says_so():
 
 def test_without_a_trusted_certificate_nothing_is_said_of_the_quorum():
     hidden = cluster(3, silent=3) | {"problems": [{"code": "quorum-unknown", "text": "", "hint": "", "where": ""}]}
+    hidden["views"] = [{"error": "untrusted"}]
     first, *_rest = format_cluster_table(hidden, planned("host1", "host2", "host3"))
     assert (first.text, first.tone) == ("orders QUORUM UNKNOWN, no certificate of its nodes is trusted", BAD)
 
