@@ -100,6 +100,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, machine: Machine | None =
         work.protect_undeleted()
     before = files.measure_chunks()
     if check:
+        work.require_login()
         return {"changed": True, "notes": work.notes, "before": before}
     # The server reports no progress. Its reads show that it works, but can be many times the log, so there is no total.
     title = f"scavenging {format_byte_size(before)} (the server reports no progress, so this counts all its reads)"

@@ -178,6 +178,10 @@ class Scavenge:
                 hint="Add space first: a node whose disk is full exits",
             )
 
+    def require_login(self) -> None:
+        """Raise Unauthorized if the node refuses the password. This is the first request of a run."""
+        self._identify_process()
+
     def require_chunk_size(self) -> None:
         """Raise ServiceError if this version would free nothing and report success."""
         if self._traits.scavenges_any_chunk_size:

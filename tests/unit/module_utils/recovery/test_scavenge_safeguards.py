@@ -89,6 +89,11 @@ def test_a_corrupt_node_is_scavenged_if_the_verification_is_turned_off(node: Nod
     assert node.run(verify=False)["outcome"] == "success"
 
 
+def test_a_dry_run_notices_a_wrong_password(node: Node) -> None:
+    with mock.patch.object(node, "ask", side_effect=ServiceError("401")), pytest.raises(ServiceError, match="401"):
+        node.run(check=True)
+
+
 def test_a_dry_run_starts_nothing(node: Node) -> None:
     assert node.run(check=True)["changed"]
     assert (node.started, node.machine.note_end.called) == ([], False)
