@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Copies the node __backup_choice. If it is corrupt or its host is unreachable, this file includes itself for the next node.
+# Copies the node __backup_choice. If it is corrupt or lags, or its host is unreachable, this file includes itself for the next node.
 - name: Try one node
   vars:
     __backup_host: "{{ __backup_choice.name.split('/') | first }}"
@@ -35,6 +35,7 @@
         event: "{{ backup_event.event }}"
         current: true
         skip_corrupt: "{{ not __backup_choice.is_last }}"
+        skip_lagging: "{{ not __backup_choice.is_last }}"
         cluster: "{{ preflight_plan.cluster | combine({'break_lease': break_lease | default(none)}) }}"
       vars:
         backup_options: "{{ (preflight_plan.hosts[inventory_hostname].nodes | selectattr('name', 'eq', backup_node.split('/') | last) | first).options }}"
@@ -46,13 +47,14 @@
     - name: Choose another node
       ansible.builtin.set_fact:
         __backup_choice: "{{ ansible_facts.es_gossip
-          | eventstore.cluster.es_backup_node(__backup_hosts | default(ansible_play_hosts, true), true, __backup_all) }}"
+          | eventstore.cluster.es_backup_node(__backup_hosts | default(ansible_play_hosts, true), true, __backup_all, __backup_stored) }}"
         __backup_tried: "{{ __backup_all }}"
       vars:
         __backup_all: "{{ __backup_tried | combine({backup_node: 'corrupt_file' in __backup_result}) }}"
       when:
         - not __backup_choice.is_last and __backup_host in ansible_play_hosts
-        - "'corrupt_file' in __backup_result or __backup_result is unreachable or (__backup_result is failed and __backup_must_continue | bool)"
+        - "'corrupt_file' in __backup_result or 'is_lagging' in __backup_result or __backup_result is unreachable
+          or (__backup_result is failed and __backup_must_continue | bool)"
       register: __backup_again
       run_once: true
 

@@ -35,6 +35,11 @@ options:
       has C(is_last), which says that no other node is left to try.
     type: dict
     version_added: 2.4.0
+  stored:
+    description: The names of the backups in the repository. The node of the newest one is chosen even if it leads.
+    type: list
+    elements: str
+    version_added: 2.6.0
   _input:
     description: The fact C(es_gossip).
     type: dict
@@ -58,17 +63,21 @@ _value:
 
 
 def es_backup_node(
-    gossip: ClusterFacts, hosts: Hosts, explain: bool = False, tried: t.Mapping[str, bool] | None = None
+    gossip: ClusterFacts,
+    hosts: Hosts,
+    explain: bool = False,
+    tried: t.Mapping[str, bool] | None = None,
+    stored: t.Sequence[str] = (),
 ) -> str | dict[str, t.Any]:
     """Return the node to back up; AnsibleFilterError if none is in sync, unless the caller wants to ``explain``."""
     try:
-        name, is_last = choose_next(gossip, hosts, tried or {})
+        name, is_last = choose_next(gossip, hosts, tried or {}, stored)
     except EventStoreError as error:
         if explain:
             return {"name": "", "refusal": str(error)}
         raise AnsibleFilterError(str(error)) from None
     if tried is not None and Display().verbosity:  # the playbooks give it when they choose, and not when they only look
-        for line in list_reasons(gossip, hosts, name, tried):
+        for line in list_reasons(gossip, hosts, name, tried, stored):
             show(line)
     return {"name": name, "refusal": "", **({} if tried is None else {"is_last": is_last})} if explain else name
 

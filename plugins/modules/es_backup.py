@@ -50,9 +50,9 @@ options:
     type: str
     default: ""
   current:
-    description: For a read-only replica, whether to wait until it has caught up with the leader, and to fail if it
-      does not within 60 seconds. The playbooks and the timers set this. Without it, the replica is copied as it is,
-      even if it has no leader.
+    description: Whether to wait until the node has caught up with the leader. If it does not within 60 seconds, a
+      read-only replica fails the task, and a follower is copied with a warning. The playbooks and the timers set this.
+      Without it, the node is copied as it is, even if it has no leader.
     type: bool
     default: false
     version_added: 2.3.0
@@ -62,6 +62,12 @@ options:
     type: bool
     default: false
     version_added: 2.4.0
+  skip_lagging:
+    description: With O(current), whether to make no backup of a follower that stays behind, and to return
+      RV(is_lagging) with a warning. The playbooks and the timers set this while they have another node to try.
+    type: bool
+    default: false
+    version_added: 2.6.0
   repository:
     description: The file in which the playbook C(eventstore.cluster.site) has stored the settings of the backup
       repository, C(repository.json) in the configuration directory. The backup is then uploaded too. Linux only.
@@ -90,6 +96,11 @@ corrupt_file:
   returned: if O(skip_corrupt) has skipped the node
   type: str
   version_added: 2.4.0
+is_lagging:
+  description: Always true. No backup was made, and none of the other values is returned.
+  returned: if O(skip_lagging) has skipped the node
+  type: bool
+  version_added: 2.6.0
 directory:
   description: The directory of the backup, or without O(local) its place in the repository.
   returned: success
@@ -145,6 +156,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "fetch": {"type": "str"},  # read by the action plugin
     "event": {"type": "str", "default": ""},
     "skip_corrupt": {"type": "bool", "default": False},
+    "skip_lagging": {"type": "bool", "default": False},
     "current": {"type": "bool", "default": False},
     "repository": {"type": "path"},
     "local": {"type": "bool", "default": True},

@@ -42,6 +42,11 @@ options:
       returns these, in RV(away). It runs in check mode too, and not on Windows.
     type: str
     version_added: 2.3.0
+  repository:
+    description: The settings of the repository, as for M(eventstore.cluster.es_backup). The task then only returns
+      RV(stored). Linux only.
+    type: path
+    version_added: 2.6.0
 """
 
 EXAMPLES = r"""
@@ -84,6 +89,16 @@ backups:
       description: Whether no client had written an event yet.
       type: bool
       version_added: 2.3.0
+    epoch_id:
+      description: The ID of the last epoch in its log. Empty if unreadable, or if a later backup of its node is usable.
+      type: str
+      version_added: 2.6.0
+stored:
+  description: The names of the backups in the repository. Empty if it cannot be read.
+  returned: with O(repository)
+  type: list
+  elements: str
+  version_added: 2.6.0
 away:
   description: The names of the backups in other storage.
   returned: with O(command)
@@ -118,6 +133,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, mounts, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import sources
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "str", "required": True},
@@ -126,6 +142,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "brief": {"type": "bool", "default": False},
     "backup": {"type": "str"},
     "command": {"type": "str", "no_log": True},
+    "repository": {"type": "path"},
 }
 
 
@@ -135,6 +152,8 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     found: dict[str, t.Any] = {"changed": False, "backups": [], "last": {}, "jobs": {}}
     if params.get("command"):
         return {**found, "away": catalog.list_away(params["command"])}
+    if params.get("repository"):
+        return {**found, "stored": sources.list_stored_names(params["repository"], params["cluster"])}
     if params["backup"] is not None:
         return {
             **found,

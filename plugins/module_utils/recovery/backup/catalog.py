@@ -10,9 +10,18 @@ import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Remedy, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    FormatError,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import EPOCH, DataDirectory
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import chunks, records
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands, store
 
 
@@ -23,8 +32,9 @@ def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = Non
     """
     if backups.path.exists():
         os.listdir(backups.path)  # PermissionError, where a search would find nothing
-    described = []
-    for backup in backups.all():
+    described, listed = [], backups.all()
+    newest = {backup.node: backup for backup in listed if backup.is_usable_copy and backups.disk.is_local}
+    for backup in listed:
         status = backup.status
         sent = status.sent
         if sent is None and last_sent and last_sent["name"] == backup.name:
@@ -45,9 +55,26 @@ def describe(backups: store.Store, last_sent: t.Mapping[str, t.Any] | None = Non
                 "history": backup.history,
                 "cut_of": backup.cut_of,
                 "is_empty": backup.is_empty,
+                "epoch_id": _read_epoch_id(backup) if newest.get(backup.node) is backup else "",
             }
         )
     return described
+
+
+def _read_epoch_id(backup: store.ListedBackup) -> str:
+    """Read the ID of a backup's last epoch, without opening all chunks as ``Log`` does; empty if it is unreadable."""
+    db = backup.path / DB
+    try:
+        position, names = read_checkpoint(db, EPOCH), DataDirectory(db).list_newest()
+        if position is None or position < 0 or 0 not in names:
+            return ""
+        number = position // chunks.read_chunk(db / names[0]).chunk_size
+        chunk = chunks.read_chunk(db / names[max(first for first in names if first <= number)])
+        with chunks.open_chunk(chunk, backup.position) as reader:
+            record = next(reader.walk(reader.seek(position)), None)
+        return records.parse_epoch(record).id if record and record.position == position else ""
+    except (FormatError, OSError):  # encrypted or corrupt: the dates decide
+        return ""
 
 
 def parse_described(described: t.Mapping[str, t.Any]) -> store.ListedBackup:
@@ -73,6 +100,7 @@ def parse_described(described: t.Mapping[str, t.Any]) -> store.ListedBackup:
         cut_of=described.get("cut_of", ""),
         is_empty=bool(described.get("is_empty")),
         read_status=lambda: status,
+        epoch_id=described.get("epoch_id", ""),
     )
 
 

@@ -112,6 +112,7 @@ def find_latest(places: Places, now: str) -> str:
     """Return the newest copy of a node that has events and has not failed a check; empty if there is none.
 
     In one store the numbers say which is the newest. Between stores the dates do, unless they are in the future.
+    The backup of a node that was lagging gives way to one that has more of the same log.
     An imported backup can be of any database, so it must continue the newest other one, if there is any.
     """
     local = {backup.name for backup in places.backups}
@@ -135,8 +136,17 @@ def find_latest(places: Places, now: str) -> str:
     imported = [name for name in candidates if BackupName.parse(name).is_imported]
     newest = max(set(candidates) - set(imported), key=rank, default="")
     if newest:
+        newest = _find_longest(places, newest)
         imported = [name for name in _list_continuations(places, imported, newest) if is_past(name)]
     return max(imported, key=rank, default=newest)
+
+
+def _find_longest(places: Places, name: str) -> str:
+    """Return the copy of a node that goes furthest beyond the named backup in the same log, or else that name."""
+    same = [backup for backup in places.backups if backup.name == name]
+    usable = [backup for backup in places.backups if backup.is_usable_copy and not backup.is_imported]
+    longer = [(other.position, other.name) for other in usable if any(backup.is_behind(other) for backup in same)]
+    return max(longer, default=(0, name))[1]
 
 
 def _list_continuations(places: Places, names: t.Iterable[str], earlier: str) -> list[str]:
@@ -256,6 +266,11 @@ def prefer_repository(latest: str, places: Places, now: str) -> str:
         imported, newest = places.find(latest), places.stored.newest
         if not (has_newer_base or (imported and newest and imported.continues(newest))):
             return places.stored.latest
+    local, stored = places.find(latest), places.stored.newest
+    if local and stored and local.is_behind(stored):
+        return places.stored.latest
+    if local and stored and stored.name == places.stored.latest and stored.is_behind(local):
+        return latest  # not for a log with segments, which can end in a later epoch than its backup
     # The repository orders its own backups. Its last segment can be seconds old, and so ahead of this clock.
     is_newer = BackupName.parse(places.stored.latest).time < BackupName.parse(latest).time <= now
     return latest if is_newer and not places.is_stored(latest) else places.stored.latest

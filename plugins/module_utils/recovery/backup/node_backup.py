@@ -212,8 +212,8 @@ def run(
         with _report_as_storage_error(backups):
             node_copy.require_space(backups.path, needed, disk)
         return {"changed": True, "directory": str(backups.path / new.name), "size": needed}
-    if params.get("current"):
-        stops.require_current(node)
+    if skipped := await_catch_up(source, params):
+        return skipped
     keeps_corrupt = not params.get("skip_corrupt")
     with stops.held(node) as renew:
 
@@ -263,6 +263,25 @@ def run(
         "removed": outcome.removed,
         **({"warnings": warnings} if warnings else {}),
     }
+
+
+def await_catch_up(source: Source, params: t.Mapping[str, t.Any]) -> dict[str, t.Any] | None:
+    """Let the node get what the leader has now. If it stays behind, warn, or return the result that skips it.
+
+    Its backup would have the latest date, which is all that other storage shows, but lack acknowledged events.
+    """
+    stops, name = source.stops, params["name"]
+    if missing := params.get("current") and stops.require_current(stops.target(name)):
+        finding = f"after {job_lock.CATCH_UP_S:g} s it still lacked {missing} bytes of the leader's log"
+        advice = "Check its disk and its network"
+        if params.get("skip_lagging"):
+            return {
+                "changed": False,
+                "is_lagging": True,
+                "warnings": [f"{name} was not backed up: {finding}. {advice}"],
+            }
+        stops.warnings.append(f"The backup of {name} may lack events that an earlier one has: {finding}. {advice}")
+    return None
 
 
 def _count_new_bytes(
@@ -529,6 +548,7 @@ __all__ = [
     "Activity",
     "Machine",
     "Source",
+    "await_catch_up",
     "copy_with_retries",
     "explain_overlap",
     "open_source",

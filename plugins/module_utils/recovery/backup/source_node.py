@@ -17,6 +17,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Remedy,
     ServiceError,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import now
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
@@ -34,11 +36,14 @@ ARCHIVE_SWITCH = "Archive.Enabled"
 LIST_BACKUPS = Remedy("To list the backups", Playbook("backups"))
 
 
-def rank(gossip: ClusterFacts, hosts: t.Collection[str]) -> list[MemberFacts]:
+def rank(gossip: ClusterFacts, hosts: t.Collection[str], stored: t.Collection[str] = ()) -> list[MemberFacts]:
     """Return the nodes on these machines that can be backed up; GossipError if there is none, or no quorum.
 
     Followers are first, then the leader, then the read-only replicas that follow it, those with an unknown lag last.
     The order is by name: each night the same node is first, so that its backup is linked to the last one.
+
+    ``stored``: the backups in the repository. Among the voters, and among the replicas, the node of the newest one is
+    first: each node has its own scavenged chunks, so another would have to upload them all again.
     """
     master = gossip["master"]["name"] if gossip["master"] else ""
     there = [member for member in gossip["members"] if member["host"] in hosts and _is_replicating(member)]
@@ -55,12 +60,20 @@ def rank(gossip: ClusterFacts, hosts: t.Collection[str]) -> list[MemberFacts]:
             codes=codes,
         )
 
-    def make_sort_key(member: MemberFacts) -> tuple[bool, bool, str]:
-        """Put voters before replicas, and the leader and replicas of unknown lag last in their groups."""
-        is_later = member["name"] == master if member["in_sync"] else member.get("lag_s") is None
-        return not member["in_sync"], is_later, member["name"]
+    def make_sort_key(member: MemberFacts) -> tuple[bool, bool, int, bool, str]:
+        """Put voters before replicas, and those of unknown lag last. Then prefer a recent upload, and a follower."""
+        name, is_replica = member["name"], not member["in_sync"]
+        may_lag = is_replica and member.get("lag_s") is None
+        return is_replica, may_lag, -find_last_upload(name, stored), name == master, name
 
     return sorted(there, key=make_sort_key)
+
+
+def find_last_upload(node: str, stored: t.Iterable[str]) -> int:
+    """Return the date of a node's newest backup among these, in ticks; 0 if none. Later days than today are ignored."""
+    today = now().partition("T")[0]
+    own = [name for name in map(BackupName.parse, stored) if name == BackupName.of_node(name.time, node)]
+    return max((name.ticks or 0 for name in own if name.time.partition("T")[0] <= today), default=0)
 
 
 def _is_replicating(member: MemberFacts) -> bool:
@@ -73,13 +86,15 @@ def choose(gossip: ClusterFacts, hosts: t.Collection[str]) -> MemberFacts:
     return rank(gossip, hosts)[0]
 
 
-def choose_next(gossip: ClusterFacts, hosts: t.Collection[str], tried: t.Mapping[str, bool]) -> tuple[str, bool]:
+def choose_next(
+    gossip: ClusterFacts, hosts: t.Collection[str], tried: t.Mapping[str, bool], stored: t.Collection[str] = ()
+) -> tuple[str, bool]:
     """Return the node to back up next, and whether that is the last attempt.
 
     ``tried``: for each node whose backup has failed, whether it was found corrupt. If no node gives an intact backup,
     the first corrupt one is copied as it is.
     """
-    left = [member["name"] for member in rank(gossip, hosts) if member["name"] not in tried]
+    left = [member["name"] for member in rank(gossip, hosts, stored) if member["name"] not in tried]
     left += [name for name, is_corrupt in tried.items() if is_corrupt][:1]
     return left[0], len(left) == 1
 
@@ -162,6 +177,7 @@ __all__ = [
     "LIST_BACKUPS",
     "choose",
     "choose_next",
+    "find_last_upload",
     "rank",
     "require_backup",
     "require_no_archive",

@@ -16,7 +16,11 @@ if t.TYPE_CHECKING:
 
 
 def list_reasons(
-    gossip: ClusterFacts, hosts: t.Collection[str], chosen: str, tried: t.Mapping[str, bool] | None = None
+    gossip: ClusterFacts,
+    hosts: t.Collection[str],
+    chosen: str,
+    tried: t.Mapping[str, bool] | None = None,
+    stored: t.Collection[str] = (),
 ) -> list[str]:
     """Return a line for each node that says why it is the ``chosen`` one, comes later, or cannot be backed up.
 
@@ -24,7 +28,7 @@ def list_reasons(
     """
     tried = tried or {}
     leader = gossip["master"]["name"] if gossip["master"] else ""
-    candidates = source_node.rank(gossip, hosts)
+    candidates = source_node.rank(gossip, hosts, stored)
     lines = []
     for member in candidates:
         name = member["name"]
@@ -41,6 +45,8 @@ def list_reasons(
         name = member["name"]
         lines.append(f"passed over {name}: {_describe_obstacle(member, hosts)}")
     lines.append("the order for backups is followers, the leader, then read-only replicas, each by name")
+    if source_node.find_last_upload(chosen, stored):
+        lines.append(f"{chosen} goes first in any role: the repository has its files, and those of other nodes differ")
     return lines
 
 

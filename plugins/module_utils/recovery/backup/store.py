@@ -77,6 +77,7 @@ class ListedBackup:
     """A finished backup and its status, without the list of its files. For the fields, see ``Backup``.
 
     ``size`` is None for a backup of release 2.0, which does not state it. ``path`` is empty for that of another host.
+    ``epoch_id``: that of the last epoch in its log, if a description has given it.
     """
 
     path: Path
@@ -90,6 +91,7 @@ class ListedBackup:
     cut_of: str
     is_empty: bool
     read_status: t.Callable[[], Status] = field(compare=False, repr=False)
+    epoch_id: str = ""
 
     @property
     def name(self) -> str:
@@ -110,6 +112,14 @@ class ListedBackup:
     def is_imported(self) -> bool:
         """True if it was made from an operator's own copy of a data directory, which can be of any age or database."""
         return BackupName(self.time, self.node).is_imported
+
+    def is_behind(self, other: ListedBackup) -> bool:
+        """Tell whether another backup is known to have all of this one's log and more, whatever their dates are.
+
+        One leader has written both ends. A cluster that goes back, by any means, begins a new epoch.
+        """
+        is_same_log = bool(self.epoch_id) and (self.epoch_id, self.history) == (other.epoch_id, other.history)
+        return is_same_log and self.position < other.position
 
     def continues(self, other: ListedBackup) -> bool:
         """Tell whether this backup has the database and history of another one, with a longer log and no older date."""

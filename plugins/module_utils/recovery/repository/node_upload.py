@@ -151,8 +151,8 @@ def back_up_directly(
         }
         with upload.begin_upload(repository, node.name) as running, running.measure("uploading the data", large):
             _send_complete_chunks(running, [path for path in large if large[path].is_final and path.parent == db])
-            if params.get("current"):
-                stops.require_current(node)
+            if skipped := node_backup.await_catch_up(source, params):
+                return {**skipped, "warnings": [*skipped["warnings"], *running.list_warnings()]}
             with stops.held(node) as renew, _also_calling(repository, renew):
                 began = time.time()
                 new.version, new.time = stops.version(node), _choose_free_time(repository, node.name)

@@ -40,7 +40,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 
 # The claim of a machine that has lost power is in the kernels for up to 70 s.
 CLAIM_WAIT_S = 75.0
-CATCH_UP_S = 60.0  # for a read-only replica to get what the leader has now
+CATCH_UP_S = 60.0  # for a follower or a read-only replica to get what the leader has now
 
 # The options of the modules that do such work with a node.
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
@@ -75,27 +75,34 @@ class Exclusive:
             raise GossipError(f"{self._refused}: the node does not answer: {answer.text}", where=target.label)
         return answer.es_version
 
-    def require_current(self, target: view.Target) -> None:
-        """Wait until a read-only replica has all that the leader has now; ServiceError if it does not get there.
+    def require_current(self, target: view.Target) -> int:
+        """Wait until a node has all that the leader has now. Return the bytes of it that a voter still lacks.
 
-        A replica without a leader, or with another history, serves its old log and looks healthy. Voters pass at once.
+        Raise ServiceError for a read-only replica that does not get there: without a leader, or with another history,
+        it serves its old log and looks healthy.
         """
+        ends: list[int] = []
         meter, unknown = Meter(), view.ServerView(target.address, target)
 
         def observe() -> tuple[view.ClusterView, view.ServerView]:
             cluster = self._peers.sweep()
             if cluster.has_quorum:
                 meter.add(cluster, time.monotonic())
+                if cluster.master and cluster.master.own:
+                    ends.append(cluster.master.own.writer_checkpoint)
             return cluster, next((node for node in cluster.asked if node.target == target), unknown)
 
-        def is_current(sweep: tuple[view.ClusterView, view.ServerView]) -> bool:
-            _cluster, node = sweep
-            is_voter = conditions.votes(node) and node.state not in READ_ONLY
-            return is_voter or meter.measure_lag(node) is not None
+        def count_missing(node: view.ServerView) -> int | None:
+            if conditions.votes(node) and node.state not in READ_ONLY:
+                return max(0, min(ends) - node.own.writer_checkpoint) if ends and node.own else 0
+            return None if meter.measure_lag(node) is None else 0
 
-        waited = wait_until(observe, is_current, timeout_s=CATCH_UP_S, longest_pause_s=1.0)
-        if not waited.ok:
-            raise ServiceError.of(self._report_stale(*waited.last))
+        cluster, node = wait_until(
+            observe, lambda sweep: count_missing(sweep[1]) == 0, timeout_s=CATCH_UP_S, longest_pause_s=1.0
+        ).last
+        if (missing := count_missing(node)) is None:
+            raise ServiceError.of(self._report_stale(cluster, node))
+        return missing
 
     def read_leaders_end(self) -> int | None:
         """Return where the leader's log ends: 0 in a cluster of one, and None if it is not known."""

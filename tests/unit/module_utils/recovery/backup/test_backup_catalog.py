@@ -6,13 +6,16 @@ from __future__ import annotations
 import dataclasses
 import json
 import os
+import shutil
 from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup, store
+from tests.doubles.database import back_up
+from tests.unit.module_utils.recovery.repository.test_segment_boundaries import begin_log, write_to
 
 
 def add(backups: store.Store, time: str, **fields: object) -> None:
@@ -47,3 +50,25 @@ def test_an_unreadable_store_is_not_an_empty_one(tmp_path: Path, monkeypatch: py
     monkeypatch.setattr(os, "listdir", Mock(side_effect=PermissionError))
     with pytest.raises(PermissionError):
         catalog.describe(store.Store(str(tmp_path), ""))
+
+
+def test_the_backup_of_a_lagging_node_is_not_the_latest_but_that_of_another_log_is(tmp_path: Path) -> None:
+    def describe(db: Path, day: int) -> list[dict[str, object]]:
+        made = back_up(db, tmp_path / str(day), f"2026120{day}T000000Z", "26.1.0")
+        return catalog.describe(store.Store.around(made.path))
+
+    writer, now = begin_log(tmp_path), "20261220T000000Z"
+    write_to(writer, 900, 1200)
+    writer.elect()
+    behind = shutil.copytree(write_to(writer, 1700), tmp_path / "behind")
+    longer, lagging = describe(write_to(writer, 1900), 1), describe(behind, 2)
+    other = [{**lagging[0], "epoch_id": "begun after a restore by hand"}]
+    for newer, expected in ((lagging, longer), (other, other)):
+        name = expected[0]["name"]
+        assert lookup.find_latest(lookup.Places({"es1": longer, "es2": newer}), now) == name
+        for here, there in ((newer, longer), (longer, newer)):
+            uploaded = catalog.parse_described(there[0])
+            places = lookup.Places({"es1": here}, stored=lookup.Stored([uploaded.name], uploaded.name, newest=uploaded))
+            assert lookup.prefer_repository(lookup.find_latest(places, now), places, now) == name
+    failed = [{**longer[0], "failed": 1.0}]
+    assert lookup.find_latest(lookup.Places({"es1": failed, "es2": lagging}), now) == lagging[0]["name"]

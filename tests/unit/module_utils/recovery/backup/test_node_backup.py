@@ -222,6 +222,16 @@ def test_progress_counts_neither_linked_files_nor_the_unused_end_of_the_log(
     step.assert_called_once_with("copying the data", 128 + 500)
 
 
+def test_a_follower_that_stays_behind_is_skipped_or_copied_with_a_warning(
+    host: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(host.stops, "require_current", lambda _node: 700)
+    assert host.back_up(current=True, skip_lagging=True)["is_lagging"]
+    assert not host.backups.all()
+    assert "still lacked 700 bytes" in host.back_up(current=True)["warnings"][0]
+    assert host.backups.all()
+
+
 def test_a_backup_stays_if_retention_fails(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(retention, "apply", Mock(side_effect=OSError(errno.EROFS, "read-only")))
     assert host.refuse("was made, but the removal")

@@ -15,8 +15,8 @@ from tests.doubles.gossip.two_sites import FIRST, HEALTHY, LEADERLESS, SECOND, m
 ALL = [f"es{number}" for number in (*FIRST, *SECOND)]
 
 
-def rank(said, hosts, silent=()):
-    return [member["host"] for member in source_node.rank(judge(*sweep(said, silent).views), hosts)]
+def rank(said, hosts, silent=(), stored=()):
+    return [member["host"] for member in source_node.rank(judge(*sweep(said, silent).views), hosts, stored)]
 
 
 def test_each_voter_comes_before_the_replicas_and_one_that_lags_last():
@@ -32,12 +32,12 @@ def test_a_replica_that_follows_no_leader_is_not_chosen(said, silent):
         rank(said, ["es4"], silent)
 
 
-def require_current(monkeypatch, number, *sweeps):
+def require_current(monkeypatch, number, *sweeps, missing=0):
     """Return the sweeps that were not needed."""
     rest = list(sweeps)
     monkeypatch.setattr(query, "ask", lambda *_arguments: (rest.pop(0) if len(rest) > 1 else rest[0]).views)
     cluster = {"name": "orders", "endpoints": ["10.0.0.1:2113"], "cluster_size": 3}
-    job_lock.Exclusive(cluster, "no backup was made").require_current(make_target(number))
+    assert job_lock.Exclusive(cluster, "no backup was made").require_current(make_target(number)) == missing
     return rest
 
 
@@ -61,3 +61,17 @@ def test_a_stale_replica_is_refused(monkeypatch, cluster, code):
     with pytest.raises(ServiceError, match="no backup was made") as refusal:
         require_current(monkeypatch, 4, cluster)
     assert refusal.value.codes == (code,)
+
+
+def test_a_follower_is_waited_for_and_its_remaining_lag_is_returned(monkeypatch):
+    positions = ((200, 100), (300, 199), (400, 200), (500, 500))
+    sweeps = [sweep({**place(end, 0, 0, 0), 2: f"Follower at={at}"}) for end, at in positions]
+    assert require_current(monkeypatch, 2, *sweeps) == sweeps[3:]
+    monkeypatch.setattr(job_lock, "CATCH_UP_S", 0.0)
+    require_current(monkeypatch, 2, sweeps[0], missing=100)
+
+
+def test_the_node_of_the_last_upload_stays_first_as_leader_but_no_replica_overtakes_a_voter():
+    years = {"es3": 2020, "es1": 2021, "es6": 2022, "es2": 2099}
+    stored = ["notes.txt", *(f"{year}0101T000000Z-{host}-database" for host, year in years.items())]
+    assert rank(HEALTHY, ALL, stored=stored) == ["es1", "es3", "es2", "es6", "es4", "es5"]

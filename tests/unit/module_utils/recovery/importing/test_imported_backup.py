@@ -395,3 +395,9 @@ def test_only_root_gives_the_files_away(tmp_path: Path, monkeypatch: pytest.Monk
     monkeypatch.setattr(os, "chown", chown := Mock())
     imported_backup._give_to_node(tmp_path / "writer.chk", "")
     assert chown.called == (user == 0)
+
+
+def test_an_archive_has_to_be_unpacked_first(tmp_path: Path) -> None:
+    (tmp_path / "db.tgz").touch()
+    with pytest.raises(EventStoreError, match=r"found a file.*unpack it"):
+        foreign_copy.find_database(tmp_path / "db.tgz")

@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     aftercare,
     node_upload,
+    sources,
     upload,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
@@ -313,3 +314,16 @@ def test_progress_counts_neither_stored_files_nor_the_unused_end_of_the_log(
         with mock.patch.object(meter, "step", wraps=meter.step) as step:
             _made = node_upload.upload_local(str(node.settings), local.path) if is_local else node.run()
         assert expected <= step.call_args.args[1] < expected + 150  # the checkpoints and the map
+
+
+def test_a_follower_that_stays_behind_gets_no_manifest(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(node, "require_current", lambda _node: 700)
+    assert node.run(current=True, skip_lagging=True)["is_lagging"]
+    assert node.repository.list_names() == []
+
+
+def test_an_outage_does_not_prevent_the_choice_of_a_node(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    node.settings.write_text(Settings("/share").to_text())
+    monkeypatch.setattr(sources, "Rclone", mock.Mock(side_effect=[node.repository.rclone, StorageError("outage")]))
+    for expected in ([node.run()["uploaded"]], []):
+        assert sources.list_stored_names(str(node.settings), "orders") == expected

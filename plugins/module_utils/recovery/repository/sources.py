@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds out, with one listing, from which nodes the repository has backups. ``source_node.rank`` prefers those."""
+
+from __future__ import annotations
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings, storage
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import Rclone
+
+
+def list_stored_names(settings_path: str, cluster: str) -> list[str]:
+    """List the backups in the repository, for the choice of the node. An outage must not prevent a local backup."""
+    try:
+        return storage.Repository(Rclone(settings.load(settings_path), cluster)).list_names()
+    except (EventStoreError, OSError) as error:
+        explanations.explain(f"choosing the node without regard to the repository: {error}")
+        return []
+
+
+__all__ = ["list_stored_names"]
