@@ -39,6 +39,15 @@ CONSENTS = {
         for name in ("restore_discard", "restore_again", "repair_discard", "database_remove_data", "break_lease")
     },
 }
+# The tasks that concern the whole cluster. All others read or change the host on which they run.
+ONCE = (
+    *("es_backlogs", "es_canary", "es_certificates", "es_definitions", "es_drift", "es_gossip_facts", "es_health"),
+    *("es_jobs", "es_master", "es_refuse", "es_replay", "es_report", "es_user", "es_verify step=report"),
+    *("es_backup_info command=", "es_backup_proof repository=", "es_cut repository=", "es_cut step=show_spans"),
+    *("es_data clone_found", "es_preflight together=", "es_preflight hosts[item]"),
+    *("es_fence state=decided", "es_fence state=reported"),
+    *("es_promotion state=decided", "es_promotion state=told", "es_promotion state=awaited"),
+)
 STOP, START, REMOVE = (f"es_service services_state={state}" for state in ("stopped", "started", "absent"))
 # A file, a check whose failure must stop every host, and the steps that follow it in this order.
 ORDERS = [
@@ -97,6 +106,12 @@ def test_every_registered_result_is_read() -> None:
 @pytest.mark.parametrize("selector", ["es_promotion state=seen", "es_promotion state=decided"])
 def test_a_second_reading_replaces_the_first(selector: str) -> None:
     assert len({task.get("register") for task in list_tasks("promote") if task.matches(selector)}) == 1
+
+
+def test_no_host_answers_or_acts_for_the_others() -> None:
+    """With run_once, even that of a block or an import, every host gets the result of the first."""
+    once = [task for path in PLAYBOOKS for task in list_tasks(path.stem) if task.get("run_once")]
+    assert [task for task in once if task.module.startswith("es_") and not any(map(task.matches, ONCE))] == []
 
 
 @pytest.mark.parametrize("selector", ARGUMENTS)
