@@ -102,7 +102,7 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
     ("scavenge", "es_scavenge", "serial", "| string == '1'"): ([{}], [{"scavenge_stop": "true"}]),
     ("stop", "es_service", "cluster", ".override"): ([{"stop_cluster": "prod"}], [{}]),
     ("scaling/convert_isolate", "es_promotion state=aside"): ([SOURCE], [TARGET]),
-    ("clean_logs", "fail clean_logs_days"): ([{"clean_logs_days": days} for days in ("", "30d", -1)], [{}]),
+    ("clean_logs", "fail clean_logs_days"): ([{"clean_logs_days": days} for days in ("", "12h", 0.5)], [{}]),
     **{
         (name, f"es_refuse {result}.{field}"): ([{result: {field: ["x"]}}], [{result: {field: []}}])
         for name, result, field in [

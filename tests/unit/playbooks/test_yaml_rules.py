@@ -44,7 +44,7 @@ ONCE = (
     *("es_backlogs", "es_canary", "es_certificates", "es_definitions", "es_drift", "es_gossip_facts", "es_health"),
     *("es_jobs", "es_master", "es_refuse", "es_replay", "es_report", "es_user", "es_verify step=report"),
     *("es_backup_info command=", "es_backup_proof repository=", "es_cut repository=", "es_cut step=show_spans"),
-    *("es_data clone_found", "es_preflight together=", "es_preflight hosts[item]"),
+    *("es_data clone_found", "es_preflight together=", "es_preflight hosts[item]", "es_restore_step phase="),
     *("es_fence state=decided", "es_fence state=reported"),
     *("es_promotion state=decided", "es_promotion state=told", "es_promotion state=awaited"),
 )
@@ -119,14 +119,18 @@ def test_no_harmful_default_is_used(selector: str) -> None:
     tasks = [
         task for task in TASKS if task.matches(selector) and not re.match(r"\[.ansible_check_mode and", str(task.when))
     ]
+    tasks = [task for task in tasks if task.get("check_mode") is not True]
     assert tasks
     for name, source in ARGUMENTS[selector].items():
         assert [task for task in tasks if source not in str(task.args.get(name))] == [], f"{name} must use {source}"
 
 
 def test_only_the_operator_permits_a_loss() -> None:
+    dry = [pair for task in TASKS if task.get("check_mode") is True for pair in task.args.items()]
     for key, value in PAIRS:
-        if key in CONSENTS or "discard" in key:
+        if (key, value) in dry:
+            dry.remove((key, value))
+        elif key in CONSENTS or "discard" in key:
             option = CONSENTS.get(key, key)
             forms = (f"{option} | default('')", f"lookup('eventstore.cluster.es_option', '{option}')")
             assert value in ("", *("{{ " + form + " }}" for form in forms)), key
