@@ -299,27 +299,24 @@ class Control:
         if not commands:
             return
 
-        def observe() -> dict[str, str]:
-            return (
-                {}
-                if self.running.nodes_listen()
-                else {"": "", **exit_reasons.read_manager_output(self._provider.output())}
-            )
+        def observe() -> dict[str, exit_reasons.NodeFailure] | None:
+            return None if self.running.nodes_listen() else exit_reasons.read_manager_output(self._provider.output())
 
-        waited = wait_until(observe, lambda seen: not seen or len(seen) > len(commands), timeout_s=NODES_TIMEOUT_S)
-        problems = [f"node {name} {what}" for name, what in waited.last.items() if name]
+        waited = wait_until(observe, lambda seen: seen is None or len(seen) >= len(commands), timeout_s=NODES_TIMEOUT_S)
+        failures = waited.last or {}
+        problems = [f"node {name} {failure.text}" for name, failure in failures.items()]
         if len(problems) < len(commands):  # the others may be what the quorum needs
             result.warnings += problems
             return
         text = "; ".join(problems)
-        error = ServiceError if "is not started" in text else NodeExited
+        error = NodeExited if all(failure.has_exited for failure in failures.values()) else ServiceError
         raise self._diagnose(text) or error(text, where=self.name, hint="Fix this; the manager starts them")
 
     def _await_exit_if_corrupt(self) -> None:
         """Raise NodeExited if the only node of a manager that was down is corrupt: it listens before it exits."""
         if self._main is not None or len(self.running.node_commands) != 1 or not self._diagnose("", is_quick=True):
             return
-        exited = wait_until(lambda: " exited after " in self._provider.output(), bool, timeout_s=NODES_TIMEOUT_S)
+        exited = wait_until(self._provider.output, exit_reasons.has_node_exited, timeout_s=NODES_TIMEOUT_S)
         if exited.ok and (corrupt := self._diagnose("the node exited")):
             raise corrupt
 

@@ -59,7 +59,7 @@ _STACK = re.compile(r"\s*(?:at \S|--- End of )")
 _COMPLAINTS = ("WRN", "ERR", "FTL")
 # What the built-in manager logs of a node that does not run, or did not for long.
 _OF_NODE = re.compile(
-    r"node (?P<name>\S+) (?P<what>is not started: .+|can be started: .+|failed \d+ times .+|"
+    r"node (?P<name>\S+) (?P<what>(?P<held>is not started): .+|(?P<freed>can be started): .+|failed \d+ times .+|"
     r"exited after (?P<ran_s>[\d.]+) s .+)"
 )
 _SAYS_TRUNCATES = "It truncates its database"
@@ -119,17 +119,29 @@ def select_last_lines(output: str, count: int) -> list[str]:
     return (complaints or others)[-count:]
 
 
-def read_manager_output(output: str) -> dict[str, str]:
+class NodeFailure(t.NamedTuple):
+    """A manager's message about a node. ``has_exited``: false if the manager has refused to start the node."""
+
+    text: str
+    has_exited: bool
+
+
+def has_node_exited(output: str) -> bool:
+    """Tell whether a manager has logged that one of its nodes exited."""
+    return any(match["ran_s"] for match in _OF_NODE.finditer(output))
+
+
+def read_manager_output(output: str) -> dict[str, NodeFailure]:
     """Map each node that is not started, or keeps exiting, to the last message of its manager about it."""
-    last_messages: dict[str, str] = {}
+    last_messages: dict[str, NodeFailure] = {}
     quick: dict[str, int] = {}
     for match in filter(None, map(_OF_NODE.search, output.splitlines())):
         name, ran_s = match["name"], match["ran_s"]
         is_quick = ran_s and float(ran_s) < _QUICK_S and _SAYS_TRUNCATES not in match["what"]
         quick[name] = quick.get(name, 0) + 1 if is_quick else 0
         last_messages.pop(name, None)
-        if (not ran_s and not match["what"].startswith("can be")) or quick[name] >= _QUICK_ENDS:
-            last_messages[name] = match["what"]
+        if (not ran_s and not match["freed"]) or quick[name] >= _QUICK_ENDS:
+            last_messages[name] = NodeFailure(match["what"], has_exited=not match["held"])
     return last_messages
 
 
@@ -153,6 +165,8 @@ __all__ = [
     "EXIT_REASON",
     "WANTS_RESTART",
     "End",
+    "NodeFailure",
+    "has_node_exited",
     "read",
     "read_manager_output",
     "select_exit_reason",

@@ -21,7 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definit
 def read_reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str, str]:
     """Map each node to the reason why it does not run. ``down``: the nodes that have no process now."""
     if machine["manager"]:  # which also knows of nodes that exit again and again
-        return exit_reasons.read_manager_output(_read_output(machine, machine["manager"], "manager"))
+        failures = exit_reasons.read_manager_output(_read_output(machine, machine["manager"], "manager"))
+        return {name: failure.text for name, failure in failures.items()}
     stopped = [node for node in machine["nodes"] if node["name"] in down]
     exits = {node["name"]: exit_reasons.read(_read_output(machine, node, "database")) for node in stopped}
     return {name: f"exited: {end.reason}" for name, end in exits.items() if end.reason}

@@ -60,8 +60,8 @@ def _drop_guess(problem: ProblemFacts, found: t.Iterable[Problem]) -> ProblemFac
     """Take the general advice off a symptom whose cause was found on the machine. Its code stays, for programs."""
     places = {place for cause in found for place in cause.where.split(", ")}
     if problem["code"] == "no-answer":
-        name = problem["text"].partition(" ")[0]
-        is_explained = name in places or name.rpartition("/")[0] in places
+        name = problem.get("subject", "")
+        is_explained = bool(name) and (name in places or name.rpartition("/")[0] in places)
     else:
         is_explained = problem["code"] == "not-looked-at" and problem["where"] in places
     return {**problem, "hint": ""} if is_explained else problem

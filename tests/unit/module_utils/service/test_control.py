@@ -308,7 +308,7 @@ def test_a_removed_service_leaves_a_note_of_its_data_and_overwrites_none(
 
 SILENT = {"seen": Readiness("no answer")}
 FAILS = {"listens": False, "printed": "node a failed 3 times in a row"}
-EXITED = {"printed": "node a exited after 2 s", "faults": ["bad chunk"]}
+EXITED = {"printed": "node a exited after 2.0 s (exit code 1): started again in 1 s", "faults": ["bad chunk"]}
 
 
 def test_a_start_records_the_data_and_waits_for_the_cluster(host: Host) -> None:

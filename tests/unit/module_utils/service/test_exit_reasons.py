@@ -153,7 +153,12 @@ HELD = "node a is not started: its disk was full"
 def test_what_a_manager_says_of_a_node_that_does_not_run(lines, found):
     said = read_manager_output("\n".join(lines))
     assert list(said) == (["a"] if found else [])
-    assert found is None or found in said["a"]
+    assert found is None or found in said["a"].text
+
+
+def test_the_last_words_of_a_node_do_not_turn_its_exit_into_a_refusal() -> None:
+    exits = "\n".join(ENDED.format(n, 0.3, ". Its last output: the index is not started") for n in range(3))
+    assert [read_manager_output(output)["a"].has_exited for output in (exits, HELD)] == [True, False]
 
 
 def test_the_exit_reason_is_kept_when_the_node_goes_on_logging() -> None:

@@ -109,7 +109,7 @@ def test_the_way_back_comes_before_the_guesses_of_gossip_and_no_empty_node_is_to
 @pytest.mark.parametrize(("third", "guesses"), [(NEW, 1), (GONE, 0), ({}, 2)])
 def test_a_symptom_gives_no_advice_beside_its_cause(third: t.Any, guesses: int) -> None:
     symptoms = [
-        {"code": "no-answer", "text": "es3/database (10.0.0.3:2113) does not answer", "hint": "guess", "where": ""},
+        {"code": "no-answer", "subject": "es3/database", "text": "it does not answer", "hint": "guess", "where": ""},
         {"code": "not-looked-at", "text": "no route", "hint": "guess", "where": "es3"},
     ]
     problems = review(UP, UP, third, problems=symptoms)
