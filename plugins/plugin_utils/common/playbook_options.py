@@ -26,7 +26,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks import options, table
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.options import NAMES, OPTIONS
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import parse_point, parse_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
+    parse_exact_time,
+    parse_point,
+    parse_time,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import (
     STRAY,
@@ -58,12 +63,17 @@ def parse_value(name: str, value: object) -> t.Any:
         if option.type == options.BOOLEAN:
             return check_type_bool(text)
         if option.type == options.NUMBER:
-            return _parse_number(text)
+            return _parse_number(text, option.unit)
     except TypeError:
-        expected = "true or false" if option.type == options.BOOLEAN else "a number, 0 or greater, without a unit"
+        number = (
+            f"a number of {option.unit}, or a duration such as 90s or 2d" if option.unit else "a number, 0 or greater"
+        )
+        expected = "true or false" if option.type == options.BOOLEAN else number
         raise ConfigError(f"expected {expected}, got {text!r}", where=name) from None
     if option.type == options.TIME:
         parse_time(text, where=name)
+    elif option.type == options.EXACT_TIME:
+        parse_exact_time(text, where=name)
     elif option.type in (options.POINT, options.EXACT_POINT):
         parse_point(text, where=name, needs_zone=option.type == options.EXACT_POINT)
     elif option.choices:
@@ -73,7 +83,9 @@ def parse_value(name: str, value: object) -> t.Any:
     return text
 
 
-def _parse_number(text: str) -> float:
+def _parse_number(text: str, unit: str) -> float:
+    if unit and (duration := read_duration(text, unit)) is not None:
+        return duration
     number: float = check_type_float(text)
     if not 0 <= number < math.inf:
         raise TypeError(text)
@@ -251,6 +263,8 @@ def _is_harmless_to_ignore(name: str, value: str, option: options.Option) -> boo
 
 
 def _suits(option: str, value: object) -> bool:
+    if OPTIONS[option].unit and str(value)[-1:].isalpha():  # watch=10s has always been left to the user
+        return False
     try:
         parse_value(option, value)
     except ConfigError:

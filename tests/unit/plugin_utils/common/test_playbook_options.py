@@ -68,7 +68,8 @@ def check(line: str, inventory: t.Any = (), **in_file: object) -> list[str]:
         ("scavenge -e scavenge_stop", "`-e scavenge_stop=true`"),
         ("scavenge -e scavenge_stop:true", "`-e scavenge_stop=true`"),
         ("scavenge -e scavenge_stop=ture", "expected true or false"),
-        ("scavenge -e scavenge_every=2h", "expected a number"),
+        ("scavenge -e scavenge_every=2M", "expected a number of hours"),
+        ("backups -e repository_as_of=2h", "expected a time with a zone"),
         ("restore -e restore_to=yesterday", "point-misnamed"),
         ("restore -e estore_untl=x", "point-misnamed"),
         ("scavenge -e scavenge_state=stopped", "Did you mean scavenge_stop?"),
@@ -289,6 +290,10 @@ def test_repeated_options_keep_their_values_and_declare_no_host_lost() -> None:
 @pytest.mark.parametrize("days", ["0", "0.5", "30"])
 def test_a_number_is_passed_on_as_it_was_typed(days: str) -> None:
     assert str(parse_value("clean_logs_days", days)) == days
+
+
+def test_a_duration_is_converted_to_the_unit_of_its_option() -> None:
+    assert [parse_value(name, "2d") for name in ("stop_wait", "scavenge_every", "renew_days")] == [172800, 48, 2]
 
 
 def test_an_option_with_choices_takes_only_those(monkeypatch: pytest.MonkeyPatch) -> None:
