@@ -29,6 +29,7 @@ from tests.doubles import memory_storage
 
 MADE = {"directory": "/backups/made", "position": 1, "seconds": 1}
 CORRUPT = {"corrupt_file": "chunk", "warnings": ["chunk is corrupt"]}
+CHECK = "dry scavenge"
 BACKUP = ["working", "backup", "done", "silent"]
 
 
@@ -164,7 +165,7 @@ def test_a_job_that_is_told_to_stop_dies_of_the_signal(host: Host) -> None:
     host.patch(jobs.facts, "gather", lambda _options: t.cast("t.Any", signal.getsignal(15))(15, None))
     with pytest.raises(SystemExit) as ended:
         host.run("scavenge")
-    assert (ended.value.code, host.steps) == (signal.SIG_DFL, [])
+    assert (ended.value.code, host.steps) == (signal.SIG_DFL, [CHECK])
     assert host.read_result("scavenge")[0] == "interrupted"
 
 
@@ -355,7 +356,7 @@ def test_each_scavenge_that_is_due_has_a_backup_of_its_own(host: Host, scavenged
     host.patch(time, "time", lambda: now)
     host.store_result("backup", text=text, time=now - backup_h * 3600)
     host.run("scavenge", nodes=[host.node, {"name": "other", "data": str(other)}])
-    assert host.steps == [*BACKUP * is_made, "scavenge", "scavenge"]
+    assert host.steps == [*[CHECK, CHECK, *BACKUP] * is_made, "scavenge", "scavenge"]
     assert not is_made or host.calls["backup"][0]["is_extra"]
     assert (host.calls["scavenge"][0]["data"], host.calls["scavenge"][0]["every"]) == (str(other), 12)
 
@@ -395,11 +396,30 @@ def test_a_backup_that_has_only_begun_does_not_renew_the_one_before_the_last_sca
     host.store_result("backup", text="before the scavenge: made yesterday", time=time.time() - 86400)
     results.note_start(str(host.folder), "backup")
     host.run("scavenge", scavenge_backup=True)
-    assert host.steps == [*BACKUP, "scavenge"]
+    assert host.steps == [CHECK, *BACKUP, "scavenge"]
 
 
 def test_a_backup_precedes_the_scavenge_if_only_the_first_node_is_due(host: Host) -> None:
     host.settings["nodes"].append({**host.settings["nodes"][0], "name": "second", "data": "/second"})
     host.patch(jobs.scavenge, "hours_since", lambda path: 0 if path.parent.name == "second" else jobs.EVERY_H)
     jobs._back_up_first(host.settings)
-    assert host.steps == [*BACKUP]
+    assert host.steps == [CHECK, CHECK, *BACKUP]
+
+
+def test_a_scavenge_that_would_be_refused_makes_no_backup(host: Host) -> None:
+    host.answer(jobs.scavenge, "run", "scavenge", ServiceError("no space"))
+    assert (host.run("scavenge"), host.steps) == (1, [CHECK])
+
+
+def test_a_lagging_node_leaves_the_backup_to_another(host: Host) -> None:
+    host.answer(jobs.node_backup, "run", "backup", {"is_lagging": True, "warnings": ["it lags"]})
+    host.answer(signals, "await_backup", "wait", "es3")
+    assert (host.run("backup"), host.steps) == (0, ["working", "backup", "silent", "wait", "silent"])
+    assert host.calls["backup"][0]["skip_lagging"]
+
+
+@pytest.mark.parametrize(("last", "waits"), [("es2", False), ("es1", True)])
+def test_the_node_of_the_last_upload_goes_first_even_if_it_leads(host: Host, last: str, waits: bool) -> None:
+    host.in_sync = ["es1", "es3", "es2"]
+    host.patch(jobs.sources, "list_stored_names", lambda *_where: [f"20200101T000000Z-{last}-database"])
+    assert (host.run("backup", repository="file", local=False), "wait" in host.steps) == (0, waits)

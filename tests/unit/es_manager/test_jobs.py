@@ -59,6 +59,7 @@ def settings(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, t.Any
     )
     monkeypatch.setattr(jobs, "_write_event", lambda _settings: "")
     monkeypatch.setattr(jobs.node_backup, "run", note_backup)
+    monkeypatch.setattr(jobs, "_check_scavenge", lambda _settings, _node: None)
     monkeypatch.setattr(jobs, "_scavenge_in_turn", lambda _settings, _node: done.append("scavenge"))
     return {
         "cluster": {"name": "orders", "tls": None, "endpoints": []},

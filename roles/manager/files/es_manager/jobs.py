@@ -58,7 +58,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
     units,
     upload,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload, sources
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseHeld
 
 if t.TYPE_CHECKING:
@@ -215,7 +215,7 @@ def back_up(settings: JobSettings) -> str:
 
 
 def _copy_node(settings: JobSettings, own: JobNode, here: list[Endpoint], others: list[Endpoint], wait_s: float) -> str:
-    """Back up a node of this machine. If it is corrupt, first give the other machines ``wait_s`` to take over."""
+    """Back up a node of this machine. If it is corrupt or lags, first give the others ``wait_s`` to take over."""
     with contextlib.closing(signals.Beacon(others, _load_trust(settings))) as beacon:
         # The job send uploads a local backup, so that an outage of the repository does not fail this job.
         is_local = settings.get("local", True)
@@ -230,8 +230,9 @@ def _copy_node(settings: JobSettings, own: JobNode, here: list[Endpoint], others
             "current": True,
             "cluster": _build_cluster_option(settings, "backup"),
         }
-        made = make_backup({**task, "skip_corrupt": bool(others)}, check=False, alive=beacon.working)
-        if "corrupt_file" in made:
+        skips = {"skip_corrupt": bool(others), "skip_lagging": bool(others)}
+        made = make_backup({**task, **skips}, check=False, alive=beacon.working)
+        if "corrupt_file" in made or "is_lagging" in made:
             beacon.close()  # the next machine takes over when the signal ends
             print(made["warnings"][0], file=sys.stderr, flush=True)
             if maker := signals.await_backup(here, wait_s):
@@ -250,8 +251,10 @@ def _rank_nodes(settings: JobSettings) -> tuple[t.Sequence[str], list[str]]:
     """Return the machines with this backup schedule, and their nodes in the order in which they are tried."""
     gossip = _read_cluster_state(settings)
     peers = settings.get("peers") or sorted({member["host"] for member in gossip["members"]})
-    order = [member["name"] for member in source_node.rank(gossip, peers)]
-    for line in source_reasons.list_reasons(gossip, peers, order[0]):
+    repository = settings.get("repository")
+    stored = sources.list_stored_names(repository, settings["cluster"]["name"]) if repository and peers[1:] else []
+    order = [member["name"] for member in source_node.rank(gossip, peers, stored)]
+    for line in source_reasons.list_reasons(gossip, peers, order[0], {}, stored):
         explanations.explain(line)
     return peers, order
 
@@ -317,6 +320,8 @@ def _back_up_first(settings: JobSettings) -> None:
     elif has_backup and not last.get("running"):  # the start of a backup keeps the old text, with a new time
         explanations.explain("no backup before the scavenge: an earlier attempt of this job has made one")
     else:
+        for node in settings["nodes"]:
+            _check_scavenge(settings, node)
         try:
             text = BEFORE_SCAVENGE + back_up({**settings, "is_extra": True})
         except ServiceError as error:
@@ -327,6 +332,17 @@ def _back_up_first(settings: JobSettings) -> None:
             return
         print(text, flush=True)
         results.note(data, units.BACKUP, "", text)
+
+
+def _check_scavenge(settings: JobSettings, node: JobNode) -> None:
+    """Raise the refusals of a scavenge that are known before its backup."""
+    cluster = _build_cluster_option(settings, "scavenge")
+    task = {**settings, **node, "state": "scavenged", "every": EVERY_H, "cluster": cluster}
+    try:
+        # Another node can write a new scavenge point first, which ends the danger for undeleted events.
+        scavenge.run({**task, "discard_undeleted": cluster["cluster_size"] != 1}, check=True)
+    except Unauthorized as error:
+        raise ServiceError(error.problem, where=error.where, codes=error.codes, remedies=[RENEW_PASSWORD]) from None
 
 
 def _scavenge_in_turn(settings: JobSettings, node: JobNode) -> str:
