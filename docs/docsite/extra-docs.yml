@@ -8,6 +8,7 @@ sections:
       - guide_requirements
       - guide_take_over
       - guide_certificates
+      - guide_production
   - title: Operating
     toctree:
       - guide_options
@@ -34,6 +35,7 @@ sections:
       - playbooks
       - problems
       - details
+      - repository_reference
       - metrics
       - modules
       - porting_guide

@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import re
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -14,7 +16,12 @@ from tests.releases import COMMITS
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = sorted(ROOT.glob("docs/docsite/rst/*.rst"))
 MARKDOWN = sorted(
-    [*ROOT.glob("*.md"), *ROOT.glob("roles/**/README.md"), *ROOT.glob("plugins/**/README.md"), ROOT / "lab/README.md"]
+    [
+        *ROOT.glob("*.md"),
+        *ROOT.glob("roles/**/README.md"),
+        *ROOT.glob("plugins/**/README.md"),
+        *ROOT.glob("[a-z]*/README.md"),
+    ]
 )
 README = (ROOT / "README.md").read_text(encoding="utf-8")
 SEARCHED = (
@@ -32,7 +39,7 @@ SEARCHED = (
 # The section of each task that README links to for an incident, and the start of its command.
 INCIDENTS = {
     "restore the latest backup": "restore -i hosts.yml -e backup_name=latest -e stop_cluster",
-    "undo a deletion": "curl",
+    "undo a deletion": "client.set_stream_metadata",
     "replace a host": "replace -i hosts.yml -e lost=",
     "repair a corrupt node": "repair -i hosts.yml",
     "rebuild after losing every host": "restore -i hosts.yml -e backup_name=latest -e stop_cluster",
@@ -47,10 +54,9 @@ def test_each_link_leads_to_a_file(path: Path) -> None:
     assert [target for target in targets if not (path.parent / target).exists()] == []
 
 
-def test_each_reference_has_its_label_and_former_labels_stay() -> None:
+def test_former_labels_stay() -> None:
     text = "".join(page.read_text(encoding="utf-8") for page in PAGES)
     labels = set(re.findall(rf"^\.\. _{LABEL}:$", text, re.MULTILINE))
-    assert set(re.findall(rf"<{LABEL}>", text)) - labels == set()
     former = "year running_cluster restart_and_upgrade modern jump_host several_clusters inventory awx uninstall"
     former += " restart hooks patch scale move_data logs windows_data"
     assert {f"guide_{name}" for name in former.split()} <= labels
@@ -69,7 +75,7 @@ def test_readme_links_each_common_topic_to_a_page_with_that_heading(term: str) -
     assert re.search(heading, (ROOT / target).read_text(encoding="utf-8"), re.IGNORECASE | re.MULTILINE)
 
 
-def read_sections(page: str) -> dict[str, list[str]]:
+def read_sections(page: str | Path) -> dict[str, list[str]]:
     """Return the lines below each heading of a page, by the heading's anchor on GitHub."""
     _top, *parts = re.split(r"^(\S.*)\n[=^-]{3,}$", (ROOT / page).read_text(encoding="utf-8"), flags=re.MULTILINE)
     anchors = [re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in parts[::2]]
@@ -80,6 +86,32 @@ def test_each_link_of_the_readme_to_a_section_has_its_heading() -> None:
     links = re.findall(r"\]\((\S+\.rst)#([\w-]+)\)", README)
     assert links
     assert [(page, anchor) for page, anchor in links if anchor not in read_sections(page)] == []
+
+
+@pytest.mark.parametrize("page", [*PAGES, ROOT / "docs/docsite/index.rst"], ids=lambda page: page.name)
+def test_the_links_of_a_page_work_in_the_preview_of_a_code_host(page: Path) -> None:
+    text = page.read_text(encoding="utf-8")
+    assert re.findall(r":\w+:`[^`]+`", text) == [], "only Sphinx knows roles"
+    for link in re.findall(r"<(?!https:)(\S+)>`__", text) + re.findall(r"image:: (\S+)", text):
+        name, _, anchor = link.partition("#")
+        target = page.parent / (name or page.name)
+        assert target.exists(), link
+        if anchor:
+            assert anchor in read_sections(target), link
+            headings = re.findall(r"^(\S.*)\n[=^-]{3,}$", target.read_text(encoding="utf-8"), re.MULTILINE)
+            in_site = [re.sub(r"[^a-z0-9]+", "-", heading.lower()).strip("-") for heading in headings]
+            assert anchor in in_site, f"{link}: Sphinx gives this heading another anchor"
+
+
+def test_the_site_gets_a_front_page_groups_and_links_to_built_pages(tmp_path: Path) -> None:
+    (tmp_path / "index.rst").write_text("generated")
+    subprocess.run([sys.executable, ROOT / "scripts/arrange_site.py", tmp_path], check=True)
+    pages = {page.stem: page.read_text(encoding="utf-8") for page in tmp_path.rglob("*.rst")}
+    assert pages["collection"] == "generated"
+    assert ":caption: Setting up\n\n   docsite/guide_safety\n" in pages["index"]
+    assert "<docsite/guide_undo.html#undo-a-deletion>" in pages["index"]
+    assert "<../es_config_module.html>" in pages["modules"]
+    assert re.findall(r"<\S+\.(?:rst|py)\b\S*>`", "".join(pages.values())) == []
 
 
 @pytest.mark.parametrize(("task", "command"), INCIDENTS.items())
