@@ -11,6 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.a
     collect_preflight_results,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import encryption
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
 
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
 
@@ -19,6 +20,7 @@ name: es_running_plan
 version_added: 2.0.0
 short_description: Internal - Plan the cluster as it runs before a full stop upgrade
 description:
+  - Deprecated, will be removed in 4.0.0. No playbook of this collection uses it.
   - Nodes from 20.6 on use other ports than those of 3.x to 5.x, have no managers, and usually use TLS. Until the first
     host is upgraded, the nodes can be reached only with the ports and the protocol of the running version. The same
     is true while a cluster switches TLS on or off.
@@ -50,4 +52,4 @@ class FilterModule:
     """The collection's filter es_running_plan."""
 
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"es_running_plan": es_running_plan}
+        return {"es_running_plan": deprecate_filter(es_running_plan)}

@@ -7,6 +7,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import summary
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
 
 Hosts = t.Sequence[str]
 HostVars = t.Mapping[str, t.Mapping[str, t.Any]]
@@ -16,6 +17,7 @@ name: es_summary
 version_added: 2.0.0
 short_description: Internal - Summarize a play
 description:
+  - Deprecated, will be removed in 4.0.0. No playbook of this collection uses it.
   - Lists advice about hosts, pending restarts, the steps of a rolling restart or upgrade, and the hosts on which
     the play succeeded or failed. Says why the play must fail, if it must.
   - Also reads C(services_results), what M(eventstore.cluster.es_service) returned for each service.
@@ -72,4 +74,4 @@ class FilterModule:
     """The collection's filter es_summary."""
 
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"es_summary": es_summary}
+        return {"es_summary": deprecate_filter(es_summary)}

@@ -8,12 +8,14 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
 
 DOCUMENTATION = r"""
 name: es_table
 version_added: 1.0.0
 short_description: Internal - Format the state of a cluster as a table
 description:
+  - Deprecated, will be removed in 4.0.0. No playbook of this collection uses it.
   - Lists the servers with their states, addresses and lag, then the problems and the commands for further checks.
 extends_documentation_fragment: eventstore.cluster.filters
 positional: _input, plan
@@ -42,4 +44,4 @@ class FilterModule:
     """The collection's filter es_table."""
 
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"es_table": es_table}
+        return {"es_table": deprecate_filter(es_table)}

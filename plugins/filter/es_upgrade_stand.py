@@ -5,9 +5,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible.utils.display import Display
-
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import status
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
 
 DOCUMENTATION = r"""
 name: es_upgrade_stand
@@ -40,14 +39,8 @@ _value:
 """
 
 
-# An entry in meta/runtime.yml would warn in every play, as Ansible loads all filters of a collection at once.
 def es_upgrade_stand(*arguments: t.Any, **named: t.Any) -> dict[str, t.Any]:
     """Do the work of es_upgrade_status under its former name, with the machines' state as an argument."""
-    Display().deprecated(
-        "The filter es_upgrade_stand is deprecated. Use eventstore.cluster.es_upgrade_status",
-        version="4.0.0",
-        collection_name="eventstore.cluster",
-    )
     return status.report_upgrade_status(*arguments, **named)
 
 
@@ -55,4 +48,4 @@ class FilterModule:
     """The collection's filter es_upgrade_stand."""
 
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"es_upgrade_stand": es_upgrade_stand}
+        return {"es_upgrade_stand": deprecate_filter(es_upgrade_stand, "Use eventstore.cluster.es_upgrade_status")}
