@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translate_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import name_options_variable
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
 
 VARIABLE = "eventstore_environment"
@@ -38,7 +39,8 @@ def read_options(
 
     Adds their problems to ``problems``.
     """
-    place, variable = f"{variables.host}/{server}", f"eventstore_{kind}_options"
+    has_own = any(node["name"] == server and node.get("options") for node in variables["nodes"])
+    place, variable = f"{variables.host}/{server}", name_options_variable(kind, server, has_own_options=has_own)
     options = option_set(kind, variables["version"])
     given, changes = translate_options(options, given)
     notes = tuple(map(str, changes))

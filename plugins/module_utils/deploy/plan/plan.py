@@ -129,6 +129,7 @@ def _fill(made: Plan, inventory: list[HostVariables], problems: list[Problem], w
     for variables in inventory:
         running = planned[variables.host] if with_leaving or not variables["leaving"] else []
         made["hosts"][variables.host] = _plan_machine(made, variables, running, known)
+        _note_sources(made["hosts"][variables.host], variables)
         made["endpoints"] += (_plan_endpoint(made, server) for server in running)
     made["cluster"]["endpoints"], made["cluster"]["cluster_size"] = made["endpoints"], made["cluster_size"]
     _add_peers(made["hosts"])
@@ -155,6 +156,14 @@ def _add_peers(hosts: t.Mapping[str, MachinePlan]) -> None:
     inside = {host: _list_internal_addresses(machine) for host, machine in hosts.items()}
     for host, machine in hosts.items():
         machine["peers"] = {other: reached for other, reached in inside.items() if other != host}
+
+
+def _note_sources(machine: MachinePlan, variables: HostVariables) -> None:
+    """Record where options come from, so that advice can name the variable that the operator has set."""
+    if variables["advertise_host"]:
+        machine["advertise_host"] = variables["advertise_host"]
+    if own := [node["name"] for node in variables["nodes"] if node.get("options")]:
+        machine["own_options"] = own
 
 
 def _plan_servers(variables: HostVariables, problems: list[Problem]) -> list[PlannedServer]:

@@ -44,6 +44,7 @@ class PlannedServer:
     """A database node or a manager, by ``kind``. The operator's ``free`` options win over the ``derived`` ones.
 
     ``notes``: lines about options that the operator wrote differently than this version has them.
+    ``has_own_options``: its item of eventstore_nodes has options.
     """
 
     host: str
@@ -52,6 +53,7 @@ class PlannedServer:
     derived: Options
     free: Options = field(default_factory=dict)
     notes: tuple[str, ...] = ()
+    has_own_options: bool = False
 
     @property
     def label(self) -> str:
@@ -60,7 +62,7 @@ class PlannedServer:
     @property
     def variable(self) -> str:
         """The inventory variable in which its options can be changed."""
-        return f"eventstore_{self.kind}_options"
+        return name_options_variable(self.kind, self.name, has_own_options=self.has_own_options)
 
     @property
     def options(self) -> Options:
@@ -99,6 +101,12 @@ class PlannedServer:
         return self.advertised(port).host != str(self.options[addresses.LISTENERS[port]])
 
 
+def name_options_variable(kind: str, name: str, *, has_own_options: bool) -> str:
+    """Say where the inventory has the options of a server."""
+    shared = f"eventstore_{kind}_options"
+    return f"eventstore_nodes (the options of {name}) or {shared}" if has_own_options else shared
+
+
 def find_default_log(version: str, *, windows: bool) -> str | None:
     """Return the directory of the logs of a node without the option Log; None if it is not known."""
     known = option_set("database", version).find("Log")
@@ -109,7 +117,8 @@ def list_planned_servers(hosts: t.Mapping[str, MachinePlan]) -> t.Iterator[tuple
     """Yield the servers of these machines of a plan, each with its part of the plan."""
     for host, machine in hosts.items():
         for node in machine["nodes"]:
-            yield PlannedServer(host, node["name"], "database", node["options"]), node
+            has_own = node["name"] in machine.get("own_options", ())
+            yield PlannedServer(host, node["name"], "database", node["options"], has_own_options=has_own), node
         if machine["manager"]:
             yield PlannedServer(host, "manager", "manager", machine["manager"]["options"]), machine["manager"]
 
@@ -200,6 +209,7 @@ __all__ = [
     "list_planned_servers",
     "locate_endpoint",
     "map_options_to_variables",
+    "name_options_variable",
     "plan_certificates",
     "plan_tls",
 ]

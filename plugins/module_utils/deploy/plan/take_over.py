@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentence
     OWN_SERVICE,
     group_by_statement,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, NodePlan, Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
@@ -221,7 +222,7 @@ def _check_running_node(
     options, planned_secrets = split_secrets(_compute_planned_options(node, version), None)
     for difference in _find_differences(node, options, server, version):
         if not accepted or difference.variable not in (OPTIONS, ENVIRONMENT):
-            yield _report_difference(where, difference, accept)
+            yield _report_difference(where, difference, accept, is_advertised=_is_advertised(difference, planned, node))
     if not accepted:
         yield from _check_secrets(where, server, planned_secrets, accept)
         yield from _check_variables(where, node, server, accept)
@@ -245,13 +246,22 @@ def _check_service(where: str, planned: MachinePlan, node: NodePlan, server: Fac
         yield Problem("has-dependants", text, hint, where, [Remedy("Then", reload, Again())])
 
 
-def _report_difference(where: str, difference: Difference, accept: Remedy) -> Problem:
+def _is_advertised(difference: Difference, planned: MachinePlan, node: NodePlan) -> bool:
+    """Tell whether the planned value of an option comes from eventstore_advertise_host."""
+    derived = {port.host_as for port in addresses.find_port_options(node["options"]).values()}
+    return difference.name in derived and difference.planned == planned.get("advertise_host", "")
+
+
+def _report_difference(where: str, difference: Difference, accept: Remedy, *, is_advertised: bool) -> Problem:
     name, running, planned, variable = difference
     remedies = []
     if name == "ClusterSize":
         hint = "List exactly the hosts of this cluster in the inventory"
     elif name == "Insecure":
         hint = f"Set eventstore_tls: {'insecure' if running else 'certificates'}"
+    elif is_advertised:
+        advice = f"Set it to {running}" if running else "Remove it, unless the node listens on 0.0.0.0 and so needs it"
+        hint, remedies = f"This value comes from eventstore_advertise_host. {advice}", [accept]
     elif variable not in (OPTIONS, ENVIRONMENT):
         hint = f"Set {variable}: {running}"
     else:

@@ -608,3 +608,10 @@ def test_an_unknown_quorum_is_named_among_other_problems() -> None:
     gossip = {"members": [], "has_quorum": False, "problems": problems}
     (problem,) = _check_cluster({"cluster_size": 3, "cluster_name": "orders"}, gossip, (), "")
     assert "is not known" in problem.text
+
+
+def test_a_derived_option_is_traced_to_the_variable_that_sets_it(cluster: Cluster) -> None:
+    cluster.variables["n2"]["eventstore_advertise_host"] = ADDRESSES["n2"]
+    assert "comes from eventstore_advertise_host" in cluster.said()
+    assert "eventstore_database_options" not in cluster.said()
+    assert cluster.said(changes="orders") == ""
