@@ -18,6 +18,7 @@
   vars:
     services_hold: move_data
     preflight_playbook: move_data
+    preflight_sets_up: [timers]
   tasks:
     - name: Check that a start does not change the version of a node
       ansible.builtin.import_role:

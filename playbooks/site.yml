@@ -23,6 +23,7 @@
       vars:
         preflight_certificates: true
         preflight_may_stage: true
+        preflight_sets_up: [repository, timers, passwords]
 
     - name: Install the software, write the files and start the services
       ansible.builtin.import_role:

@@ -36,6 +36,8 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: look.yml
+      vars:
+        preflight_sets_up: "{{ ['repository', 'timers'] if take_over_back is undefined else [] }}"
 
     - name: Query every node
       eventstore.cluster.es_gossip_facts:

@@ -10,6 +10,7 @@ import time
 import typing as t
 
 from ansible.errors import AnsibleError
+from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_running_plan import es_running_plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
@@ -19,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import is_off
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import is_secret_variable
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import isolated
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
@@ -42,6 +44,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 from ansible_collections.eventstore.cluster.plugins.modules.es_preflight import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import is_other_run_here
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unplanned_variables
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan
@@ -61,6 +64,8 @@ class ActionModule(HostAction):
         _valid, params = self.validate_argument_spec(ARGUMENTS, **RULES)
         given, plan = params["together"], self.plan
         hostvars = self.variables["hostvars"]
+        for warning in unplanned_variables.warn_of_unread_directory(self):
+            Display().warning(warning)  # not in the result: it explains the error that may follow
         self._refuse_holds(given.pop("hold"), given.pop("release_hold"))
         may_stage, staging, warnings = given.pop("may_stage"), "", []
         if given.pop("certificates") and any(machine["certificates"] for machine in plan["hosts"].values()):
@@ -74,6 +79,8 @@ class ActionModule(HostAction):
         if not found.get("failed"):
             gossip = found["ansible_facts"]["es_gossip"]
             problems = find_machine_problems(gossip, plan, looks, **given)
+            if not gossip.get("has_quorum"):
+                problems += (problem.facts() for problem in unplanned_variables.check_first_passwords(self))
             codes = [problem["code"] for problem in problems]
             # After the staging, the play waits for the nodes at the addresses of the plan.
             may_stage = may_stage and _list_addresses(cluster) == _list_addresses(plan["cluster"])
@@ -121,8 +128,12 @@ class ActionModule(HostAction):
         if params["certificates"] and not plan.get("certificates"):
             plan["certificate_files"] = _list_certificate_files(params["plan"])
         result = self._inspect(plan)
+        if result.get("failed") or result.get("unreachable"):
+            return result
         if "python" in result:
             result["problems"] = [_describe_unfit_python(**result.pop("python")).facts()]
+        elif plan["nodes"] and not plan.get("leaving") and not _lacks_root(result):
+            result["problems"] += (problem.facts() for problem in unplanned_variables.check_host(self))
         if params["certificates"] and plan.get("certificates"):
             result["problems"] += self._check_key()
         return self._complete_problems(result, params["plan"])
@@ -148,7 +159,7 @@ class ActionModule(HostAction):
             result["problems"] += self._check_key()
         given = {name: self.variables.get(name) for name in settings.SCHEDULES.values()}
         for name, schedule in self._templar.template(given).items():
-            if schedule:
+            if not is_off(schedule):
                 hint = "Remove it for Windows hosts"
                 result["problems"].append(
                     Problem("not-for-windows", f"{name} is set, and Windows has no timers", hint).facts()
@@ -187,6 +198,10 @@ class ActionModule(HostAction):
                 f"eventstore_archive {given} cannot be read on the controller",
                 "Put the file there, or fix the path",
             ).facts()
+
+
+def _lacks_root(look: Result) -> bool:
+    return any(problem["code"] in ("not-root", "no-account") for problem in look["problems"])
 
 
 def _list_addresses(cluster: t.Mapping[str, t.Any]) -> list[str]:

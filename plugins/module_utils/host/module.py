@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import importlib.util
+import os
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule, missing_required_lib
@@ -69,7 +70,11 @@ def finish(module: AnsibleModule, work: t.Callable[[], dict[str, t.Any]], **prog
         module.fail_json(**error.facts(), **progress, **explanations.build_result(lines))
     except OSError as error:
         text = ": ".join(filter(None, (str(error.filename or ""), error.strerror or str(error))))
-        module.fail_json(msg=text, **progress, **explanations.build_result(lines))
+        failure: dict[str, t.Any] = {"msg": text}
+        if isinstance(error, PermissionError) and os.geteuid() != 0:
+            hint = "The task does not run as root. Run the playbook with --become, or set ansible_become: true"
+            failure = EventStoreError(text, hint=hint, codes=["not-root"]).facts()
+        module.fail_json(**failure, **progress, **explanations.build_result(lines))
     for warning in result.pop("warnings", ()):  # as a part of the result they are deprecated
         module.warn(secret.redact_secrets(warning, module.no_log_values))
     module.exit_json(**result, **explanations.build_result(lines))

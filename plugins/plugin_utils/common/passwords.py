@@ -12,6 +12,7 @@ from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
 
 VARIABLE = "eventstore_admin_password"
 # An option -> the variable from which the playbooks fill it. The plan reads none of them, so it checks none.
@@ -29,7 +30,8 @@ def require_typed_passwords(arguments: t.Mapping[str, t.Any], variables: t.Mappi
     """
     given = {"password": arguments.get("password")}
     # Up to ansible-core 2.18, a filter in the task has made a string of the variable by now.
-    inventory = templar.template(variables[VARIABLE]) if VARIABLE in variables else None
+    is_readable = VARIABLE in variables and not explain_unresolved(variables[VARIABLE], templar)
+    inventory = templar.template(variables[VARIABLE]) if is_readable else None
     if str(inventory) == str(given["password"]):
         given = {VARIABLE: inventory}
     users = arguments.get("users")
@@ -55,19 +57,20 @@ def warn_of_undefined(
 ) -> t.Iterator[str]:
     """Yield a warning for each option whose variable is set to an undefined template, which default(omit) swallows."""
     for name in (_VARIABLES[option] for option in empty_options if _VARIABLES.get(option) in variables):
-        reason = _explain_unresolved(variables[name], templar)
+        reason = explain_unresolved(variables[name], templar)
         if reason:
             yield f"{name} counts as not set: {reason}"
 
 
-def _explain_unresolved(value: object, templar: t.Any) -> str:
+def explain_unresolved(value: object, templar: t.Any) -> str:
+    """Say why a variable has no value, without quoting any part of it; empty if it has one."""
     try:
-        templar.template(value)
+        decrypt(templar.template(value))
     except AnsibleError as error:
         # Only these words are shown: up to ansible-core 2.18 the error has the whole value, with its passwords.
         found = _UNDEFINED.search(str(error))
-        return found[0] if found else "its template cannot be resolved"
+        return found[0] if found else "its template cannot be resolved, or its vault cannot be opened"
     return ""
 
 
-__all__ = ["require_typed_passwords", "warn_of_undefined"]
+__all__ = ["explain_unresolved", "require_typed_passwords", "warn_of_undefined"]

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible.errors import AnsibleUndefinedVariable
+from ansible.errors import AnsibleError, AnsibleUndefinedVariable
 from ansible.module_utils.parsing.convert_bool import boolean
 from ansible.utils.display import Display
 
@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths im
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, passwords
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
 
@@ -94,13 +94,28 @@ def _read_variable(action: Action, name: str) -> t.Any:
     )
 
 
+def _may_set_passwords(action: Action) -> bool:
+    if not _read_looks(action) or not has_own_users(action.plan):
+        return False
+    return _read_variable(action, "eventstore_admin_user") in (None, "", ADMIN) and _is_enabled(action)
+
+
+def _awaits_vault(action: Action) -> bool:
+    """Tell whether the inventory has a password that is undefined in this run, and that a later run should set."""
+    if passwords.VARIABLE not in action.variables or not _may_set_passwords(action) or _had_quorum(action):
+        return False
+    try:
+        action.resolve(action.variables[passwords.VARIABLE])
+    except AnsibleError as error:  # or it gives omit
+        return isinstance(error, AnsibleUndefinedVariable)
+    return False
+
+
 def read_request(action: Action) -> Request | None:
     """Return None unless the inventory has passwords, and site creates the cluster or may have been interrupted."""
+    if not _may_set_passwords(action):
+        return None
     plan, looks = action.plan, _read_looks(action)
-    if not looks or not has_own_users(plan) or _read_variable(action, "eventstore_admin_user") not in (None, "", ADMIN):
-        return None
-    if not _is_enabled(action):
-        return None
     is_new = not _had_quorum(action) and is_new_cluster(plan, looks)
     password = str(_read_variable(action, "eventstore_admin_password") or PASSWORD)
     if not is_new and (password == PASSWORD or not _is_marked(plan, looks)):
@@ -127,7 +142,7 @@ def plan_marker(action: Action) -> tuple[str, Result] | None:
     if machine["platform"] != "linux" or not machine["nodes"] or not is_new_cluster(action.plan, looks):
         return None
     request, found = read_request(action), looks[action.host].get(_FOUND)
-    if request and request.password != PASSWORD:
+    if (request and request.password != PASSWORD) or _awaits_vault(action):
         path = found or machine["nodes"][0]["config"] + FIRST_PASSWORDS_SUFFIX
         return "ansible.builtin.copy", {"content": MARKER, "dest": path, "mode": "0644"}
     return ("ansible.builtin.file", {"path": found, "state": "absent"}) if found else None

@@ -22,6 +22,8 @@
 
 - name: Choose the first step
   ansible.builtin.import_tasks: choose.yml
+  vars:
+    preflight_sets_up: "{{ ['repository', 'timers'] if preflight_plan.cluster_size > 1 else ['timers'] }}" # a conversion to one node needs no storage
 
 # After the look at the machines, whose fence says which common name counts.
 - name: Check the certificates of all hosts
@@ -48,7 +50,7 @@
     cluster: "{{ scaling_step.plan.cluster }}"
     user: "{{ eventstore_admin_user | default(omit) }}"
     password: "{{ eventstore_admin_password | default(omit) }}"
-    wait: "{{ stop_wait | default(omit) }}"
+    wait: "{{ lookup('eventstore.cluster.es_option', 'stop_wait') if stop_wait is defined else omit }}"
   check_mode: true
   when: scaling_step.hands_over
   run_once: true

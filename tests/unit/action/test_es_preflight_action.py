@@ -350,3 +350,16 @@ def test_no_other_problem_advises_to_start_without_the_data(preflight: Preflight
     taken = Problem("port-taken", "it is taken", "Stop it").facts()
     preflight.seen = {"problems": [dict(taken)]}
     assert preflight.check_host({"nodes": None, "software": None})["problems"] == [{**taken, "where": "node1"}]
+
+
+def test_a_failure_of_the_module_is_not_hidden(preflight: Preflight) -> None:
+    preflight.seen = {"failed": True, "msg": "Permission denied"}
+    assert preflight.check_host({"certificates": {"directory": "/certs"}}) == preflight.seen
+
+
+def test_the_settings_of_the_repository_are_checked_for_a_host_that_stays(preflight: Preflight) -> None:
+    preflight.variables.update(preflight_sets_up=["repository"], eventstore_backup_repository="nowhere")
+    preflight.seen, machine = {"problems": []}, {"nodes": [{"options": {}}]}
+    (problem,) = preflight.check_host(machine)["problems"]
+    assert (problem["code"], problem["where"]) == ("wrong-value", "node1")
+    assert preflight.check_host({**machine, "leaving": True})["problems"] == []

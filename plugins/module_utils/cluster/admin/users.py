@@ -72,12 +72,12 @@ class Wanted:
         return {**shall, "password": "the given one"} if "password" in found else shall
 
 
-def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str) -> list[Wanted]:
+def read(entries: t.Sequence[t.Mapping[str, t.Any]], admin: str, source: str = "users") -> list[Wanted]:
     """Return the users that a task asks for; ConfigError if one is invalid, or ``admin`` would be locked out."""
     found: dict[str, Wanted] = {}
     for number, entry in enumerate(entries, start=1):
         user = Wanted(**entry)
-        where = f"users, entry {number}, {user.name}"
+        where = f"{source}, entry {number}, {user.name}"
         if not user.name or ":" in user.name or not user.name.isprintable():  # a colon ends the name (RFC 7617)
             raise ConfigError("expected a name without a colon", where=where)
         quote_name(user.name, where)

@@ -34,7 +34,14 @@ Facts = t.Mapping[str, t.Any]
 Problems = list[ProblemFacts]
 
 # The problems that also forbid a start with the existing files: no playbook begins a new database beside the old one.
-BEFORE_A_START = (versions.OTHER_VERSION, "packaged-data", "second-service", "other-cluster", "log-deleted")
+BEFORE_A_START = (
+    versions.OTHER_VERSION,
+    "packaged-data",
+    "second-service",
+    "other-cluster",
+    "log-deleted",
+    "wrong-value",
+)
 
 
 def collect_preflight_results(

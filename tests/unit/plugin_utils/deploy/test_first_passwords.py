@@ -109,3 +109,10 @@ def test_one_node_with_restored_data_or_external_users_keeps_the_passwords() -> 
     external.plan["hosts"]["es2"]["nodes"][0]["options"]["AuthenticationType"] = "ldaps"
     assert first_passwords.read_request(restored) is None
     assert first_passwords.read_request(external) is None
+
+
+def test_a_cluster_that_was_created_without_the_vault_is_marked_for_the_next_run() -> None:
+    without: dict[str, t.Any] = {"password": "{{ vault_admin }}"}
+    assert "first-passwords" in str(first_passwords.plan_marker(make_action(**without)))
+    assert first_passwords.plan_marker(make_action(FULL, **without)) is None
+    assert first_passwords.plan_marker(make_action(variables={"eventstore_first_passwords": False}, **without)) is None

@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Checks, before the first change, the variables that the plan leaves out because they need the vault or the host.
+
+A play lists what it sets up in ``preflight_sets_up``. Nothing else is read, so other plays work without the vault.
+Each check calls the code that later does the work, with the variables of the same host and play.
+"""
+
+from __future__ import annotations
+
+import typing as t
+from pathlib import Path
+
+from ansible.errors import AnsibleError
+from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import users
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings as jobs
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings as repository
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import passwords
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords
+
+_CODE = "wrong-value"
+_USERS = "eventstore_users"
+_DEFINE = "Define it in group_vars beside the inventory, or pass its file with -e @FILE. A vault needs its password"
+
+
+def _sets_up(action: Action, part: str) -> bool:
+    return part in (action.resolve(action.variables.get("preflight_sets_up")) or ())
+
+
+def check_host(action: Action) -> t.Iterator[Problem]:
+    """Yield why the play could not set up the repository or the timers of a Linux host."""
+    for part, check in (("repository", _check_repository), ("timers", _check_timers)):
+        if _sets_up(action, part):
+            try:
+                yield from check(action)
+            except ConfigError as error:
+                yield _report(error)
+
+
+def _check_repository(action: Action) -> t.Iterator[Problem]:
+    if not _read(action, [repository.LOCATION]).get(repository.LOCATION):
+        return
+    if unresolved := list(_report_unresolved(action, repository.VARIABLES)):
+        yield from unresolved
+    else:
+        repository.read_variables(_read(action, repository.VARIABLES))
+
+
+def _check_timers(action: Action) -> t.Iterator[Problem]:
+    """Make a dry run of es_timers, because only the host's systemd can judge a schedule."""
+    if not jobs.read_schedules(_read(action, jobs.SCHEDULES.values())):
+        return
+    if unresolved := list(_report_unresolved(action, jobs.VARIABLES)):
+        yield from unresolved
+        return
+    try:
+        trial = action.run_step("es_timers", {}, check=True)
+    except TaskFailure as failure:
+        trial = {"failed": True, "msg": failure.text}
+    if trial.get("failed"):
+        yield Problem(_CODE, f"the timers cannot be set up: {trial['msg']}", "")
+
+
+def check_first_passwords(action: Action) -> t.Iterator[Problem]:
+    """Yield why a new cluster would start, and then keep its default password. All hosts have been inspected."""
+    if not _sets_up(action, "passwords"):
+        return
+    try:
+        request = first_passwords.read_request(action)
+        if request and request.is_new and request.users is not None:
+            _validate_users(action, request.password, request.users)
+    except AnsibleError:
+        yield from _report_unresolved(action, (passwords.VARIABLE, _USERS))
+    except ConfigError as error:
+        yield _report(error)
+
+
+def _validate_users(action: Action, password: str, entries: object) -> None:
+    """Raise ConfigError for what es_user would refuse."""
+    spec = {_USERS: {"type": "list", "elements": "dict", "options": users.SPEC}}
+    checked = ArgumentSpecValidator(spec).validate({_USERS: entries})
+    if checked.error_messages:  # they can quote a password
+        hint = f"The keys are {', '.join(users.SPEC)}, and the states {', '.join(users.SPEC['state']['choices'])}"
+        raise ConfigError("expected a list of users, each with a name and only valid keys", where=_USERS, hint=hint)
+    passwords.require_typed_passwords({"password": password, "users": entries}, action.variables, action._templar)
+    wanted = users.read(checked.validated_parameters[_USERS], first_passwords.ADMIN, _USERS)
+    if not any(user.name == first_passwords.ADMIN and user.password for user in wanted):
+        users.read([{"name": first_passwords.ADMIN, "password": password}], first_passwords.ADMIN, passwords.VARIABLE)
+    users.require_readable([users.Wanted(first_passwords.ADMIN, password), *wanted], [action.plan["version"]])
+
+
+def warn_of_unread_directory(action: Action) -> t.Iterator[str]:
+    """Name the cluster's group_vars in the current directory, which Ansible reads only for a playbook beside them."""
+    known, here = action.variables, Path("group_vars").resolve()
+    if not known.get("preflight_sets_up"):
+        return
+    sources = [Path(source) for source in (*known.get("ansible_inventory_sources", ()), known["playbook_dir"])]
+    if here in [((source if source.is_dir() else source.parent) / "group_vars").resolve() for source in sources]:
+        return
+    for path in sorted(here.glob("*")):
+        if path.stem in ("all", *known["group_names"]):
+            yield f"Ansible does not read {path} in this run. To use it, move group_vars beside the inventory"
+
+
+def _read(action: Action, names: t.Iterable[str]) -> Result:
+    return {name: decrypt(action.resolve(action.variables[name])) for name in names if name in action.variables}
+
+
+def _report_unresolved(action: Action, names: t.Iterable[str]) -> t.Iterator[Problem]:
+    for name in names:
+        if name in action.variables and (
+            reason := passwords.explain_unresolved(action.variables[name], action._templar)
+        ):
+            yield Problem(_CODE, f"{name} cannot be read: {reason}", _DEFINE)
+
+
+def _report(error: ConfigError) -> Problem:
+    """Put the variable into the text, so that the hosts that have the same problem share one line."""
+    return Problem(_CODE, f"{error.where}: {error.problem}", error.hint, remedies=error.remedies)
+
+
+__all__ = ["check_first_passwords", "check_host", "warn_of_unread_directory"]
