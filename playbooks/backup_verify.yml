@@ -23,7 +23,7 @@
         version: "{{ preflight_plan.version }}"
         options: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options') | first | default({}) }}"
         environment: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='environment') | first | default({}) }}"
-        timeout: "{{ backup_timeout | default(omit) }}"
+        timeout: "{{ lookup('eventstore.cluster.es_option', 'backup_timeout') if backup_timeout is defined else omit }}"
       vars:
         backup_software: "{{ preflight_plan.hosts[inventory_hostname].software }}"
       throttle: 1 # machines may share the directory

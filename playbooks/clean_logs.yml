@@ -19,14 +19,14 @@
   tasks:
     - name: Check the number of days
       ansible.builtin.fail:
-        msg: "clean_logs_days is '{{ clean_logs_days }}', expected a whole number such as 30. Nothing was removed."
-      when: clean_logs_days | default(30) | string is not match('[0-9]+$')
+        msg: "clean_logs_days is '{{ clean_logs_days }}', expected a whole number of days such as 30. Nothing was removed."
+      when: clean_logs_days | default(30) in ['', none, []] or lookup('eventstore.cluster.es_option', 'clean_logs_days') | string is not match('[0-9]+$')
       run_once: true
 
     # Nodes do not hold their log files open, so they need no signal (measured on 3.4.0 and 4.1.4).
     - name: Remove expired log directories
       eventstore.cluster.es_data:
         directories: "{{ clean_logs_paths }}"
-        days: "{{ clean_logs_days | default(30) | int }}"
+        days: "{{ lookup('eventstore.cluster.es_option', 'clean_logs_days') | int }}"
         content: logs
         state: absent

@@ -22,7 +22,7 @@
         user: "{{ eventstore_admin_user | default(omit) }}"
         password: "{{ eventstore_admin_password | default(omit) }}"
         machine: "{{ move_leader_to | default(move_master_to) | default(omit) }}"
-        wait: "{{ stop_wait | default(omit) }}"
+        wait: "{{ lookup('eventstore.cluster.es_option', 'stop_wait') if stop_wait is defined else omit }}"
       register: move_leader_done
       run_once: true
 

@@ -63,7 +63,7 @@
         tasks_from: lay
       vars:
         certificates_part: certificate
-        certificates_renew_days: "{{ renew_days | default(30) }}"
+        certificates_renew_days: "{{ lookup('eventstore.cluster.es_option', 'renew_days') | round(0, 'ceil') | int }}"
 
     - name: Reload this node
       ansible.builtin.import_role:

@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.p
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query, rules_quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    ConfigError,
     GossipError,
     Playbook,
     Problem,
@@ -30,6 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log, start_failures
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import USER, ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import parse_value
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import WAIT_S, Operator
 
 LONGEST_WATCH_S = 3600
@@ -92,7 +94,7 @@ class ActionModule(ControllerAction):
         plan = self.resolve(known.get("upgrade_previous")) or self.plan
         trust = self.load_trust(plan["tls"])
         cluster = Look(plan["endpoints"], plan["cluster_size"], trust)()
-        wait_s = float(self.resolve(known.get("stop_wait", WAIT_S)))
+        wait_s = parse_value("stop_wait", self.resolve(known.get("stop_wait", WAIT_S)))
         return {"warnings": Operator(known, self._templar).protect_subscriptions(cluster, trust, wait_s)}
 
     def _list_earlier_consumers(self) -> list[str]:
@@ -100,9 +102,9 @@ class ActionModule(ControllerAction):
 
     def _read_watch_time(self) -> float:
         given = self.resolve(self.variables.get("status_watch", WATCH_S))
-        with contextlib.suppress(TypeError, ValueError):
-            if SHORTEST_WATCH_S <= float(given) <= LONGEST_WATCH_S:
-                return float(given)
+        with contextlib.suppress(ConfigError):
+            if SHORTEST_WATCH_S <= (seconds := parse_value("status_watch", given)) <= LONGEST_WATCH_S:
+                return float(seconds)
         raise GossipError(f"status_watch is {given}, expected {SHORTEST_WATCH_S:g} to {LONGEST_WATCH_S} seconds")
 
 

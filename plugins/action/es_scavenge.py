@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.last_verification import CORRUPT
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings, units
@@ -27,6 +28,11 @@ class ActionModule(ExclusiveAction):
     work = "scavenge"
     shows_progress = True
     spec = ARGUMENTS
+
+    def act(self) -> Result:
+        if (rate := read_size(self._task.args.get("verify_rate"), "MiB")) is not None:
+            self._task.args["verify_rate"] = rate
+        return super().act()
 
     def run_on_posix(self) -> Result:
         machine = (

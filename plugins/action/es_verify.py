@@ -7,6 +7,7 @@ import typing as t
 from datetime import datetime, timezone
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, Problem, ProblemFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import (
     decode_text,
@@ -35,6 +36,8 @@ class ActionModule(HostAction):
     shows_progress = True
 
     def act(self) -> Result:
+        if (rate := read_size(self._task.args.get("rate"), "MiB")) is not None:
+            self._task.args["rate"] = rate
         return self._report() if self.read_arguments(ARGUMENTS)["step"] == "report" else super().act()
 
     def on_windows(self, host: WindowsHost) -> Result:

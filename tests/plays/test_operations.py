@@ -238,7 +238,7 @@ def test_only_day_directories_that_are_old_are_removed(cluster: Site) -> None:
     for path in (old, other):
         os.utime(path, (0, 0))
     today = {path.name for path in logs.iterdir()}
-    assert "expected a number" in run(cluster, "clean_logs", "-e", "clean_logs_days=30d", fails=True)
+    assert "expected a number" in run(cluster, "clean_logs", "-e", "clean_logs_days=1M", fails=True)
     said = run(cluster, "clean_logs", "--check")
     assert "changed=1" in said
     assert f"would remove the logs in {old}" in said

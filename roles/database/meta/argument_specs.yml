@@ -18,7 +18,7 @@ argument_specs:
       break_lease: *as_services
       stop_wait:
         <<: *as_services
-        type: float
+        type: raw
   restart:
     short_description: Restart the database nodes, if a restart is pending
     description: *state

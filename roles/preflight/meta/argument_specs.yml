@@ -194,9 +194,9 @@ argument_specs:
         version_added: 2.2.0
       eventstore_service_timeout:
         description: Seconds to wait for a starting node to respond, and for a stopping node to exit before it is killed. A large database takes minutes to
-          open.
-        type: int
+          open. A unit is allowed, as in V(5min).
         default: 60
+        type: raw
       eventstore_keep_versions:
         description: Number of software versions to keep. A version in use is never removed.
         type: int
@@ -266,9 +266,23 @@ argument_specs:
           there, and are also kept on the host only if eventstore_backup_dir is set. Linux only.
       eventstore_backup_remotes:
         version_added: 2.5.0
-        description: The configuration of rclone, as a dictionary of options for each remote. Only root can read it on the hosts.
-        type: dict
+        description: The configuration of rclone, as a dictionary of options for each remote, or as the text of C(rclone.conf).
+          Only root can read it on the hosts.
         no_log: true
+        type: raw
+      eventstore_backup_environment:
+        version_added: 2.6.0
+        description: Environment variables of rclone in playbooks and jobs, as a dictionary, such as E(https_proxy) for a proxy or E(SSL_CERT_FILE) for a
+          private CA. If it is not set, C(site) stores the proxy and CA variables of its login on the host.
+        type: raw
+        no_log: true
+      eventstore_rclone_archive:
+        version_added: 2.6.0
+        description: The zip file of rclone for Linux, as a path on the controller. C(site) installs it for the backup repository, in place of the
+          distribution's package.
+      eventstore_rclone_archive_checksum:
+        version_added: 2.6.0
+        description: SHA-256 of O(eventstore_rclone_archive), as sha256:HEX or the line that sha256sum prints. Required with it.
       eventstore_backup_passphrase:
         version_added: 2.5.0
         description: Passphrase that encrypts the repository. It cannot be changed later, and no backup can be restored without it.
@@ -279,22 +293,24 @@ argument_specs:
         type: bool
         default: true
       eventstore_backup_keep_days:
-        type: int
         version_added: 2.5.0
         description: For how many days the repository keeps every backup and segment. The last intact backup of a database always stays. By default
-          nothing expires.
+          nothing expires. A unit is allowed, as in V(2w).
+        type: raw
       eventstore_backup_verify_schedule:
         version_added: 2.5.0
         description: Schedule on which each host verifies the repository, in the C(OnCalendar) syntax of systemd.time(7).
           An empty string removes the timer. If the variable is not defined, an existing timer stays, with a warning.
       eventstore_backup_bandwidth:
         version_added: 2.5.0
-        description: Maximum rate of uploads to the repository, in bytes per second with the unit K, M or G, for example V(20M). By default there is no limit.
+        description: Maximum rate of uploads to the repository, in bytes per second, for example V(512k) or V(20MiB). By default there is no limit.
+        type: raw
       eventstore_continuous_backup:
         version_added: 2.5.0
-        description: Interval at which the leader's host uploads the committed log to eventstore_backup_repository, from V(1s) to V(10m), for example
+        description: Interval at which the leader's host uploads the committed log to eventstore_backup_repository, from V(1s) to V(10min), for example
           V(10s). It needs eventstore_backup_schedule, and version 24.10 or later without encryption at rest or an archive. V(false) or an empty string turns
           it off. If the variable is not defined, a running service stays, with a warning.
+        type: raw
       eventstore_backup_send:
         description: Shell command that copies each scheduled backup off-site. It runs as root on the host that has the backup, with C(-e) and C(-o pipefail),
           and is retried if it fails. E(BACKUP) is the backup's directory, E(NAME) is its name, and E(LAST) is the name of the last backup that was sent.
@@ -324,8 +340,8 @@ argument_specs:
           timer.
       eventstore_verify_rate:
         description: Maximum read rate per host, in MiB per second, for C(verify_data), its timer, and the verification before a scavenge. By default, or with
-          V(0), there is no limit.
-        type: int
+          V(0), there is no limit. A unit is allowed, as in V(1G).
+        type: raw
       eventstore_certificates_schedule:
         description: Schedule for reloading certificates that a program such as certbot renews on the hosts, in the C(OnCalendar) syntax of systemd.time(7), for
           example V(hourly). A certificate that the other nodes would reject is not loaded. Without it, C(site) removes the timer.

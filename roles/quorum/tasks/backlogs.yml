@@ -5,6 +5,6 @@
   eventstore.cluster.es_backlogs:
     cluster: "{{ preflight_plan.cluster }}"
     stopping: "{{ quorum_stopping }}"
-    wait: "{{ stop_wait | default(omit) }}"
+    wait: "{{ lookup('eventstore.cluster.es_option', 'stop_wait') if stop_wait is defined else omit }}"
   when: quorum_stopping | length > 0
   run_once: true

@@ -56,7 +56,7 @@ argument_specs:
         description: The owner of a stale restart lock to release, as shown in the error of a refused stop.
       stop_wait: &stop_wait
         description: Seconds to wait for the restart lock, and for the cluster to be ready for the stop. The default is 15.
-        type: float
+        type: raw
   remove:
     short_description: Remove the services, the configuration and the manager of one host
     description: Stops the services first, unless that would break quorum, in which case it fails. The data is kept.

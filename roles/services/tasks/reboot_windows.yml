@@ -5,7 +5,8 @@
   eventstore.cluster.es_patch:
     update: false
     installed: "{{ services_patched.updates }}"
-    reboot_timeout: "{{ patch_reboot_timeout | default(1800) }}" # it installs a part of the updates while it boots
+    # Windows installs a part of the updates while it boots.
+    reboot_timeout: "{{ lookup('eventstore.cluster.es_option', 'patch_reboot_timeout') | default(1800, true) | int }}"
 
 - name: Check that no update is pending after the reboot
   ansible.builtin.fail:

@@ -21,7 +21,7 @@
 
 - name: Reboot the host
   ansible.builtin.reboot:
-    reboot_timeout: "{{ patch_reboot_timeout | default(600) }}"
+    reboot_timeout: "{{ lookup('eventstore.cluster.es_option', 'patch_reboot_timeout') | default(600, true) | int }}"
   when:
     - services_patched.reboot | length > 0
     - __services_host.platform == 'linux'

@@ -8,7 +8,7 @@
         parts: [updates]
         cluster: "{{ __services_cluster }}"
         spare_leader: "{{ services_spare_leader }}"
-        reboot_timeout: "{{ patch_reboot_timeout | default(600) }}"
+        reboot_timeout: "{{ lookup('eventstore.cluster.es_option', 'patch_reboot_timeout') | default(600, true) | int }}"
       vars:
         services_whole: true
       register: services_patched

@@ -21,7 +21,7 @@
   eventstore.cluster.es_backlogs:
     cluster: "{{ upgrade_previous.cluster }}"
     stopping: "{{ __upgrade_left }}"
-    wait: "{{ stop_wait | default(omit) }}"
+    wait: "{{ lookup('eventstore.cluster.es_option', 'stop_wait') if stop_wait is defined else omit }}"
   when: upgrade_hop | length > 0 and __upgrade_left | length > 0 and __upgrade_status.stopped | length == 0
   run_once: true
 

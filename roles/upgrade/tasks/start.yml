@@ -26,4 +26,4 @@
 
 - name: Let the continuous backup ask the nodes with or without TLS, as they answer now
   eventstore.cluster.es_timers:
-  when: eventstore_continuous_backup | default('', true) | length > 0
+  when: eventstore_continuous_backup | default('', true) is truthy(convert_bool=true)

@@ -20,6 +20,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import k
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_ip, is_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import explain_bad_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import (
+    is_off,
+    read_duration,
+    read_size,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import has_credentials
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_checksum
@@ -66,6 +71,28 @@ class HostVariables:
 
 def _require_pattern(pattern: str, expected: str) -> Check:
     return lambda value, _windows: "" if re.fullmatch(pattern, value) else f"is {value!r}, not {expected}"
+
+
+# The variables that may have a unit -> their value in the plan, or None if it cannot be read.
+_QUANTITIES: dict[str, t.Callable[[object], float | None]] = {
+    "service_timeout": read_duration,
+    "verify_rate": lambda value: read_size(value, "MiB"),
+    "continuous_backup": lambda value: 0 if is_off(value) else read_duration(value),
+}
+
+
+def _require_whole(name: str, least: int, expected: str) -> Check:
+    def check(value: object, _windows: bool) -> str:
+        number = _QUANTITIES[name](value)
+        return "" if isinstance(number, int) and number >= least else f"is {value!r}, expected {expected}"
+
+    return check
+
+
+def _check_interval(value: object, _windows: bool) -> str:
+    if is_off(value) or 1 <= (read_duration(value) or 0) <= 600:
+        return ""
+    return f"is {value!r}, not an interval from 1s to 10min, such as 10s"
 
 
 _check_checksum = _require_pattern(r"sha256:[0-9a-f]{64}", "the SHA-256 of one file, which has 64 hexadecimal digits")
@@ -183,7 +210,7 @@ _CHECKS: dict[str, Check] = {
         _require_pattern(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", "a name of letters, digits, '.', '_' and '-'"),
     ),
     **dict.fromkeys(
-        ("service_timeout", "keep_versions", "backup_keep"),
+        ("keep_versions", "backup_keep"),
         lambda value, _windows: "" if value >= 1 else f"is {value}, expected 1 or more",
     ),
     **dict.fromkeys(("int_ip", "ext_ip"), _check_ip),
@@ -191,14 +218,13 @@ _CHECKS: dict[str, Check] = {
         ("backup_schedule", "scavenge_schedule", "certificates_schedule", "verify_schedule", "backup_verify_schedule"),
         _check_schedule,
     ),
-    "verify_rate": lambda value, _windows: "" if value >= 0 else f"is {value}, expected 0 or more",
+    "service_timeout": _require_whole("service_timeout", 1, "a whole number of seconds, 1 or more, such as 60 or 5min"),
+    "verify_rate": _require_whole("verify_rate", 0, "a whole number of MiB per second, 0 or more, such as 50 or 1G"),
     "advertise_host": _check_advertised_host,
     "archive": _check_archive,
-    "continuous_backup": _require_pattern(
-        r"|(?:[1-9][0-9]?|[1-5][0-9][0-9]|600)s|(?:[1-9]|10)m", "an interval from 1s to 10m, such as 10s"
-    ),
+    "continuous_backup": _check_interval,
     "backup_repository": lambda value, windows: "is set, but a repository needs Linux" if value and windows else "",
-    **dict.fromkeys(("archive_checksum", "windows_wrapper_checksum"), _check_checksum),
+    **dict.fromkeys(("archive_checksum", "rclone_archive_checksum", "windows_wrapper_checksum"), _check_checksum),
     **dict.fromkeys(("certificates", "windows_wrapper"), lambda value, _windows: "" if value.strip() else "is empty"),
     "firewall_clients": _check_clients,
     "cluster_dns": _require_pattern(rf"(?=.{{1,253}}$){DNS_NAME}", "a DNS name"),
@@ -239,6 +265,7 @@ _PYTHON_TYPES: dict[str, tuple[type, str]] = {
     "bool": (bool, "true or false"),
     "list": (list, "a list"),
     "dict": (dict, "a dictionary"),
+    "raw": (object, "a value"),
 }
 
 
@@ -383,10 +410,13 @@ def _read(name: str, spec: Spec, value: t.Any, windows: bool, problems: list[Pro
     """Return the value as its type. If it cannot be read, add a problem and return the default."""
     value = _convert(value, _PYTHON_TYPES[spec.get("type", "str")][0])
     check = _CHECKS.get(name.removeprefix(PREFIX))
+    if check is _check_schedule and is_off(value):
+        return ""
     value = _normalize(spec, value, check) if isinstance(value, str) else value
     problem = _check_type(spec, value) or (check(value, windows) if check else "")
     if not problem:
-        return value
+        read_quantity = _QUANTITIES.get(name.removeprefix(PREFIX))
+        return read_quantity(value) if read_quantity else value
     problems.append(Problem("wrong-value", f"{place} {problem}", _advise(spec, value, check)))
     return spec.get("default")
 
@@ -415,6 +445,8 @@ def _check_type(spec: Spec, value: t.Any) -> str:
     """Return how a value violates the type or the choices of its variable; "" if it does not."""
     kind, kind_name = _PYTHON_TYPES[spec.get("type", "str")]
     item_kind, item_kind_name = _PYTHON_TYPES[spec.get("elements", "str")]
+    if kind is object:  # the code that reads it decides
+        return ""
     if not isinstance(value, kind) or isinstance(value, bool) != (kind is bool):
         # A value that was meant as a mapping of options or variables may hold a password.
         is_hidden = spec.get("no_log") or kind is dict or isinstance(value, (list, dict))

@@ -27,12 +27,12 @@ def list_problems(shared: t.Mapping[str, t.Any], playbook: str = "site", **last:
     return [problem["text"] for problem in es_plan_for(plan(hosts), playbook, list(hosts))["problems"]]
 
 
-@pytest.mark.parametrize("interval", ["1s", "10s", "600s", "10m", ""])
-def test_an_interval_is_accepted(interval: str) -> None:
+@pytest.mark.parametrize("interval", ["1s", "10s", "600s", "10m", "", 10, "10", "10 s", "1min", False])
+def test_an_interval_is_accepted(interval: object) -> None:
     assert list_problems({"eventstore_continuous_backup": interval}) == []
 
 
-@pytest.mark.parametrize("interval", ["0s", "1h"])
+@pytest.mark.parametrize("interval", ["0s", "1h", "601", "true", "1M"])
 def test_an_interval_is_refused(interval: str) -> None:
     assert "not an interval" in list_problems({"eventstore_continuous_backup": interval})[0]
 
@@ -51,6 +51,11 @@ def test_only_site_refuses_it(shared: dict[str, t.Any], reason: str) -> None:
     assert any(reason in text for text in list_problems(shared))
     for playbook in ("restore", "status", "promote", "rolling_upgrade", ""):
         assert not any("continuous" in text for text in list_problems(shared, playbook))
+
+
+@pytest.mark.parametrize("off", [False, "false", "off"])
+def test_turned_off_it_needs_no_repository(off: object) -> None:
+    assert list_problems({"eventstore_continuous_backup": off, "eventstore_backup_repository": None}) == []
 
 
 def test_every_voter_needs_it() -> None:

@@ -382,7 +382,7 @@ def test_variables_are_sound():
         description = table._advise({**said, "type": ""}, None)
         assert description.endswith("." if "choices" not in said else said["choices"][-1])
         assert not re.search(r"\b[A-Z]\(", description)  # errors show it; ansible-doc alone reads markup
-        assert said.get("type", "str") in ("str", "int", "bool", "list", "dict")
+        assert said.get("type", "str") in ("str", "int", "bool", "list", "dict", "raw")
         assert ("elements" in said) == (said.get("type") == "list")
         for windows, default in ((False, said.get("default")), (True, table._ON_WINDOWS.get(name))):
             assert default in [None, *said.get("choices", [default])]
@@ -547,3 +547,19 @@ def test_an_option_that_a_patch_release_may_be_without_is_a_note(version, count)
     notes = made["hosts"]["node1"]["notes"]
     assert [note for note in notes if "may not support WriteStatsToDb" in note] == notes
     assert len(notes) == count
+
+
+SINGLE_NODE = {"eventstore_version": "24.10.14", "eventstore_discovery": "seeds"}
+
+
+@pytest.mark.parametrize("options", [{"ChunkSise": 1}, {"ClusterSize": 5}])
+def test_advice_names_the_options_of_a_node_if_it_has_its_own(options):
+    made = plan({"192.168.1.11": {**SINGLE_NODE, "eventstore_nodes": [{"name": "orders", "options": options}]}})
+    assert "eventstore_nodes (the options of orders)" in made["problems"][0]["hint"]
+
+
+def test_a_timeout_and_a_rate_may_have_units():
+    made = plan({"192.168.1.11": {**SINGLE_NODE, "eventstore_service_timeout": "5min", "eventstore_verify_rate": "1G"}})
+    assert (made["problems"], made["hosts"]["192.168.1.11"]["timeout"]) == ([], 300)
+    made = plan({"192.168.1.11": {**SINGLE_NODE, "eventstore_service_timeout": "0s", "eventstore_verify_rate": "512k"}})
+    assert [problem["code"] for problem in made["problems"]] == ["wrong-value"] * 2
