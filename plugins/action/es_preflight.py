@@ -17,6 +17,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     EventStoreError,
     Problem,
     ProblemFacts,
+    Remedy,
+    Shell,
     read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
@@ -26,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import certificate_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import certificate_files, dotnet
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import follow_configs
@@ -34,6 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.machine_problems import (
     find_machine_problems,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import (
     check_checksum,
     open_archive,
@@ -128,6 +131,10 @@ class ActionModule(HostAction):
         if params["certificates"] and not plan.get("certificates"):
             plan["certificate_files"] = _list_certificate_files(params["plan"])
         result = self._inspect(plan)
+        if result.get("software_installed") is False:  # only then is the archive worth opening
+            head = self._read_program_head(params["plan"]["software"])
+            if head and (result["problems"] or not executables.is_python(head)):  # else it cannot change the result
+                result = self._inspect({**plan, "program_head": head.hex()})
         if result.get("failed") or result.get("unreachable"):
             return result
         if "python" in result:
@@ -179,6 +186,17 @@ class ActionModule(HostAction):
             problem["where"] = ": ".join(filter(None, (self.host, problem["where"])))
         return result
 
+    def _read_program_head(self, software: t.Mapping[str, t.Any]) -> bytes:
+        """Return the first bytes of the program in an archive of the controller, which tell what a host must have."""
+        given = str(software.get("archive") or "")
+        with contextlib.suppress(EventStoreError, AnsibleError, OSError):  # _check_archive says so
+            if given and "://" not in given:
+                path = self._find_needle("files", given)
+                check_checksum(path, str(software["checksum"]).lower())
+                with open_archive(path) as archive:
+                    return archive.read_head(software["executable"])
+        return b""
+
     def _check_archive(self, software: t.Mapping[str, t.Any]) -> t.Iterator[ProblemFacts]:
         given = str(software.get("archive") or "")
         if not given or "://" in given:
@@ -219,7 +237,11 @@ def _describe_unfit_python(path: str, version: str, is_old: bool) -> Problem:
     return Problem(
         "no-yaml",
         f"{path} has no PyYAML, which modules and manager need for configuration files",
-        "Install PyYAML (python3-yaml on Debian and Ubuntu, python3-pyyaml on Red Hat)",
+        "Install PyYAML for this Python, or set ansible_python_interpreter to one that has it",
+        remedies=[
+            Remedy("For the Python of Debian or Ubuntu", Shell("", "apt-get update; apt-get install -y python3-yaml")),
+            Remedy("For that of Red Hat", Shell("", "dnf install -y python3-pyyaml")),
+        ],
     )
 
 
@@ -258,4 +280,5 @@ def _strip_service(service: Result, kind: str, software: t.Mapping[str, t.Any]) 
         for name, value in environment.items()
         if name.partition("_")[2] in names and not is_secret_variable(name) and "${" not in value
     }
+    shown.update((name, environment[name]) for name in dotnet.ICU_VARIABLES if name in environment)
     return {**service, "options": options, "environment": {**shown, **planned.select_data_variables(environment)}}
