@@ -231,7 +231,7 @@ def test_the_status_has_failed_jobs_and_can_fail(ended):
 def test_a_dead_host_is_one_problem_and_no_failure_of_the_playbook(ended, shown, tmp_path):
     down = pages.renamed(pages.failed(), "host{}")
     symptoms = [
-        {"code": "no-answer", "text": "host2/database does not answer", "hint": "Look", "where": ""},
+        {"code": "no-answer", "subject": "host2/database", "text": "it does not answer", "hint": "Look", "where": ""},
         {"code": "not-looked-at", "text": "the host could not be inspected", "hint": "Look", "where": "host2"},
     ]
     gossip = {**down, "problems": symptoms}
