@@ -340,7 +340,8 @@ def _check_scavenge(settings: JobSettings, node: JobNode) -> None:
     task = {**settings, **node, "state": "scavenged", "every": EVERY_H, "cluster": cluster}
     try:
         # Another node can write a new scavenge point first, which ends the danger for undeleted events.
-        scavenge.run({**task, "discard_undeleted": cluster["cluster_size"] != 1}, check=True)
+        # The real run verifies the node again, and may clear a stored fault.
+        scavenge.run({**task, "verify": False, "discard_undeleted": cluster["cluster_size"] != 1}, check=True)
     except Unauthorized as error:
         raise ServiceError(error.problem, where=error.where, codes=error.codes, remedies=[RENEW_PASSWORD]) from None
 
