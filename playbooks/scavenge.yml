@@ -42,9 +42,14 @@
       | map(attribute='eventstore_backup_schedule', default='')) | selectattr(1) | map('first') | list }}"
     __backup_hosts: "{{ scavenge_scheduled | intersect(ansible_play_hosts) }}"
   tasks:
-    - name: Back up before the scavenge
-      when: scavenge_scheduled | length > 0 and lookup('eventstore.cluster.es_option', 'scavenge_backup')
+    - name: Refuse now what would be refused after the backup
+      when: &needs_backup >-
+        scavenge_scheduled | length > 0 and lookup('eventstore.cluster.es_option', 'scavenge_backup')
         and not lookup('eventstore.cluster.es_option', 'scavenge_stop')
+      ansible.builtin.import_tasks: tasks/scavenge_check.yml
+
+    - name: Back up before the scavenge
+      when: *needs_backup
       block:
         - name: Make the backup
           ansible.builtin.include_tasks: tasks/back_up.yml
@@ -99,7 +104,7 @@
         verify: "{{ [lookup('eventstore.cluster.es_option', 'scavenge_verify'), eventstore_scavenge_verify | default(''), true]
           | reject('in', ['', none]) | first }}"
         verify_rate: "{{ eventstore_verify_rate | default(0, true) }}"
-        every: "{{ scavenge_every | default(omit) }}"
+        every: "{{ lookup('eventstore.cluster.es_option', 'scavenge_every') | default(omit, true) }}"
         user: "{{ eventstore_admin_user | default(omit) }}"
         password: "{{ eventstore_admin_password | default(omit) }}"
         cluster: "{{ preflight_plan.cluster | combine({'break_lease': break_lease | default(none)}) }}"

@@ -27,3 +27,7 @@ def test_a_corrupt_node_is_skipped_and_any_other_refusal_is_printed_once(orders:
     assert done.returncode != 0
     assert (done.stdout + done.stderr).count("[ERROR]") == 1, done.stdout + done.stderr
     assert '"remedies"' not in done.stdout
+    backups = site.folder / "before-the-scavenge"
+    scheduled = f"eventstore_backup_schedule=daily eventstore_backup_dir={backups}"
+    assert "could not do without it" in site.refused(SCAVENGE, "--limit", "node1", "-e", scheduled)
+    assert not backups.exists()

@@ -100,7 +100,7 @@ def list_tasks(name: str) -> list[Task]:
 def find(name: str, selector: str) -> Task:
     found = [task for task in list_tasks(name) if task.matches(selector)]
     assert found, f"{name} has no task {selector!r}"
-    return found[0]
+    return min(found, key=lambda task: task.get("check_mode") is True)  # the real task, rather than its dry run
 
 
 TASKS = [task for path in PLAYBOOKS + TASK_FILES for task in walk(path, load(path))]
