@@ -113,11 +113,17 @@ def test_a_backup_outside_of_the_limit_is_found_with_a_login_of_its_own(cluster:
 
 @pytest.mark.slow  # the timer: unit/es_manager/test_jobs.py
 def test_a_scavenge_makes_a_backup_first_and_does_not_begin_without_it(cluster: Site) -> None:
-    scheduled = ("playbooks/scavenge.yml", "-e", "eventstore_backup_schedule=daily", "-e")
+    scheduled = (
+        "playbooks/scavenge.yml",
+        "-e",
+        "eventstore_backup_schedule=daily eventstore_admin_password=changeit",
+        "-e",
+    )
+    said = cluster.refused(*scheduled, f"eventstore_backup_dir={cluster.folder}/first eventstore_admin_password=wrong")
+    assert "eventstore_admin_password" in said
+    assert not (cluster.folder / "first").exists()
     said = cluster.refused(*scheduled, f"eventstore_backup_dir={cluster.lab}/{{{{inventory_hostname}}}}/data")
     assert "-e scavenge_backup=false" in said
     assert "Scavenge the nodes of this host" not in said
-    cluster.done(
-        *scheduled, f"eventstore_backup_dir={cluster.folder}/first", "-e", "eventstore_admin_password=changeit"
-    )
+    cluster.done(*scheduled, f"eventstore_backup_dir={cluster.folder}/first")
     assert len(list((cluster.folder / "first").glob("cluster1/*/backup.json"))) == 1
