@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import hashlib
+import time
 import typing as t
 from dataclasses import replace
 
@@ -12,6 +13,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    download,
     expiry,
     host_setup,
     settings,
@@ -101,7 +103,40 @@ def test_a_locked_bucket_takes_uploads_and_expiry_and_is_read_as_it_was(
     assert sorted(past.list_copies()) == sorted(
         hashlib.sha256(content).hexdigest() for content in (b"shared", b"only in backup 2", b"only in backup 3")
     )
+    (shared,) = past.list_copies()[hashlib.sha256(b"shared").hexdigest()]
+    assert download.hash_stored(past, shared) == shared.sha256
+    assert past.rclone.read_part(shared.path, 1, 4) == b"hare"
+    for read in (lambda: download.hash_stored(begun, shared), lambda: begun.rclone.read_part(shared.path, 0, 1)):
+        with pytest.raises(StorageError, match="does not deliver it"):
+            read()
     with pytest.raises(StorageError, match="can't modify or delete"):
         past.rclone.write("probes/file", b"text")
     with pytest.raises(StorageError, match="had no repository of orders at 2020-01-01T00:00:00Z"):
         storage.open_repository(replace(wanted, as_of="2020-01-01T00:00:00Z"), "orders")
+
+
+@needs_seaweedfs
+@pytest.mark.parametrize("options", [{}, {"upload_cutoff": "0", "use_multipart_etag": "true"}], ids=["whole", "parts"])
+@pytest.mark.parametrize("passphrase", ["", PASSPHRASE], ids=["plain", "encrypted"])
+def test_single_files_need_no_listing_and_no_right_to_read_versions(
+    server: s3_server.Server, options: dict[str, str], passphrase: str
+) -> None:
+    requests: list[s3_server.Request] = []
+    with s3_server.relay(server, requests) as relay:
+        files = Rclone(settings.Settings("store:locked", {"store": {**relay.remote, **options}}, passphrase), "single")
+        files.write("log/a", b"text")
+        assert (files.read("log/a"), files.read_part("log/a", 2, 9)) == (b"text", b"xt")
+        files.delete(["log/a", "log/missing"])
+        assert files.read("log/a") is None
+    assert [each for each in requests if "prefix=" in each.path or "versionId" in each.path] == []
+
+
+@needs_seaweedfs
+def test_a_download_of_many_files_ends_if_all_lookups_fail(server: s3_server.Server, tmp_path: Path) -> None:
+    def require_time_left() -> None:
+        assert time.monotonic() < deadline, "rclone hangs"
+
+    files = Rclone(settings.Settings("store:plain", {"store": {**server.remote, "access_key_id": "wrong"}}), "orders")
+    files.keep_alive, deadline = require_time_left, time.monotonic() + 60
+    with pytest.raises(StorageError, match="rclone copy has failed"):
+        files.download(map(str, range(256)), tmp_path)

@@ -94,7 +94,7 @@ class Downloader:
             for copy in self.list_copies(key)[:1]:
                 for offset, count in ((0, head), (file.used - tail, tail)):
                     stream.seek(offset)
-                    stream.write(rclone.run("cat", f"--offset={offset}", f"--count={count}", rclone.remote(copy.path)))
+                    stream.write(rclone.read_part(copy.path, offset, count))
 
     def is_intact(self, key: str) -> bool:
         """Read a file from the repository without storing it, and tell whether any copy of it is intact."""
@@ -111,11 +111,16 @@ def hash_stored(repository: Repository, copy: Copy) -> str:
     rclone = repository.rclone
     suffix = layout.ENCRYPTED_SUFFIX if rclone.settings.passphrase else ""
     for _attempt in range(2):  # an outage can end between the two requests
-        with rclone.start("cat", rclone.remote(copy.path), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as cat:
-            digest = _hash_stream(t.cast("t.BinaryIO", cat.stdout))
-        if not cat.returncode:
+        with rclone.select_file(copy.path) as selection:
+            cat = rclone.start("cat", *selection, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+            with cat as running:
+                digest = _hash_stream(t.cast("t.BinaryIO", running.stdout))
+        if not running.returncode:
+            if copy.size and digest == hashlib.sha256().hexdigest():
+                raise rclone.report_undelivered(copy.path)
             return digest
-        rclone.run("cat", "--discard", f"{rclone.location}/{copy.path}{suffix}")  # which fails in an outage
+        with rclone.select_file(copy.path + suffix, decrypts=False) as selection:
+            rclone.run("cat", "--discard", *selection)  # which fails in an outage
     return ""
 
 

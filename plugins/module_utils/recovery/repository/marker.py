@@ -24,7 +24,7 @@ def _format(repository_id: str) -> bytes:
 def write_new(files: Rclone) -> str:
     """Create a repository by writing the file that identifies it, and return its ID.
 
-    This creates a missing bucket, and overwrites what an interrupted attempt has left of that file.
+    This overwrites what an interrupted attempt has left of that file. Some versions of rclone create a missing bucket.
     """
     repository_id = layout.make_run_id()
     with contextlib.suppress(StorageError):  # a key may lack that right, and the write reports any other failure
@@ -55,7 +55,7 @@ def is_torn(files: Rclone) -> bool:
     with make_scratch() as scratch:
         files.download([name], scratch, decrypts=False)
         if not (scratch / name).exists():
-            raise StorageError(f"the storage lists {name}, but does not deliver it", where=files.location)
+            raise files.report_undelivered(name)
         stored = (scratch / name).read_bytes()
     return not stored.startswith(_MAGIC) or len(stored) < len(_format(layout.make_run_id())) + _ADDED_BYTES
 

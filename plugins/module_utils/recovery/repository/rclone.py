@@ -15,12 +15,20 @@ import tempfile
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy, StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Playbook,
+    Remedy,
+    StorageError,
+    blame_file,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.layout import ENCRYPTED_SUFFIX
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
     CRYPT_REMOTE,
+    ENVIRONMENT,
+    NETWORK_VARIABLES,
+    REMOTES,
     STORAGE,
     Settings,
 )
@@ -43,19 +51,32 @@ _OPTIONS = {
     "RCLONE_LOCAL_NO_PREALLOCATE": "true",
     # Otherwise each upload asks to create the bucket, which a key that is limited to one bucket may not do.
     "RCLONE_S3_NO_CHECK_BUCKET": "true",
+    # Otherwise rclone 1.60 asks for each new object by its version, which R2 and many keys refuse. The storage has
+    # checked the upload's MD5 already.
+    "RCLONE_S3_NO_HEAD": "true",
     # Otherwise a third of each start goes into a table for the text interface of rclone ncdu.
     "TCELL_MINIMIZE": "1",
 }
 # The storage classes of S3 and Azure whose objects must be retrieved before a read. Google's ARCHIVE is readable.
 _ARCHIVE_TIERS = ("GLACIER", "DEEP_ARCHIVE", "Archive")
-_SECRET_OPTION = re.compile(r"pass|secret|key|token|credential|sas_url|header")
+# These types of remote list 1,000 names in a request. For more files than this, a listing costs less than a request
+# for each, even in a directory with a month of segments.
+_PAGED_TYPES, _MOST_LOOKUPS = ("s3", "azureblob", "b2", "gcs", "google cloud storage", "swift"), 256
+LOCAL_PROGRAM = Path("/usr/local/bin/rclone")
+_SECRET_OPTION = re.compile(r"pass|secret|key|token|credential|sas_url|header", re.IGNORECASE)
+# They would make the same error differ from host to host.
+_REQUEST_IDS = re.compile(r", (?:request|host) ?id: ?[\w+/=-]*", re.IGNORECASE)
 _URL_SECRETS = re.compile(r"(?<=://)[^/\s]+@|\?[^\s\"]+")
+_CHECK_REMOTE = f"Check the storage, the network and {REMOTES}. A proxy or a private CA belongs in {ENVIRONMENT}"
 _LOG_PREFIX = re.compile(r"^[\d/]+ [\d:]+ (?:[A-Z]+ ?: )?")
 
 
 def find_program() -> str | None:
-    """Return the path of the host's rclone. sudo can leave /usr/local/bin out of the PATH."""
-    return shutil.which("rclone") or shutil.which("rclone", path="/usr/local/bin:/usr/bin")
+    """Return the path of the host's rclone. /usr/local/bin comes before /usr/bin, as in a job, even under sudo."""
+    found = shutil.which("rclone")
+    if found and os.path.dirname(found) not in ("/bin", "/usr/bin"):
+        return found
+    return shutil.which("rclone", path=f"{LOCAL_PROGRAM.parent}:/usr/bin") or found
 
 
 class Rclone:
@@ -88,9 +109,13 @@ class Rclone:
 
     @functools.cached_property
     def environment(self) -> dict[str, str]:
-        """The environment of rclone, with its whole configuration. The caller's own RCLONE_ variables are dropped."""
-        found = {name: value for name, value in os.environ.items() if not name.startswith("RCLONE_")}
-        found.update(_OPTIONS)
+        """The environment of rclone, with its whole configuration.
+
+        The caller's RCLONE_ variables are dropped, and so are its proxy and CAs if the settings have an environment.
+        """
+        replaced = NETWORK_VARIABLES if self.settings.environment else ()
+        found = {name: os.environ[name] for name in os.environ if not (name.startswith("RCLONE_") or name in replaced)}
+        found.update({**self.settings.environment, **_OPTIONS})
         # Otherwise a kill of rclone 1.63 or later leaves NAME.ID.partial, which never expires. But a remote such as SMB
         # sets the size before it writes, and only in a directory does an upload read what a killed one has left.
         found["RCLONE_INPLACE"] = "true" if self.settings.is_directory else "false"
@@ -165,17 +190,17 @@ class Rclone:
         """Return the error for a failed command, with rclone's last message and without secrets."""
         text = errors.decode("utf-8", "replace")
         secrets = [self.settings.passphrase]
-        for options in self.settings.remotes.values():
+        for options in (*self.settings.remotes.values(), self.settings.environment):
             secrets += [value for option, value in options.items() if _SECRET_OPTION.search(option)]
         for secret in sorted(filter(None, secrets), key=len, reverse=True):
             text = text.replace(secret, "***")
-        lines = _URL_SECRETS.sub("", text).strip().splitlines() or ["no message"]
+        lines = _REQUEST_IDS.sub("", _URL_SECRETS.sub("", text)).strip().splitlines() or ["no message"]
         start = max((number for number, line in enumerate(lines) if _LOG_PREFIX.match(line)), default=0)
         message = _LOG_PREFIX.sub("", " ".join(line.strip() for line in lines[start:]))
         return StorageError(
             f"rclone {command} has failed: {message[:600]}",
             where=self.location,
-            hint="Check the storage, the network and eventstore_backup_remotes",
+            hint="Check that disk or share" if self.settings.is_directory else _CHECK_REMOTE,
             codes=[STORAGE],
         )
 
@@ -237,6 +262,29 @@ class Rclone:
             self.download([path], scratch)
             return (scratch / path).read_bytes() if (scratch / path).exists() else None
 
+    def read_part(self, path: str, offset: int, count: int) -> bytes:
+        """Return up to ``count`` bytes of a file that was listed, from an offset within it."""
+        with self.select_file(path) as selection:
+            content = self.run("cat", f"--offset={offset}", f"--count={count}", *selection)
+        if count and not content:
+            raise self.report_undelivered(path)
+        return content
+
+    @contextlib.contextmanager
+    def select_file(self, path: str, *, decrypts: bool = True) -> t.Iterator[list[str]]:
+        """Yield the arguments by which ``cat`` reads one file. If that is missing, it can succeed without output."""
+        root = self.remote() if decrypts else f"{self.location}/"
+        if self.settings.remote_type in _PAGED_TYPES:
+            with _write_selection([path]) as selection:
+                yield [root, selection, *self._choose_lookup(1)]
+        else:
+            yield [root + path]
+
+    def report_undelivered(self, path: str) -> StorageError:
+        """Return the error for a listed file of which rclone has read nothing. That says nothing about its content."""
+        problem = f"the storage lists {path}, but does not deliver it"
+        return StorageError(problem, where=self.location, hint="Check the storage, and try again", codes=[STORAGE])
+
     def upload(self, source: Path) -> None:
         """Store all files below ``source`` under the same paths. Links are followed."""
         limit = [f"--bwlimit={self.settings.bandwidth}"] if self.settings.bandwidth else []
@@ -265,7 +313,8 @@ class Rclone:
         """Store a small file."""
         with make_scratch() as scratch:
             (scratch / path).parent.mkdir(parents=True, exist_ok=True)
-            (scratch / path).write_bytes(content)
+            with blame_file(scratch):
+                (scratch / path).write_bytes(content)
             self.upload(scratch)
 
     def delete(self, paths: t.Iterable[str]) -> None:
@@ -274,11 +323,36 @@ class Rclone:
 
     def _run_on_files(self, paths: t.Iterable[str], *arguments: str, follow: Follow | None = None) -> None:
         """Run a command that is limited to these files; do nothing if there is none."""
-        lines = "".join(f"{path}\n" for path in paths)
-        if lines:
-            with make_scratch() as scratch:
-                (scratch / "files").write_text(lines, "utf-8")
-                self.run(*arguments, f"--files-from-raw={scratch / 'files'}", follow=follow)
+        paths = list(paths)
+        if not paths:
+            return
+        lookup = self._choose_lookup(len(paths))
+        with _write_selection(paths) as selection:
+            try:
+                self.run(*arguments, *lookup, selection, follow=follow)
+            except StorageError:
+                if follow or not lookup:
+                    raise
+                # One failed lookup stops all files, and S3 can answer a limited key with 403 for one that is missing.
+                self.run(*arguments, selection)
+
+    def _choose_lookup(self, count: int) -> list[str]:
+        """Return the options by which rclone asks for so many files by name; none if it is to list their directory."""
+        if self.settings.remote_type not in _PAGED_TYPES or count > _MOST_LOOKUPS:
+            return []
+        if self.settings.as_of:  # before 1.63, rclone finds an old version only in a listing
+            return []
+        # If the lookups fail, rclone 1.60 hangs for ever with more than two files for each checker.
+        return ["--no-traverse", f"--checkers={max(8, (count + 1) // 2)}"]
+
+
+@contextlib.contextmanager
+def _write_selection(paths: t.Iterable[str]) -> t.Iterator[str]:
+    """Yield the option that limits a command to these files."""
+    with make_scratch() as scratch:
+        with blame_file(scratch):
+            (scratch / "files").write_text("".join(f"{path}\n" for path in paths), "utf-8")
+        yield f"--files-from-raw={scratch / 'files'}"
 
 
 @contextlib.contextmanager
@@ -288,4 +362,4 @@ def make_scratch() -> t.Iterator[Path]:
         yield Path(name)
 
 
-__all__ = ["Follow", "Rclone", "find_program", "make_scratch"]
+__all__ = ["LOCAL_PROGRAM", "Follow", "Rclone", "find_program", "make_scratch"]
