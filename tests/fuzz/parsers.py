@@ -52,6 +52,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
     services,
     urlacl,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers
 from es_manager import leases
@@ -217,6 +218,12 @@ def parsers() -> dict[str, Parser]:
         "number": Parser(lambda text: untrusted_input.parse_number(text, -(2**63), 2**63), ["4711", "-1"]),
         "options": Parser(_option, ["3", "10.0.0.1", "10.0.0.1:2112,10.0.0.2:2112", "true", "/srv/es"]),
         "duration": Parser(quantities.read_duration, ["10", "1h 30.5min"]),
+        "remotes": Parser(
+            lambda text: settings.read_variables(
+                {settings.LOCATION: "/a", settings.PASSPHRASE: "p", settings.REMOTES: text}
+            ),
+            ["[store]\ntype = s3\nregion =\n", '{"store": {"type": "s3", "v2_auth": true}}'],
+        ),
         "size": Parser(quantities.read_size, ["512k", "1.5 MiB/s"]),
         "time": Parser(members.parse_time_stamp, [TIME, "2026-11-22T22:46:08Z"]),
         "url": Parser(

@@ -363,3 +363,26 @@ def test_the_settings_of_the_repository_are_checked_for_a_host_that_stays(prefli
     (problem,) = preflight.check_host(machine)["problems"]
     assert (problem["code"], problem["where"]) == ("wrong-value", "node1")
     assert preflight.check_host({**machine, "leaving": True})["problems"] == []
+
+
+def test_a_host_without_the_software_judges_the_program_of_the_archive(make_action, machine, archive):
+    checksum = "sha256:" + hashlib.sha256(archive.read_bytes()).hexdigest()
+    machine["software"].update(archive=str(archive), checksum=checksum, executable="eventstored")
+    machine["nodes"][0]["environment"]["DOTNET_SYSTEM_GLOBALIZATION_INVARIANT"] = "1"
+    action = make_action({"plan": machine})
+    action._find_needle = lambda _kind, path: path
+    action._execute_module.return_value = {"problems": [], "software_installed": False}
+    action.run(task_vars={"inventory_hostname": "node1"})
+    sent = action._execute_module.call_args.kwargs["module_args"]["plan"]
+    assert bytes.fromhex(sent["program_head"]) == b"program"
+    assert sent["nodes"][0]["environment"] == {"DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1"}
+
+
+@pytest.mark.parametrize(("become", "is_named"), [("sudo", True), ("su", False)])
+def test_a_missed_prompt_of_sudo_names_sudo_rs(make_action, machine, become, is_named):
+    action = make_action({"plan": machine})
+    action._connection.become.name = become
+    action._execute_module.side_effect = AnsibleError("Timeout (12s) waiting for privilege escalation prompt: ")
+    with pytest.raises(AnsibleError) as raised:
+        action.run(task_vars={"inventory_hostname": "node1"})
+    assert ("ansible_become_exe: sudo.ws" in str(raised.value)) is is_named
