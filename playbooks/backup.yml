@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Copies the data of one node while the cluster runs. Takes a node in sync that is not the leader; choose another machine with --limit.
-# With eventstore_backup_repository it uploads the backup, and keeps a local one only if eventstore_backup_dir is set. It then stays with the node of the last upload.
+# With eventstore_backup_repository it uploads the backup, and keeps a local one only if eventstore_backup_dir is set.
+# It then stays with the node of the last upload.
 #   eventstore_backup_dir    directory on that machine, on another disk than the data (default: /var/backups/eventstore)
 #   eventstore_backup_keep   number of backups to keep (default: 7)
 #   eventstore_backup_fetch  directory on the controller, to which the backup is copied too
