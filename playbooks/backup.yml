@@ -6,6 +6,7 @@
 #   eventstore_backup_dir    directory on that machine, on another disk than the data (default: /var/backups/eventstore)
 #   eventstore_backup_keep   number of backups to keep (default: 7)
 #   eventstore_backup_fetch  directory on the controller, to which the backup is copied too
+#   -e claim_repository=<cluster>  makes this cluster the current one of a repository that another has used too
 #   -e break_lease=<owner>   releases the lease of a killed run; the error message shows the owner
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml

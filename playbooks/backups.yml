@@ -30,7 +30,7 @@
 
     - name: List the backups in the repository
       eventstore.cluster.es_cut:
-        step: list_stored
+        step: check_stored
         cluster: "{{ preflight_plan.cluster_name }}"
         repository: "{{ preflight_plan.hosts[inventory_hostname].config_dir }}/repository.json"
         location: "{{ eventstore_backup_repository }}"
@@ -61,6 +61,7 @@
         cluster: "{{ preflight_plan.cluster_name }}"
         fetch: "{{ eventstore_backup_fetch | default('backups') }}"
         registered: backups_spans
+        stored: "{{ backups_stored.stored | default(omit) }}"
       register: backups_restorable
       run_once: true
 
@@ -72,4 +73,10 @@
         spans: "{{ backups_restorable.spans | default(omit) }}"
         report: "{{ eventstore_report }}"
       when: eventstore_report | default('', true) | length > 0
+      run_once: true
+
+    - name: Check that the repository was read
+      eventstore.cluster.es_refuse:
+        msg: This list is incomplete, because the repository could not be read. The reason is above.
+      when: backups_stored.stored.error | default(none) is mapping
       run_once: true

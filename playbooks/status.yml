@@ -5,6 +5,7 @@
 # 12 s for a machine, and names those that it could not look at.
 #   -e eventstore_report=FILE.html   also writes an HTML report, as site, rolling_restart and upgrades do
 #   -e status_fail=false             succeeds even if the cluster is not healthy
+#   -e status_require_backups=true   also fails if backups do not work
 #   eventstore_admin_password        also looks at disks, projections and subscriptions, and compares the options of the running nodes with the plan
 #   -e enable_projections=true       restarts faulted and stalled projections
 #   -e status_watch=<seconds>        how long a consumer must make no progress to count as stalled (default: 10)
@@ -29,6 +30,7 @@
       status: true
       problems: "{{ ansible_play_hosts | map('extract', hostvars, ['status_services', 'problems']) | select('defined') | flatten }}"
       healthy: "{{ lookup('eventstore.cluster.es_option', 'status_fail') }}"
+      backups: "{{ lookup('eventstore.cluster.es_option', 'status_require_backups') }}"
   tasks:
     - name: Inspect the nodes and services of each host
       eventstore.cluster.es_servers:
@@ -36,6 +38,16 @@
         jobs: true
       when: status_can_ask and inventory_hostname in groups[status_group]
       register: status_services
+
+    - name: Compare the backup repository with the log
+      eventstore.cluster.es_cut:
+        step: check_protection
+        cluster: "{{ preflight_plan.cluster_name }}"
+        repository: "{{ preflight_plan.hosts[inventory_hostname].config_dir }}/repository.json"
+        data: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options.Db') }}"
+        registered: status_services
+      when: status_services.nodes | default([]) | length > 0 and eventstore_backup_repository | default('', true) | length > 0
+      register: status_repository
 
     - name: Show the cluster
       eventstore.cluster.es_report:

@@ -127,6 +127,17 @@ codes:
       Set a licence key. Or remove the section `AutoScavenge`, and scavenge with playbook `scavenge` or with
       `eventstore_scavenge_schedule`.
 
+  backup-contested:
+    severity: [refusal, alert]
+    meaning: >-
+      Another cluster of the same name has used the backup repository, such as a rehearsal, a staging cluster or a new
+      cluster that has not been restored yet. A restore does not guess between their logs. The timers upload nothing
+      to a repository that has only another database, and nothing expires.
+    remedy: >-
+      Playbook `backups` lists each log with its hosts and its last event. To restore one, name it in `backup_name`.
+      To make a running cluster the current one, run playbook `backup` with `-e claim_repository=<cluster>`, and give
+      the other cluster a repository of its own.
+
   backup-failed:
     severity: [alert]
     meaning: >-
@@ -149,6 +160,15 @@ codes:
       No backup was named, or it was not found on the hosts, on the controller or in off-site storage.
     remedy: >-
       Playbook `backups` lists the names. Set `backup_name` to one of them, or to `latest`.
+  backup-needed:
+    severity: [alert]
+    meaning: >-
+      The repository cannot restore this cluster, or a part of its backups. It has no backup yet, files are missing,
+      corrupt or in an archive storage class, or a scavenge has rewritten the log before it was uploaded.
+    remedy: >-
+      Run playbook `backup`, which stores missing files again. If files were lost, remove every lifecycle rule that
+      deletes or archives current objects.
+
   backup-not-mounted:
     severity: [refusal]
     meaning: >-
@@ -159,11 +179,12 @@ codes:
       unit, or the file in which the mount point was recorded.
 
   backup-storage:
-    severity: [refusal]
+    severity: [refusal, alert]
     meaning: >-
-      No backup was made, because the disk of `eventstore_backup_dir` is full, not mounted or not writable.
+      The repository cannot be read or written, or the disk of `eventstore_backup_dir` is full, not mounted or not
+      writable.
     remedy: >-
-      Free space or repair the disk, and run playbook `backup` again.
+      Correct the cause that the message names, and run playbook `backup` again.
 
   backup-unknown:
     severity: [refusal]
@@ -1191,9 +1212,11 @@ codes:
     severity: [preflight]
     meaning: >-
       KurrentDB 25.1 and 26.0 need the Visual C++ runtime on Windows, and neither the host nor the archive has
-      `vcruntime140_1.dll`.
+      `vcruntime140_1.dll`. On Linux, versions from 20.6 on need the ICU library, which Debian 13 does not install by
+      default.
     remedy: >-
-      Install Microsoft's Visual C++ Redistributable for x64 on the host, or use 26.1.0 or later.
+      Install Microsoft's Visual C++ Redistributable for x64 on the host, or use 26.1.0 or later. On Linux, install
+      libicu with the command in the message.
   no-seed:
     severity: [inventory]
     meaning: >-
@@ -1406,7 +1429,7 @@ codes:
       missing Python.
     remedy: >-
       Correct what the message names. Otherwise check that the host is up, and that the ssh login and the sudo
-      password work.
+      password work. With a sudo password on Ubuntu 26.04, set `ansible_become_exe: sudo.ws`.
   not-root:
     severity: [preflight]
     meaning: >-

@@ -32,6 +32,7 @@
         fetch: "{{ eventstore_backup_fetch | default(omit) }}"
         repository: "{{ (preflight_plan.hosts[inventory_hostname].config_dir ~ '/repository.json') if eventstore_backup_repository | default('') else omit }}"
         local: "{{ (eventstore_backup_dir | default('', true) or eventstore_backup_send | default('', true)) | length > 0 }}"
+        claim: "{{ claim_repository | default(omit) if preflight_playbook | default('') == 'backup' else omit }}"
         event: "{{ backup_event.event }}"
         current: true
         skip_corrupt: "{{ not __backup_choice.is_last }}"

@@ -113,6 +113,8 @@ class ActionModule(ControllerAction):
         is_own = params["source"] == self.plan["cluster_name"]
         if unknown or not name:
             text = f"there is no backup of {params['source']} that has events and has not failed a check"
+            if location := (params.get("stored") or {}).get("location"):
+                text += f", neither on the hosts nor in {location}"
             hint = "Nothing was changed" if is_own else "Nothing was changed. Check the name in eventstore_clone_of"
             raise ServiceError.of(unknown or Problem("backup-missing", text, hint))
         if foreign := lookup.check_latest_is_own(LogName.find_backup(name), places, nodes if is_own else {}):

@@ -6,16 +6,21 @@ from __future__ import annotations
 import os
 import typing as t
 
+from ansible.errors import AnsibleError
+
 from ansible_collections.eventstore.cluster.plugins.action import es_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
     cut_task,
     losses,
     source_choice,
     spans,
+    stored_task,
 )
 from ansible_collections.eventstore.cluster.plugins.modules.es_cut import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.limits import TimeIsUp, limit_time
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 
 if t.TYPE_CHECKING:
@@ -34,6 +39,8 @@ class ActionModule(es_restore.ActionModule):
     def act(self) -> Result:
         self._params = self.read_arguments(ARGUMENTS, **RULES)
         cut_task.read_point(self._params)
+        if self._params["step"] == "check_protection":
+            return self._check_protection() if self.host == self._find_newest_log() else {"skipped": True}
         here = {"choose": self._choose, "advise": self._advise, "show_spans": self._show_spans}
         try:
             return here.get(self._params["step"], super().act)()
@@ -60,6 +67,27 @@ class ActionModule(es_restore.ActionModule):
             )
         return {"changed": False}
 
+    def _check_protection(self) -> Result:
+        """Run that step without failing, because playbook status must still show the cluster."""
+        try:
+            with limit_time(2 * stored_task.CHECK_S):
+                result = super().act()
+        except TimeIsUp:
+            result = {"msg": f"{self.host} did not answer in time"}
+        except AnsibleError as error:
+            result = {"msg": error.message}
+        return result if "protection" in result else {"changed": False, "unread": str(result.get("msg"))}
+
+    def _find_newest_log(self) -> str:
+        """Return the host whose node is furthest ahead, from the results of es_servers; empty if none has a log."""
+        ranks = {}
+        for host in self.variables["ansible_play_hosts"]:
+            for node in self.variables["hostvars"][host].get(self._params["registered"], {}).get("nodes", [])[:1]:
+                if node.get("log_end"):
+                    began = History.parse(node.get("history", "")).began
+                    ranks[str(host)] = (node["running"], began, node["epoch"], node["log_end"])
+        return max(ranks, key=ranks.__getitem__, default="")
+
     def _locate_here(self) -> Result:
         """Return the arguments with which a step works on the backups of the controller."""
         return {**self._params, "path": os.path.abspath(os.path.expanduser(self._params["fetch"])), "data": []}
@@ -85,7 +113,19 @@ class ActionModule(es_restore.ActionModule):
         found = [span for result in results.values() for span in result["spans"]]
         if not results:
             return self._show(["restore_until is not offered on Windows"])
-        return {**self._show(spans.format_spans(found)), "spans": spans.merge(found)}
+        stored = self._params["stored"] or {}
+        found += stored.get("spans", ())
+        lines = spans.format_spans(found)
+        if unlisted := spans.format_spans(stored.get("unlisted_spans", ()))[1:]:
+            lines += [
+                "The repository has more segments than this check lists. Use a dry run to confirm a time from",
+                *unlisted,
+            ]
+        if stored.get("latest"):
+            lines.append(
+                "A backup of the repository can also be cut at an earlier time, back to the scavenge before it"
+            )
+        return {**self._show(lines), "spans": spans.merge(found)}
 
     def _show(self, lines: list[str]) -> Result:
         for line in lines:

@@ -34,6 +34,7 @@ class ActionModule(ControllerAction):
 
     spec: t.ClassVar = {
         "registered": {"type": "str"},
+        "protection": {"type": "str"},
         "away": {"type": "list", "elements": "str"},
         "stored": {"type": "dict"},
         "table": {"type": "bool", "default": False},
@@ -42,20 +43,22 @@ class ActionModule(ControllerAction):
     }
 
     def work(self, params: Result) -> Result:
-        hosts = self.plan["hosts"]
-        infos = self._read_registered(params["registered"] or "")
+        hosts, variable = self.plan["hosts"], params["registered"] or ""
+        infos = self._read_registered(variable)
         scheduled = {host: self._find_jobs(host) for host in hosts}
         unread = [host for host in hosts if host not in infos]
         hostvars = self.variables["hostvars"]
-        nodes = index_seen_nodes({host: hostvars[host].get(params["registered"] or "", {}) for host in hosts})
+        nodes = index_seen_nodes({host: hostvars[host].get(variable, {}) for host in hosts})
+        protection = self._read_protection(params)
         problems = [
+            *filter(None, [protection and protection.problem]),
             *verification.find_problems(nodes),
             *backups.find_problems(infos),
             *backups.find_stored_problems(params.get("stored")),
             *self._find_failed_jobs(infos, scheduled),
             *self._ask([host for host in unread if scheduled[host] or not params["registered"]]),
         ]
-        ages = self._summarize_backups(infos, unread, scheduled, params["registered"] or "")
+        ages, faults = self._judge_backups(infos, scheduled, protection, variable)
         summary = ages + verification.summarize_stored(
             nodes, is_scheduled=any(units.VERIFY in jobs for jobs in scheduled.values())
         )
@@ -68,7 +71,33 @@ class ActionModule(ControllerAction):
                 show(line)
         if params["report"]:
             self._write_page(params, infos, ages, facts)
-        return {"changed": False, "problems": facts, "backups": [fact._asdict() for fact in summary]}
+        return {
+            "changed": False,
+            "problems": facts,
+            "backups": [fact._asdict() for fact in summary],
+            "backup_faults": faults,
+        }
+
+    def _read_protection(self, params: Result) -> backups.Protection | None:
+        """Return what the playbook has learnt from the repository; None if it has not read one."""
+        results = (
+            self.variables["hostvars"][host].get(params.get("protection") or "", {}) for host in self.plan["hosts"]
+        )
+        return backups.read_protection(results) or backups.judge_stored(params.get("stored"))
+
+    def _judge_backups(
+        self,
+        infos: backups.Found,
+        scheduled: t.Mapping[str, t.Mapping[str, str]],
+        protection: backups.Protection | None,
+        variable: str,
+    ) -> tuple[list[backups.Fact], list[str]]:
+        """Return the ages of the cluster's backups, and the reasons why they do not work."""
+        old_site, unread = self._list_old_site(variable), [host for host in scheduled if host not in infos]
+        own = {host: info for host, info in infos.items() if host not in old_site}
+        is_scheduled = any(units.BACKUP in jobs for jobs in scheduled.values())
+        ages = backups.summarize(own, unread, is_scheduled=is_scheduled, protection=protection)
+        return ages, backups.list_faults(own, scheduled, protection)
 
     def _write_page(
         self, params: Result, infos: backups.Found, ages: list[backups.Fact], problems: list[ProblemFacts]
@@ -86,13 +115,6 @@ class ActionModule(ControllerAction):
         )
         page = page_backups.render(self.plan["cluster_name"], findings, asked=datetime.now(timezone.utc))
         page_parts.write_report(params["report"], page)
-
-    def _summarize_backups(
-        self, infos: backups.Found, unread: list[str], scheduled: t.Mapping[str, t.Collection[str]], variable: str
-    ) -> list[backups.Fact]:
-        old_site = self._list_old_site(variable)
-        own = {host: info for host, info in infos.items() if host not in old_site}
-        return backups.summarize(own, unread, is_scheduled=any(units.BACKUP in jobs for jobs in scheduled.values()))
 
     def _read_registered(self, variable: str) -> backups.Found:
         """Return the result of es_backup_info of each machine that has registered one in this variable."""
@@ -124,7 +146,7 @@ class ActionModule(ControllerAction):
                         job, last["text"], host, settings.build_unit_prefix(self.plan["hosts"][host])
                     )
 
-    def _find_jobs(self, host: str) -> t.Collection[str]:
+    def _find_jobs(self, host: str) -> t.Mapping[str, str]:
         """Return the jobs that the inventory, or the play, gives to a machine."""
         hostvars, given = self.variables["hostvars"], {}
         for name in (

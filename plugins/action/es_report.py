@@ -67,6 +67,7 @@ ARGUMENT_SPEC: Spec = {
             "status": {"type": "bool", "default": False},
             "problems": {"type": "list", "elements": "dict", "default": []},
             "healthy": {"type": "bool", "default": False},
+            "backups": {"type": "bool", "default": False},
         },
     },
 }
@@ -104,6 +105,8 @@ class ActionModule(ControllerAction):
             raise TaskFailure(f"{params['failure']}. Its error is above." if params["cause"] else params["failure"])
         if is_unhealthy:  # which the HTML report has in its banner, and not as a failure of the playbook
             raise TaskFailure(_explain_bad_health(self.plan["cluster_name"], params["gossip"]))
+        if params.get("backup_faults"):
+            raise TaskFailure(f"Backups do not work: {'; '.join(params['backup_faults'])}. The details are above.")
         return {**result, "lines": [line.text for line in lines]}
 
     def _write_page(self, params: Result) -> None:
@@ -154,8 +157,9 @@ class ActionModule(ControllerAction):
         result["changed"] = bool(result.get("changed") or users)
         gossip = result["ansible_facts"]["es_gossip"]
         if wait["status"]:
-            jobs = self.run_step("es_jobs", {"registered": "status_services"})
+            jobs = self.run_step("es_jobs", {"registered": "status_services", "protection": "status_repository"})
             params["backups"] = jobs.get("backups", [])
+            params["backup_faults"] = jobs.get("backup_faults") if wait["backups"] else None
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
             gossip["problems"] = add_ways_back(gossip, plan, self.read_looks())
             gossip["healthy"] &= all(problem["code"] not in (DAMAGED, CORRUPT) for problem in gossip["problems"])

@@ -79,6 +79,11 @@ options:
     type: bool
     default: true
     version_added: 2.5.0
+  claim:
+    description: The name of the cluster. Makes its log the current one of O(repository) before the backup, in place of
+      that of any other cluster of this name, such as a rehearsal.
+    type: str
+    version_added: 2.6.0
 """
 
 EXAMPLES = r"""
@@ -159,6 +164,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "skip_lagging": {"type": "bool", "default": False},
     "current": {"type": "bool", "default": False},
     "repository": {"type": "path"},
+    "claim": {"type": "str"},
     "local": {"type": "bool", "default": True},
 }
 

@@ -34,6 +34,8 @@ options:
       find_spans: Says to which times the logs of the host reach.
       show_spans: Prints the spans in O(registered). Runs on the controller.
       list_stored: Lists the backups in O(repository). Private to the playbooks.
+      check_stored: As V(list_stored), and checks their files and times. Private to the playbooks.
+      check_protection: Compares O(repository) with the newest log in O(registered). Private to the playbooks.
       describe_stored: Lists the files and the last event of O(backup) in O(repository). Private to the playbooks.
       find_stored_point: Looks for O(until) in the segments of O(repository). Private to the playbooks.
   cluster:
@@ -69,6 +71,10 @@ options:
     description: The name of this restore. Logs that an interrupted run of it has put in place are left out.
     type: str
     default: ""
+  stored:
+    description: For V(show_spans), what V(check_stored) has found.
+    type: dict
+    version_added: 2.6.0
   registered:
     description: The variable in which each host has registered the step before.
     type: str
@@ -168,6 +174,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 
 STEPS = ["survey", "choose", "compare", "describe", "derive", "remove", "advise", "find_spans", "show_spans"]
 STEPS += ["list_applied", "review", "list_stored", "describe_stored", "find_stored_point"]
+STEPS += ["check_stored", "check_protection"]
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "step": {"type": "str", "required": True, "choices": STEPS},
     "cluster": {"type": "str", "required": True},
@@ -186,6 +193,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "location": {"type": "str"},
     # Read by the action plugin.
     "fetch": {"type": "str"},
+    "stored": {"type": "dict"},
     "registered": {"type": "str"},
 }
 RULES: dict[str, t.Any] = {
@@ -196,6 +204,8 @@ RULES: dict[str, t.Any] = {
         ("step", "list_applied", ["offer", "shared"]),
         ("step", "derive", ["offer"]),
         ("step", "list_stored", ["repository"]),
+        ("step", "check_stored", ["repository"]),
+        ("step", "check_protection", ["repository", "registered"]),
         ("step", "describe_stored", ["repository"]),
         ("step", "find_stored_point", ["repository", "until"]),
     ]
@@ -212,7 +222,8 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
         return cut_task.remove(params, check=check)
     reading = (cut_task.survey, cut_task.compare, cut_task.list_applied, cut_task.review, cut_task.find_spans)
     stored = (stored_task.list_stored, stored_task.describe_stored, stored_task.find_stored_point)
-    return {step.__name__: step for step in (*reading, *stored)}[params["step"]](params)
+    checks = (stored_task.check_stored, stored_task.check_protection)
+    return {step.__name__: step for step in (*reading, *stored, *checks)}[params["step"]](params)
 
 
 def main() -> None:

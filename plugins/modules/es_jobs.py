@@ -32,6 +32,10 @@ options:
     description: Private to the playbooks. What M(eventstore.cluster.es_cut) has found in the backup repository.
     type: dict
     version_added: 2.5.0
+  protection:
+    description: Private to the playbooks. The variable that has the comparison of the repository with a log.
+    type: str
+    version_added: 2.6.0
   table:
     description: Shows the backups in O(registered) as a table, and the problems.
     type: bool
@@ -55,6 +59,12 @@ EXAMPLES = r"""
 """
 
 RETURN = r"""
+backup_faults:
+  description: The reasons why backups do not work; empty if they do.
+  returned: success
+  type: list
+  elements: str
+  version_added: 2.6.0
 backups:
   description: How long ago the last backup, copy and verification were, by the results in O(registered). One entry says
     so if the cluster has neither backups nor a schedule for them.

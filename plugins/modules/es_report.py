@@ -100,6 +100,11 @@ options:
         description: Whether the task fails if the cluster is not healthy.
         type: bool
         default: false
+      backups:
+        description: With O(wait.status), whether the task fails if backups do not work.
+        type: bool
+        default: false
+        version_added: 2.6.0
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:

@@ -25,7 +25,8 @@ _FAILED, _NOT_FOUND = 1, 3
 class _Program:
     """A run that has ended, with what the product uses of a process."""
 
-    def __init__(self, before: Before, arguments: t.Sequence[str]) -> None:
+    def __init__(self, before: Before, arguments: t.Sequence[str], archived: t.Container[str]) -> None:
+        self._archived = archived
         self._before, self.returncode, self._errors = before, 0, b""
         self._options = dict(each.partition("=")[::2] for each in arguments if each.startswith("--"))
         command, *paths = (each for each in arguments if not each.startswith("--"))
@@ -52,12 +53,27 @@ class _Program:
 
     def _lsjson(self, directory: Path) -> bytes:
         self._before("list", str(directory))
-        listed = [{"Path": name, "Size": os.stat(f"{directory}/{name}").st_size} for name in _list_files(directory)]
+        names = _list_files(directory)
+        if "--dirs-only" in self._options:
+            patterns = ["/".join("*" * depth) for depth in range(1, int(self._options["--max-depth"]) + 1)]
+            names = [
+                str(path.relative_to(directory)) for it in patterns for path in directory.glob(it) if path.is_dir()
+            ]
+        elif "--include-from" in self._options:
+            rules = Path(self._options["--include-from"]).read_text().splitlines()
+            names = [name for name in names if f"/{os.path.dirname(name)}/*" in rules]
+        listed = [{"Path": name, "Size": os.stat(f"{directory}/{name}").st_size} for name in names]
+        for entry in listed:
+            entry["Tier"] = "GLACIER" if f"{directory}/{entry['Path']}" in self._archived else "STANDARD"
         return json.dumps(listed).encode()
 
     def _lsf(self, directory: Path) -> bytes:
         self._before("list", str(directory))
         return "".join(f"{path.name}{'/' * path.is_dir()}\n" for path in sorted(directory.iterdir())).encode()
+
+    def _rmdir(self, directory: Path) -> None:
+        self._before("delete", str(directory))
+        directory.rmdir()
 
     def _mkdir(self, directory: Path) -> None:
         self._before("put", str(directory))
@@ -113,13 +129,16 @@ def _copy_file(source: Path, target: Path) -> None:
 
 
 @contextlib.contextmanager
-def install(before: Before = lambda _kind, _path: None) -> t.Iterator[None]:
-    """Replace only the starts of rclone, and the request that the continuous backup sends to it."""
+def install(before: Before = lambda _kind, _path: None, archived: t.Container[str] = ()) -> t.Iterator[None]:
+    """Replace only the starts of rclone, and the request that the continuous backup sends to it.
+
+    ``archived``: the full paths of the files that are listed as in Glacier. ``before`` decides if they can be read.
+    """
 
     def start(files: rclone.Rclone, *arguments: str, **_options: object) -> _Program:
         assert files.settings.is_directory
         assert not files.settings.passphrase
-        return _Program(before, arguments)
+        return _Program(before, arguments, archived)
 
     def copy(sending: sender.Sender, source: Path, path: str) -> None:
         _put(before, source, Path(sending._rclone.remote(path)))

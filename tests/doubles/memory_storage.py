@@ -38,6 +38,17 @@ class MemoryRclone(Rclone):
         self.before("list", directory)
         return {path: len(content) for path, content in self.files.items() if path.startswith(f"{directory}/")}
 
+    def list_files_in(self, directory: str, children: t.Sequence[str]) -> dict[str, int]:
+        return {path: size for child in children for path, size in self.list_files(f"{directory}/{child}").items()}
+
+    def list_directories(self, directory: str, depth: int) -> list[str]:
+        self.before("list", f"{directory}/")
+        parents = {path.rpartition("/")[0] for path in self.files if path.startswith(f"{directory}/")}
+        return sorted(path for path in parents if path.count("/") == directory.count("/") + depth)
+
+    def remove_if_empty(self, directory: str) -> None:
+        """Like a bucket, this storage has no directories."""
+
     def download(
         self, paths: t.Iterable[str], target: Path, *, decrypts: bool = True, follow: Follow | None = None
     ) -> None:

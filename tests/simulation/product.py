@@ -54,7 +54,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     layout,
     node_upload,
     settings,
-    shipper,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import node_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
@@ -232,7 +231,7 @@ class Product:
                 functools.partial(self._backup_requests.append, node),
             )
         outcome = self._uploaders[node].run_round()
-        return outcome and Round(*outcome, any(outcome.text.startswith(each.value) for each in shipper.Defect))
+        return outcome and Round(*outcome, outcome.code in ("backup-needed", "backup-contested"))
 
     def _read_role(self, node: Node) -> continuous.Role | None:
         cluster = self.cluster

@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import rebuild, segments
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Listing
+from tests.doubles.memory_storage import MemoryRclone
 from tests.simulation import activity, formats, reader
 from tests.simulation.ledger import State
 from tests.simulation.node import RECENT, Node
@@ -35,11 +36,11 @@ class Saved(t.NamedTuple):
     state: State
 
 
-class Storage:
+class Storage(MemoryRclone):
     """Stands in for the repository and for rclone. In an outage, an upload leaves a part of its file."""
 
     def __init__(self) -> None:
-        self.files: dict[str, bytes] = {}
+        super().__init__({}, lambda _kind, _path: None)
         self.backups: list[Manifest] = []
         self.is_down, self.rclone = False, self
 
@@ -51,11 +52,14 @@ class Storage:
         self._require_up()
         return [each.backup.name for each in self.backups]
 
-    def list_backups(self) -> Listing:
+    def list_backups(self, _names: object) -> Listing:
         return Listing(self.backups, [])
 
-    def list_files(self, directory: str) -> dict[str, int]:
-        return {path: len(content) for path, content in self.files.items() if path.startswith(directory)}
+    def read_manifests(self, _names: object) -> list[Manifest]:
+        return self.backups
+
+    def list_copies(self) -> dict[str, object]:
+        return {}
 
     def send(self, path: str, content: bytes) -> None:
         self.files[path] = content[:-7] if self.is_down else content

@@ -25,6 +25,7 @@ class CommandFacts(t.TypedDict, total=False):
 
     again: bool
     without_limit: bool
+    without: str
     playbook: str
     variables: dict[str, str]
     limit: list[str]
@@ -78,12 +79,15 @@ class Again:
 
     variables: t.Mapping[str, str] = field(default_factory=dict, hash=False)
     without_limit: bool = False
+    without: str = ""  # a variable to leave out
 
     def facts(self) -> CommandFacts:
-        return {"again": True, "variables": dict(self.variables), "without_limit": self.without_limit}
+        facts: CommandFacts = {"again": True, "variables": dict(self.variables), "without_limit": self.without_limit}
+        return {**facts, "without": self.without} if self.without else facts
 
     def __str__(self) -> str:
-        changes = ["without `--limit`"] if self.without_limit else []
+        left_out = "--limit" if self.without_limit else self.without
+        changes = [f"without `{left_out}`"] if left_out else []
         if self.variables:
             changes.append(f"with `{shlex.join(list_arguments(self.variables))}`")
         return f"the same command {' and '.join(changes) or 'again'}"
@@ -147,7 +151,7 @@ def read_remedy(facts: t.Mapping[str, t.Any]) -> Remedy:
 def _read_command(facts: t.Mapping[str, t.Any]) -> Playbook | Again | Shell:
     variables = {str(name): str(value) for name, value in (facts.get("variables") or {}).items()}
     if facts.get("again"):
-        return Again(variables, bool(facts.get("without_limit")))
+        return Again(variables, bool(facts.get("without_limit")), str(facts.get("without", "")))
     if facts.get("playbook"):
         return Playbook(facts["playbook"], variables, list(facts.get("limit") or ()))
     return Shell(facts.get("machine") or "", facts["shell"])

@@ -51,7 +51,9 @@ _FOR_ANY_PLAYBOOK = ("ansible_", "eventstore_cluster_name", "eventstore_query_fr
 _SECRET_NAME = re.compile(r"pass|secret|token|key|licen[cs]e")
 _PLAIN_VALUE = re.compile(r"[\w./,+-]*")  # no URL, command or structure, which can contain credentials
 _COMMAND = re.compile(r"`ansible-playbook eventstore\.cluster\.(\w+)([^`]*)`")
-_AGAIN = re.compile(r"(?<!un )the same command (?:again|(without `--limit`)(?: and with `([^`]+)`)?|with `([^`]+)`)")
+_AGAIN = re.compile(
+    r"(?<!un )the same command (?:again|without `(--limit|\w+)`(?: and with `([^`]+)`)?|with `([^`]+)`)"
+)
 
 
 @dataclass(frozen=True)
@@ -96,15 +98,19 @@ class CommandLine:
     def _repeat(self, found: re.Match[str]) -> str:
         """Spell out "the same command", unless a part of it would have to be left out."""
         is_public = all(_is_public(name, value) for typed in self.typed for name, value in typed.items())
-        if not self.playbook or self.has_more or not is_public:
+        is_in_file = found[1] in set(self.names).difference(*self.typed)
+        if not self.playbook or self.has_more or not is_public or is_in_file:
             return found[0]
         added = found[2] or found[3] or ""
         replaced = set(re.findall(r"""-e '?(?:\{")?(\w+)""", added))
         words = ["ansible-playbook", f"{_PREFIX}{self.playbook}"]
         for argument, typed in zip(self.extra_vars, self.typed):
-            if not typed or not replaced.issuperset(typed):
+            if found[1] in typed:
+                kept = {name: str(value) for name, value in typed.items() if name not in (found[1], *replaced)}
+                words += list_arguments(kept)
+            elif not typed or not replaced.issuperset(typed):
                 words += ["-e", argument]
-        limit = ["--limit", self.limit] if self.limit and not found[1] else []
+        limit = ["--limit", self.limit] if self.limit and found[1] != "--limit" else []
         parts = (shlex.join(words), added, shlex.join([*limit, *self.flags, *self.access]))
         return f"`{' '.join(filter(None, parts))}`"
 

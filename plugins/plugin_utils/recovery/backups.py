@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 import typing as t
 
@@ -13,6 +14,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Remedy,
     read_problem,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.tables import align_columns
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
@@ -20,10 +23,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import ListedBackup
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import units
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import CONTESTED, NEEDED
 
 # Machine -> the result of es_backup_info there.
 Found = t.Mapping[str, t.Mapping[str, t.Any]]
-# What the step list_stored of es_cut has found in the repository.
+# What the step check_stored of es_cut has found in the repository.
 Stored = t.Mapping[str, t.Any]
 
 MINUTE_S, HOUR_S, DAY_S = 60, 3600, 86400
@@ -35,12 +42,43 @@ _KINDS = {
 }
 
 
+_BACKUP_JOBS = (units.BACKUP, units.SEND, units.CONTINUOUS, units.PROOF)
+
+
 class Fact(t.NamedTuple):
     """One statement about the backups of a cluster."""
 
     name: str
     value: str
     tone: str
+
+
+class Protection(t.NamedTuple):
+    """What the step check_protection of es_cut has found in the repository, which it explains."""
+
+    problem: Problem | None = None
+    at_risk_s: float | None = None
+    backup_age_s: float | None = None
+    is_empty: bool = False
+
+
+def read_protection(results: t.Iterable[t.Mapping[str, t.Any]]) -> Protection | None:
+    """Return what the one host that has read the repository says; None if none has tried."""
+    for result in results:
+        if found := result.get("protection"):
+            return Protection(**{**found, "problem": found["problem"] and read_problem(found["problem"])})
+        if "unread" in result:
+            return Protection(Problem(STORAGE, f"the repository was not read: {result['unread']}", ""))
+    return None
+
+
+def judge_stored(stored: Stored | None) -> Protection | None:
+    """Return as much of the protection as a list of the repository shows, without a comparison with the log."""
+    if not stored:
+        return None
+    made = parse_name_time(LogName.find_backup(stored["latest"]))
+    at_risk_s = 0.0 if stored["latest"] and not stored["doubt"] else None  # the hosts' own times then count
+    return Protection(None, at_risk_s, None if made is None else time.time() - made)
 
 
 def format_age(seconds: float) -> str:
@@ -52,33 +90,69 @@ def format_age(seconds: float) -> str:
     return f"{seconds // HOUR_S:.0f} h ago" if seconds < 2 * DAY_S else f"{seconds // DAY_S:.0f} days ago"
 
 
-def summarize(found: Found, unread: t.Sequence[str], *, is_scheduled: bool) -> list[Fact]:
+def summarize(
+    found: Found, unread: t.Sequence[str], *, is_scheduled: bool, protection: Protection | None = None
+) -> list[Fact]:
     """Return the age of the last backup, copy and verification; one fact for a cluster that is not backed up."""
-    if not is_scheduled and not any(machine["last"] for machine in found.values()):
+    if not (is_scheduled or protection) and not any(machine["last"] for machine in found.values()):
         never = Fact("Last backup", "never. Set eventstore_backup_schedule", overview.DOUBTFUL)
         return [] if unread else [never]
-    facts = []
+    facts, is_in_doubt = [], protection and protection.problem and protection.problem.code == STORAGE
     for kind, (title, old_s) in _KINDS.items():
-        ages = {host: machine["last"][kind]["age"] for host, machine in found.items() if kind in machine["last"]}
-        if ages:
+        if ages := _list_ages(found, kind, protection):
             # A date in the future must not hide the age of the others.
             _is_ahead, _age, host = min((age < -MINUTE_S, age, host) for host, age in ages.items())
             tone = overview.GOOD if -MINUTE_S <= ages[host] <= old_s else overview.DOUBTFUL
-            facts.append(Fact(title, f"{format_age(ages[host])} on {host}", tone))
+            facts.append(Fact(title, f"{format_age(ages[host])} {host}", tone))
         else:
-            facts.append(Fact(title, "unknown" if unread else "never", overview.DOUBTFUL))
-    facts += _summarize_loss(found)
+            facts.append(Fact(title, "unknown" if unread or is_in_doubt else "never", overview.DOUBTFUL))
+    facts += _summarize_loss(found, protection)
     return [*facts, Fact("Not read", ", ".join(unread), overview.DOUBTFUL)] if unread else facts
 
 
-def _summarize_loss(found: Found) -> list[Fact]:
+def _list_ages(found: Found, kind: str, protection: Protection | None) -> dict[str, float]:
+    """Map each place that knows of a last backup, copy or verification to its age. New hosts know of none."""
+    ages = {f"on {host}": each["last"][kind]["age"] for host, each in found.items() if kind in each["last"]}
+    stored_s = protection.backup_age_s if protection and kind != "verified" else None
+    if stored_s is not None and all(stored_s + MINUTE_S < age for age in ages.values()):
+        ages["in the repository"] = stored_s
+    return ages
+
+
+def _summarize_loss(found: Found, protection: Protection | None) -> list[Fact]:
     """Say how many seconds of events the repository may lack now; nothing without continuous backup."""
+    title = "Loss of all hosts"
     ages = {host: each["last"]["uploaded"]["age"] for host, each in found.items() if "uploaded" in each["last"]}
     if not ages:
         return []
+    if protection and protection.is_empty:
+        return [Fact(title, "no client has written to this database yet", overview.PLAIN)]
+    if protection and protection.at_risk_s is None:
+        return [Fact(title, "could cost all events: the repository is not known to restore this cluster", overview.BAD)]
     host = max(ages, key=ages.__getitem__)  # only the leader uploads, and the others keep their times current
-    tone = overview.GOOD if ages[host] <= MINUTE_S else overview.DOUBTFUL
-    return [Fact("Loss of all hosts", f"would cost at most {max(0.0, ages[host]):.0f} s of events ({host})", tone)]
+    seconds = math.ceil(max(0.0, ages[host], (protection and protection.at_risk_s) or 0.0))
+    tone = overview.GOOD if seconds <= MINUTE_S else overview.DOUBTFUL
+    return [Fact(title, f"would cost at most {seconds} s of events ({host})", tone)]
+
+
+def list_faults(
+    found: Found, schedules: t.Mapping[str, t.Mapping[str, str]], protection: Protection | None
+) -> list[str]:
+    """Say why backups do not work, for status_require_backups. ``schedules``: those of each host's jobs."""
+    faults = [protection.problem.code] if protection and protection.problem else []
+    faults += [f"a backup on {problem.where} has failed its verification" for problem in find_problems(found)]
+    for host, machine in found.items():
+        failed = [job for job in _BACKUP_JOBS if job in schedules[host] and machine["jobs"].get(job, {}).get("code")]
+        faults += [f"the job {job} has failed on {host}" for job in failed]
+    jobs = {job: schedule for each in schedules.values() for job, schedule in each.items()}
+    for kind in ("backup", "sent") if units.SEND in jobs else ("backup",):
+        title, old_s = _KINDS[kind]
+        if not any(-MINUTE_S <= age <= old_s for age in _list_ages(found, kind, protection).values()):
+            faults.append(f"no {title.removeprefix('Last ')} of the last {old_s // DAY_S} days is known")
+    at_risk_s = (protection and protection.at_risk_s) or 0.0
+    if units.CONTINUOUS in jobs and at_risk_s > MINUTE_S + (read_duration(jobs[units.CONTINUOUS]) or 0):
+        faults.append(f"the continuous backup is {at_risk_s:.0f} s behind")
+    return faults
 
 
 def find_problems(found: Found) -> t.Iterator[Problem]:
@@ -116,6 +190,7 @@ def list_rows(found: Found, away: t.Sequence[str] | None = None, stored: Stored 
             database = "empty" if backup.is_empty else backup.database[:8] or "unknown"
             size = format_byte_size(backup.size or 0)
             sent = "yes" if backup.name in uploaded else _format_sent(backup, away)
+            sent = "INCOMPLETE" if stored and backup.name in stored.get("lost", ()) else sent
             verified = "" if machine is stored else verified  # the repository is verified as a whole
             rows.append(Row(backup.name, host, database, str(backup.position), size, verified, sent))
     here = {row.name for row in rows}
@@ -135,15 +210,20 @@ def tabulate(found: Found, away: t.Sequence[str] | None = None, stored: Stored |
 
 
 def describe_stored(stored: Stored | None) -> list[str]:
-    """Say up to when the repository can be restored; no line if it has no backup with events."""
-    if not (stored and stored["latest"]):
+    """Say up to when the repository can be restored; no line if it has no backup with events, or competing logs."""
+    if not (stored and stored["latest"]) or (stored["doubt"] or {}).get("code") == CONTESTED:
         return []
     return [f"The repository can be restored up to {stored['until']}, with backup_name={stored['latest']}"]
 
 
 def find_stored_problems(stored: Stored | None) -> list[Problem]:
     """Return the reason why the repository cannot be read, or cannot be restored up to its last upload."""
-    return [read_problem(stored[key]) for key in ("error", "doubt") if stored and stored[key]]
+    problems = [read_problem(stored[key]) for key in ("error", "doubt") if stored and stored[key]]
+    if lost := sorted(stored.get("lost", ())) if stored else []:
+        text = f"the repository cannot restore {join_names(reversed(lost))}: files are missing, corrupt or archived"
+        remedy = Remedy("To store again the files that a node still has", Playbook("backup"))
+        problems.append(Problem(NEEDED, text, "Check the lifecycle rules of the bucket", remedies=[remedy]))
+    return problems
 
 
 def _format_sent(backup: ListedBackup, away: t.Sequence[str] | None) -> str:
@@ -184,14 +264,18 @@ def _format_time(moment: float | None) -> str:
 
 __all__ = [
     "Fact",
+    "Protection",
     "Row",
     "describe_choice",
     "describe_stored",
     "find_problems",
     "find_stored_problems",
     "format_age",
+    "judge_stored",
+    "list_faults",
     "list_rows",
     "parse_name_time",
+    "read_protection",
     "summarize",
     "tabulate",
 ]

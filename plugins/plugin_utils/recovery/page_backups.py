@@ -156,7 +156,7 @@ def _list_unchecked(findings: Findings) -> t.Iterator[str]:
         yield "The times that restore_until accepts"
     elif findings.unread_logs:
         yield f"The times that restore_until accepts from {', '.join(findings.unread_logs)}"
-    if findings.away is None:
+    if findings.away is None and not findings.stored:
         yield "Backups in other storage: set eventstore_backup_list"
     yield "Copies on the controller"
     yield f"Whether the backups are intact now: {Playbook('backup_verify')}"

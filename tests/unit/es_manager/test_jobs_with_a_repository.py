@@ -33,7 +33,12 @@ def test_a_backup_goes_straight_there_or_waits_for_the_job_send_and_an_empty_clu
     make_log(tmp_path / "data", *streams)
     (tmp_path / "backups/orders").mkdir(parents=True)
     (tmp_path / "repository.json").touch()
-    jobs.back_up({**settings, "repository": str(tmp_path / "repository.json"), "local": is_local})
+    settings = {**settings, "repository": str(tmp_path / "repository.json"), "local": is_local}
+    if steps == ["upload"]:
+        with pytest.raises(jobs.standing.ForeignRepository):
+            jobs.back_up(settings)
+        jobs.standing.claim_repository(memory_storage.connect(files), tmp_path / "data", check=False)
+    jobs.back_up(settings)
     assert done == steps
 
 

@@ -83,6 +83,7 @@ def test_the_backup_job_uploads_without_a_local_backup(stored: Path, monkeypatch
     monkeypatch.setattr(jobs, "_write_event", lambda _settings: "")
     monkeypatch.setattr(jobs.node_backup, "open_source", lambda _params: None)
     monkeypatch.setattr(node_upload, "open_stored", lambda *names: opened.append(names))
+    monkeypatch.setattr(node_upload.standing, "require_own", lambda _repository, _database: None)
     monkeypatch.setattr(node_upload, "back_up_directly", lambda *_given, **_how: made)
     settings["cluster"]["tls"] = None  # the certificates are not stored
     assert jobs._copy_node(settings, settings["nodes"][0], [], [], 0).startswith("uploaded")

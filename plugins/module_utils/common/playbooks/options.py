@@ -42,6 +42,10 @@ OPTIONS = {
         guesses="to|till|end|(inspect|logs|restore)_until",
     ),
     "break_lease": Option(STRING, "Releases the restart lock of a killed run. The error message shows the value."),
+    "claim_repository": Option(
+        CLUSTER,
+        "Makes this cluster's log the one that ``latest`` restores, if another cluster has used the repository.",
+    ),
     "clean_logs_days": Option(
         NUMBER,
         "Removes logs older than this many days.",
@@ -169,6 +173,9 @@ OPTIONS = {
     "since": Option(POINT, "The start of the range.", guesses="from|after|start|(inspect|logs)_since"),
     "start_empty": Option(HOSTS, "Starts these hosts without their data. They copy it from the other nodes."),
     "status_fail": Option(BOOLEAN, "Fails if the cluster is not healthy.", True),
+    "status_require_backups": Option(
+        BOOLEAN, "Also fails if backups do not work, or the last one is more than two days old.", False
+    ),
     "status_watch": Option(
         NUMBER,
         "Watches consumers for this many seconds, from 5 to 3600, to find stalled ones.",

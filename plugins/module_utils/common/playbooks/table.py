@@ -51,7 +51,7 @@ class Rules(t.NamedTuple):
 
 PLAYBOOKS = {
     "adopt": Rules("Writes an inventory for a running cluster.", NONE, ("adopt_inventory",)),
-    "backup": Rules("Backs up one node while the cluster runs.", NONE, ("break_lease",)),
+    "backup": Rules("Backs up one node while the cluster runs.", NONE, ("break_lease", "claim_repository")),
     "backup_import": Rules(
         "Turns a snapshot or another copy of a data directory into a backup.",
         NONE,
@@ -227,7 +227,7 @@ PLAYBOOKS = {
     "status": Rules(
         "Shows the servers and their problems. Exits with 0 only if the cluster is healthy.",
         NONE,
-        ("status_fail", "status_watch", "enable_projections", REPORT),
+        ("status_fail", "status_require_backups", "status_watch", "enable_projections", REPORT),
         is_read_only=True,
     ),
     "stop": Rules(

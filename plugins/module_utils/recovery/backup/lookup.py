@@ -23,6 +23,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import ListedBackup
 
 LATEST = "latest"
+CONTESTED = "backup-contested"
 SHOWN_NAMES = 5
 _SINCE = "all events since the backup"
 
@@ -286,13 +287,32 @@ def check_repository(latest: str, places: Places) -> Problem | None:
             remedies.append(Remedy(purpose, Again({"backup_name": latest}), discards=_SINCE))
         return Problem("backup-unknown", text, error.hint, remedies=remedies)
     if not (places.stored and (doubt := places.stored.doubt)):
-        return None
+        return _check_same_database(latest, places)
     if latest in ("", places.stored.latest):
         return doubt
-    if BackupName.parse(latest).time >= places.stored.doubt_until:
-        return None
+    if BackupName.parse(latest).time >= places.stored.doubt_until and doubt.code != CONTESTED:
+        return _check_same_database(latest, places)
     remedy = Remedy("To take the newer backup outside of it", Again({"backup_name": latest}), discards=_SINCE)
     return Problem(doubt.code, doubt.text, "Nothing was changed", remedies=[remedy, *doubt.remedies])
+
+
+def _check_same_database(latest: str, places: Places) -> Problem | None:
+    """Report that the latest backup is on a host, and of another database than the repository's latest log."""
+    local, stored = places.find(latest), places.stored.newest if places.stored else None
+    if (
+        not (places.stored and local and stored and local.database and stored.database)
+        or local.database == stored.database
+    ):
+        return None
+    text = f"the newest backup, {latest}, is of another database than the latest log in the repository"
+    remedies = [
+        Remedy(
+            f"To restore database {stored.database[:8]} from the repository",
+            Again({"backup_name": places.stored.latest}),
+        ),
+        Remedy(f"To restore database {local.database[:8]} of {local.node}", Again({"backup_name": latest})),
+    ]
+    return Problem(CONTESTED, text, "Nothing was changed", remedies=remedies)
 
 
 def check_exists(name: str, places: Places, *, is_check: bool) -> Problem | None:
@@ -325,6 +345,7 @@ def _advise_on_names(places: Places) -> str:
 
 
 __all__ = [
+    "CONTESTED",
     "LATEST",
     "Places",
     "Stored",

@@ -25,8 +25,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     FormatError,
     Playbook,
     Remedy,
+    ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     checkpoints,
     chunk_files,
@@ -34,41 +36,39 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     emptiness,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import refuse_log
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, timers, units
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     continuous_note,
     node_upload,
     shipper,
+    standing,
     storage,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.sender import Sender
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.shipper import Defect, Shipper
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.shipper import Shipper
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect, OwnLog
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Cluster
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import JobNode, JobSettings
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
 
-Settings = t.Mapping[str, t.Any]
 
 # A scavenge rewrites the chunk that its point has completed within seconds, so a new chunk is looked for so often.
 LOOK_S = 0.5
 # A node that does not lead is asked so often, so that an election or a restart does not cost a second interval.
 STANDBY_S = 2.0
-# So often is the repository read again, to refill what it has lost, and to ask for a backup again.
-REVIEW_S = 3600.0
-# Reading a large repository takes at most this share of the time, and delays an upload by at most these seconds.
-_REVIEW_SHARE, REVIEW_WAIT_S = 0.003, 1.0
-# While the repository lacks a backup or the log of a former leader, it is asked so often.
-BACKUP_LOOK_S = 60.0
+# The repository is read again to notice and refill what it has lost. Listings cost money, so the pause grows with the
+# number of files, up to REVIEW_S. So often is a missing backup started again, too.
+SHORTEST_REVIEW_S, _REVIEW_S_PER_FILE, REVIEW_S = 240.0, 0.25, 3600.0
+REVIEW_WAIT_S = 1.0  # by so much may such a reading delay an upload
+# A new leader that cannot read the repository within this time does not know what it has, and counts all as at risk.
+FIRST_READING_S = 5.0
+# So often are only the names of the backups and epochs listed: normally, and while a backup is awaited.
+BACKUP_LOOK_S, _AWAITED_LOOK_S = 60.0, 10.0
 _GOSSIP_S, _HURRY_S = 5.0, 10.0
 _OTHER_DIRECTORY = str(Remedy("If the node uses another directory now", Playbook("site")))
-_ADVICE = {
-    Defect.NO_BACKUP: "The backup job has been started",
-    Defect.GAP: "The backup job has been started",
-    Defect.OTHER_DATABASE: str(
-        Remedy("To list them before you restore one, or back up this database", Playbook("backups"))
-    ),
-    Defect.SUPERSEDED: "Check that no other cluster of this name uses the repository",
-}
 
 
 class Term(t.NamedTuple):
@@ -101,11 +101,11 @@ class _Debt(t.NamedTuple):
 
 
 class _Reading(t.NamedTuple):
-    """An open repository, what it has, and the ``seconds`` that it took to list that."""
+    """An open repository, and what it has of the node's ``own`` log."""
 
     repository: storage.Repository
     holdings: shipper.Holdings
-    seconds: float
+    own: OwnLog
 
 
 def read_role(gossip: members.ClusterInfo, cluster_size: int) -> Role | None:
@@ -123,7 +123,7 @@ def read_role(gossip: members.ClusterInfo, cluster_size: int) -> Role | None:
 class RoleReader:
     """Asks a node for its role, which needs no credentials, and says in the journal why it has none."""
 
-    def __init__(self, cluster: Settings, name: str) -> None:
+    def __init__(self, cluster: Cluster, name: str) -> None:
         """Prepare to ask the node of this name whether it leads or follows."""
         self._cluster = cluster
         self._node = next(each for each in query.read_endpoints(cluster["endpoints"], names=True) if each.name == name)
@@ -153,7 +153,7 @@ class RoleReader:
 class Uploader:
     """The continuous backup of one node. ``ask`` returns its present role, and ``start_backup`` does not wait.
 
-    ``is_behind``: the last round of the service's previous run has failed.
+    ``is_behind``: the last round of the service's previous run has failed. ``node``: the name for its segments.
     """
 
     def __init__(
@@ -164,6 +164,7 @@ class Uploader:
         start_backup: t.Callable[[], object],
         *,
         is_behind: bool = False,
+        node: str = "",
     ) -> None:
         """Prepare the continuous upload of the log in ``db``. The repository is not opened yet."""
         self._db, self._ask, self._open_repository, self._start_backup = db, ask, open_repository, start_backup
@@ -171,13 +172,17 @@ class Uploader:
         self._backup_due_at, self._round_at = 0.0, -math.inf
         self._was_unreadable, self._has_led, self._is_behind = False, False, is_behind
         self._debt: _Debt | None = None
+        self._node = node
+        self._is_time_proven = False  # a follower's time of the last upload is only an assumption
 
     def compute_pause(self, interval_s: float) -> float:
         """Return the seconds until the next round is due; 0 if it is."""
         if self._has_completed_chunk():
             interval_s = LOOK_S
-        elif not self._has_led:
+        elif not self._has_led or (self._session and (self._session.review or not self._session.review_at)):
             interval_s = min(interval_s, STANDBY_S)
+        elif self._session:  # a long interval must not delay the news that the repository is empty
+            interval_s = min(interval_s, SHORTEST_REVIEW_S)
         return max(0.0, self._round_at + interval_s - time.monotonic())
 
     def run_round(self) -> Outcome | None:
@@ -191,11 +196,17 @@ class Uploader:
         if outcome is None:
             self._has_led = False
             return None
-        self._is_behind = bool(outcome.code)
-        if not outcome.code:
-            with contextlib.suppress(OSError):  # the time then stays old, which raises the alert
-                continuous_note.renew(self._db, began)
+        is_shared = outcome.code == standing.CONTESTED and self._session and self._session.shipper.is_restorable
+        self._is_behind = bool(outcome.code) and not is_shared
+        if not self._is_behind:
+            self._note_time(began)
         return outcome
+
+    def _note_time(self, oldest_at_risk: float | None) -> None:
+        """Record the time from which the repository lacks the log; None if it lacks nothing."""
+        now, self._is_time_proven = time.time(), self._has_led
+        with contextlib.suppress(OSError):  # the time then stays old, which raises the alert
+            continuous_note.renew(self._db, now if oldest_at_risk is None else min(now, oldest_at_risk))
 
     def _try_round(self) -> Outcome | None:
         """Do what the node's role asks for, and turn an error into an outcome."""
@@ -222,7 +233,7 @@ class Uploader:
         return outcome
 
     def _follow(self, role: Role) -> Outcome | None:
-        """Leave the uploads to the leader. After a failure, return None until the repository has what it lacked.
+        """Leave the uploads to the leader. After a failure or a backlog, return None until the repository has it.
 
         Otherwise each election during an outage would make the time at risk begin again at 0.
         """
@@ -231,11 +242,11 @@ class Uploader:
             if time.monotonic() < debt.look_at:
                 return None
             self._debt = debt._replace(look_at=time.monotonic() + BACKUP_LOOK_S)
-            holdings = _Review(self._open_repository, shipper.read_database_id(self._db)).await_result().holdings
+            holdings = _Review(self._open_repository, OwnLog.read(self._db)).await_result().holdings
             if (now := self._ask()) is None or now.term != role.term:
                 return None
             stored = Shipper(self._db, holdings)
-            is_stored = stored.defect is None and stored.position > min(debt.position, role.last_commit)
+            is_stored = stored.is_restorable and stored.position > min(debt.position, role.last_commit)
             if not (is_stored or emptiness.is_empty(self._db)):
                 return None
         self._debt = None
@@ -250,13 +261,19 @@ class Uploader:
         last_commit = role.last_commit
         if last_commit is None:
             last_commit = (checkpoints.read_checkpoint(self._db, data_directory.WRITER) or 0) - 1
+        if session.shipper.defect is Defect.OTHER_DATABASE:
+            session.is_empty = session.is_empty and emptiness.is_empty(self._db)
+            return self._judge(session)
         while session.shipper.position <= last_commit:
             if not self._is_still_leading(role):
                 return None
             session.is_empty = session.is_empty and emptiness.is_empty(self._db)
             upload = session.shipper.read_next(last_commit)
+            if self._is_behind or not session.shipper.is_restorable:
+                self._note_risk(session)
             if upload is None:
                 break
+            self._is_behind = True
             session.sender.send(upload.segment.path, upload.content)
             session.shipper.confirm(upload)
             if session.review:
@@ -266,24 +283,41 @@ class Uploader:
         return self._judge(session)
 
     def _prepare_session(self, role: Role) -> _Session | None:
-        """Return the session of this term, after reading the repository if that is due; None if the term is over."""
+        """Return the upload state of this period as leader, rereading the repository when due; None if it is over."""
         if self._session and self._session.term != role.term:
             self.close()
         session = self._session
         if session and time.monotonic() <= session.review_at:
             return session
         review = session.review if session else None
-        review = review or _Review(self._open_repository, shipper.read_database_id(self._db))
+        review = review or _Review(self._open_repository, OwnLog.read(self._db))
         if session and not review.ends_within(0.0 if session.review else REVIEW_WAIT_S):
             session.review = review
             return session
         self.close()
-        found = review.await_result()
+        found = self._await_reading(review, is_proven=self._is_time_proven or role.last_commit is None)
         if not self._is_still_leading(role):
             return None
         found.holdings.segments.extend(review.sent_meanwhile)
-        self._session = _Session(found, self._db, role.term)
+        self._session = _Session(found, Shipper(self._db, found.holdings, self._node), self._db, role.term)
+        self._note_risk(self._session)
         return self._session
+
+    def _await_reading(self, review: _Review, *, is_proven: bool) -> _Reading:
+        """Return what the repository has. While nothing is known to be there, the whole log counts as at risk."""
+        beginning = shipper.date_position(Log(self._db), 0)
+        if not (is_proven or review.ends_within(FIRST_READING_S)):
+            self._note_time(beginning)
+        try:
+            return review.await_result()
+        except EventStoreError as error:
+            if not is_proven or isinstance(error, (storage.LostRepository, storage.NoRepository)):
+                self._note_time(beginning)
+            raise
+
+    def _note_risk(self, session: _Session) -> None:
+        """Take the time at risk from where the repository ends, so that no election or restart sets it back."""
+        self._note_time(None if session.is_empty else session.shipper.find_oldest_at_risk())
 
     def _is_still_leading(self, role: Role) -> bool:
         """Ask the node again before its files are opened, because the storage can have taken long."""
@@ -292,17 +326,27 @@ class Uploader:
 
     def _judge(self, session: _Session) -> Outcome:
         """Say whether a restore would get the uploaded log, and start a backup if that is what it lacks."""
-        defect = session.shipper.defect
-        if defect is None or session.is_empty:
-            return Outcome("", "the committed log is in the repository")
-        if defect in (Defect.NO_BACKUP, Defect.GAP) and time.monotonic() >= self._backup_due_at:
-            self._backup_due_at = time.monotonic() + REVIEW_S
-            self._start_backup()
-        if time.monotonic() >= session.backup_look_at:
-            session.backup_look_at = time.monotonic() + BACKUP_LOOK_S
-            if session.repository.list_names() != session.shipper.backup_names:
+        defect = None if session.is_empty else session.shipper.defect
+        if time.monotonic() >= session.looked_at + (
+            _AWAITED_LOOK_S if defect and defect.needs_backup else BACKUP_LOOK_S
+        ):
+            reading = session.reading
+            if shipper.has_news(reading.repository, reading.own, reading.holdings):
                 session.review_at = 0.0
-        return Outcome("failed", f"{defect.value}. {_ADVICE[defect]}")
+            session.looked_at = time.monotonic()
+        if defect is None:
+            self._backup_due_at = 0.0
+            return Outcome("", "the committed log is in the repository")
+        if not defect.needs_backup:
+            return Outcome(
+                standing.CONTESTED, str(ServiceError.of(defect.report(session.reading.repository.rclone.cluster)))
+            )
+        outcome = Outcome(standing.NEEDED, f"{defect.value}. The backup job has been started")
+        if time.monotonic() >= self._backup_due_at and session.review_at:
+            self._backup_due_at = time.monotonic() + REVIEW_S
+            results.note(str(self._db), units.CONTINUOUS, *outcome)  # the job then does not wait for other hosts
+            self._start_backup()
+        return outcome
 
     def _has_completed_chunk(self) -> bool:
         """Tell whether the leader has left a chunk that is not uploaded, without opening a file."""
@@ -328,22 +372,21 @@ class Uploader:
 class _Review:
     """Reads the repository in a thread, so that a leader can go on uploading. ``sent_meanwhile``: what it may miss."""
 
-    def __init__(self, open_repository: t.Callable[[], storage.Repository], database: str) -> None:
+    def __init__(self, open_repository: t.Callable[[], storage.Repository], own: OwnLog) -> None:
         """Begin to list a database's backups and segments in the repository, in a background thread."""
         self.sent_meanwhile: list[Segment] = []
         self._result: concurrent.futures.Future[_Reading] = concurrent.futures.Future()
-        threading.Thread(target=self._read, args=(open_repository, database), daemon=True).start()
+        threading.Thread(target=self._read, args=(open_repository, own), daemon=True).start()
 
-    def _read(self, open_repository: t.Callable[[], storage.Repository], database: str) -> None:
+    def _read(self, open_repository: t.Callable[[], storage.Repository], own: OwnLog) -> None:
         """Open and list the repository, and keep the result or the error for ``await_result``."""
-        began = time.monotonic()
         try:
             repository = open_repository()
-            holdings = shipper.list_holdings(repository, database)
+            holdings = shipper.list_holdings(repository, own, may_object=True)
         except BaseException as error:  # await_result raises it
             self._result.set_exception(error)
         else:
-            self._result.set_result(_Reading(repository, holdings, time.monotonic() - began))
+            self._result.set_result(_Reading(repository, holdings, own))
 
     def ends_within(self, seconds: float) -> bool:
         """Wait at most so long for the result, and tell whether it is there."""
@@ -357,19 +400,21 @@ class _Review:
 class _Session:
     """What an uploader keeps while its node leads in one term. ``is_empty``: no client is known to have written."""
 
-    def __init__(self, reading: _Reading, db: Path, term: Term) -> None:
+    def __init__(self, reading: _Reading, uploads: Shipper, db: Path, term: Term) -> None:
         """Set up the uploads for one term in which the node leads, from a listing of the repository."""
-        self.repository, self.term, self.is_empty = reading.repository, term, emptiness.is_empty(db)
-        self.shipper, self.sender = Shipper(db, reading.holdings), Sender(reading.repository.rclone)
+        self.reading, self.term, self.is_empty = reading, term, emptiness.is_empty(db)
+        self.shipper, self.sender = uploads, Sender(reading.repository.rclone)
         self.review: _Review | None = None
-        self.review_at = time.monotonic() + max(REVIEW_S, reading.seconds / _REVIEW_SHARE)
-        self.backup_look_at = 0.0
+        self.looked_at = time.monotonic()
+        self.review_at = self.looked_at + min(
+            REVIEW_S, max(SHORTEST_REVIEW_S, reading.holdings.files * _REVIEW_S_PER_FILE)
+        )
         self.hurry_until: dict[int, float] = {}
 
 
-def run(settings: Settings, watched: t.Sequence[str]) -> None:
+def run(settings: JobSettings, watched: t.Sequence[str]) -> None:
     """Upload at the interval until one of the ``watched`` files changes. systemd then starts the service again."""
-    interval_s = _parse_interval(settings["schedules"][units.CONTINUOUS])
+    interval_s = t.cast(float, read_duration(settings["schedules"][units.CONTINUOUS]))  # the plan has checked it
     watched = [*watched, settings["repository"]]
     versions = list(map(_read_version, watched))
     uploaders = {node["data"]: _make_uploader(settings, node) for node in settings["nodes"]}
@@ -389,7 +434,7 @@ def run(settings: Settings, watched: t.Sequence[str]) -> None:
             time.sleep(min(LOOK_S, *(uploader.compute_pause(interval_s) for uploader in uploaders.values())))
 
 
-def _make_uploader(settings: Settings, node: Settings) -> Uploader:
+def _make_uploader(settings: JobSettings, node: JobNode) -> Uploader:
     """Return the uploader of one node in the settings of the jobs."""
     return Uploader(
         Path(node["data"]),
@@ -397,12 +442,8 @@ def _make_uploader(settings: Settings, node: Settings) -> Uploader:
         functools.partial(node_upload.open_stored, settings["repository"], settings["cluster"]["name"]),
         functools.partial(timers.run_systemctl, "start", "--no-block", f"{settings['units']}-{units.BACKUP}"),
         is_behind=bool(results.read_results(node["data"]).get(units.CONTINUOUS, {}).get("code")),
+        node=node["name"],
     )
-
-
-def _parse_interval(text: str) -> int:
-    """Return the seconds of an interval such as 10s or 1m."""
-    return int(text[:-1]) * (60 if text.endswith("m") else 1)
 
 
 def _read_version(path: str) -> tuple[int, int] | None:

@@ -26,6 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.results import LAST_SENT, is_of_database
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import ForeignRepository
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import JobSettings
@@ -84,11 +85,20 @@ class Outbox:
         """
         mounts.require_mounted(str(self._backups.path), self._data)
         self._explain_passed_over()
-        done = []
-        while waiting := self.list_waiting():
-            began = time.monotonic()
-            self._send_backup(waiting[0], show)
-            done.append(f"{waiting[0].name} sent in {time.monotonic() - began:.0f} s")
+        done, left = [], set[str]()
+        while waiting := [entry for entry in self.list_waiting() if entry.name not in left]:
+            began, entry = time.monotonic(), waiting[0]
+            try:
+                self._send_backup(entry, show)
+            except ForeignRepository:
+                if is_of_database(entry.database, self._data):
+                    raise
+                # A restore has replaced that database since. Its backup must not hold up the later ones.
+                self._backups.forget(entry.name, store.DUE)
+                left.add(entry.name)
+                done.append(f"{entry.name} not sent: neither the node nor the repository has its database")
+            else:
+                done.append(f"{entry.name} sent in {time.monotonic() - began:.0f} s")
         return "; ".join(done) or "no backup waits to be sent"
 
     def _send_backup(self, entry: store.ListedBackup, show: t.Callable[[str], object]) -> None:
@@ -107,7 +117,9 @@ class Outbox:
                 ) from None
             self._backups.note(entry.name, store.DUE)  # it goes on waiting when it is no longer the newest
             if self._settings.get("repository"):
-                for warning in node_upload.upload_local(self._settings["repository"], entry.path):
+                for warning in node_upload.upload_local(
+                    self._settings["repository"], entry.path, self._data, is_scheduled=True
+                ):
                     show(warning)
             if self._settings["send"]:
                 self._run_command(self._settings["send"], entry, show)

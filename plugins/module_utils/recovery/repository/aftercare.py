@@ -5,19 +5,34 @@
 from __future__ import annotations
 
 import typing as t
+from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import expiry
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import expiry, standing
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
 
 
-def run(repository: Repository) -> list[str]:
-    """Delete what has expired, if there is a limit of age. Return the warnings, such as for unreadable manifests."""
-    if keep_days := repository.rclone.settings.keep_days:
-        return expiry.expire(repository, keep_days).warnings
+def run(repository: Repository, db: Path) -> list[str]:
+    """Delete what has expired, if there is a limit of age. Return the warnings, such as for unreadable manifests.
+
+    ``db``: the data of a node. While another cluster competes with it, nothing expires: its limit can be another one.
+    """
+    try:
+        survey, own = Survey(repository), standing.OwnLog.read(db)
+    except StorageError as error:  # the backup has succeeded
+        return [f"The repository could not be listed after the backup, so old backups have not expired: {error}"]
+    keep_days = repository.rclone.settings.keep_days
+    if conflict := standing.find_conflict(survey, own):
+        standing.object_to_successor(survey, own)
+        consequence = "Old backups do not expire: " if keep_days else ""
+        return [f"{consequence}{ServiceError.of(conflict.report(repository.rclone.cluster))}"]
+    if keep_days:
+        return expiry.expire(repository, keep_days, survey.claims.newest).warnings
     where = repository.rclone.location
-    return [f"{where}: {name} cannot be restored: {reason}" for name, reason in repository.list_backups().unreadable]
+    return [f"{where}: {name} cannot be restored: {reason}" for name, reason in survey.unreadable]
 
 
 __all__ = ["run"]

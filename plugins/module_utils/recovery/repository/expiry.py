@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     layout,
     segments,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import Claim
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.inventory import (
     Inventory,
     read_inventory,
@@ -46,14 +47,15 @@ class Outcome:
     warnings: list[str] = field(default_factory=list)
 
 
-def expire(repository: Repository, keep_days: int) -> Outcome:
+def expire(repository: Repository, keep_days: int, claim: Claim | None = None) -> Outcome:
     """Delete the backups, segments and copies that no time of the last ``keep_days`` needs.
 
     A storage that fails or refuses to delete gives a warning, because the backup before this has succeeded.
+    ``claim``: says which logs were given up, so that their segments keep nothing from expiring.
     """
     outcome = Outcome()
     try:
-        _delete_expired(repository, keep_days, outcome)
+        _delete_expired(repository, keep_days, claim or Claim(), outcome)
     except StorageError as error:
         outcome.warnings.append(
             f"old backups have not expired: {error.problem}. The next backup tries again. If the storage forbids "
@@ -69,7 +71,7 @@ def expire(repository: Repository, keep_days: int) -> Outcome:
     return outcome
 
 
-def _delete_expired(repository: Repository, keep_days: int, outcome: Outcome) -> None:
+def _delete_expired(repository: Repository, keep_days: int, claim: Claim, outcome: Outcome) -> None:
     """Delete manifests, segments and copies, in this order, and record each step in ``outcome``."""
     inventory = read_inventory(repository)
     if inventory.unreadable:
@@ -77,7 +79,7 @@ def _delete_expired(repository: Repository, keep_days: int, outcome: Outcome) ->
         outcome.warnings.append(f"nothing expires while a manifest is unreadable. Restore or delete {names}")
         return
     listed, unfinished = segments.list_uploads(repository)
-    plan = expiry_plan.plan_expiry(inventory, listed, keep_days)
+    plan = expiry_plan.plan_expiry(inventory, claim.rank_segments(listed), keep_days)
     spans_period = expiry_plan.spans_period(inventory, keep_days)
     if inventory.vanished or not _is_listed_again(repository, inventory, listed, plan):
         outcome.warnings.append("nothing has expired, because two listings differ. The next backup tries again")
@@ -98,7 +100,11 @@ def _delete_expired(repository: Repository, keep_days: int, outcome: Outcome) ->
         # After a power cut, no deleted manifest may come back without its copies.
         atomic.sync(Path(repository.rclone.location, layout.BACKUPS))
     repository.rclone.delete([*expiry_plan.list_abandoned(unfinished, listed, plan), *plan.segments])
-    outcome.segments = len(plan.segments)
+    outcome.segments, deleted = len(plan.segments), set(plan.segments)
+    for directory in sorted(
+        {it.directory for it in listed} - {it.directory for it in listed if it.path not in deleted}
+    ):
+        repository.rclone.remove_if_empty(directory)
     if not _spare_uploads(repository, inventory):
         outcome.copies = _delete_copies(repository, inventory, with_unnamed=spans_period)
 

@@ -21,6 +21,7 @@ UPLOADS = "uploads"  # RUN: says that an upload is running, so that no object ma
 EXPIRIES = "expiries"  # RUN: the paths that an expiry is about to delete, on which no upload may rely
 PROBES = "probes"  # RUN: a file by which playbook site proves that a host can write and read
 SEGMENTS = "segments"  # the log since the backups
+CLAIMS = "claims"  # which of several competing logs is the current one; see competition.py
 _COPY = re.compile(rf"{OBJECTS}/([0-9a-f]{{64}})\.[0-9a-f]+")
 _NOTE = re.compile(rf"(?:{UPLOADS}/[^/]+\.|{EXPIRIES}/)[0-9a-f]{{16}}|{DAMAGED}/[0-9a-f]{{64}}\.[0-9a-f]+")
 
@@ -72,6 +73,7 @@ def locate_manifest(name: str) -> str:
 
 __all__ = [
     "BACKUPS",
+    "CLAIMS",
     "DAMAGED",
     "ENCRYPTED_SUFFIX",
     "EXPIRIES",

@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 
 NO_FINGERPRINT = "-"
 _ENDS_BYTES = 128
@@ -32,6 +33,14 @@ class StoredFile(t.NamedTuple):
     fingerprint: str = NO_FINGERPRINT
 
 
+class LogTimes(t.NamedTuple):
+    """When a log's first record, its last epoch and its last record were written, in ticks; 0 if that is unknown."""
+
+    created: int = 0
+    elected: int = 0
+    ended: int = 0
+
+
 @dataclass
 class Manifest:
     """A backup, and the content of each of its files. The epoch is the last one in its log, if that can be read."""
@@ -41,11 +50,20 @@ class Manifest:
     epoch_id: str = ""
     epoch_number: int = -1
     size: int = 0  # the bytes that the files use, also where a listing has left the files out
+    times: LogTimes = field(default_factory=LogTimes)
+    rank: int | None = None  # not stored: stands in for the beginning of a history that is unknown or was given up
+
+    @property
+    def history_began(self) -> int:
+        """The ticks of the last restore or promotion before this backup, as segments state them."""
+        return History.parse(self.backup.history).began if self.rank is None else self.rank
 
     def to_bytes(self) -> bytes:
         """Return the manifest as it is stored."""
         head = json.loads(self.backup.to_text())
         del head["files"]
+        if any(self.times):
+            head["times"] = self.times
         lines = [json.dumps({**head, "epoch_id": self.epoch_id, "epoch_number": self.epoch_number})]
         for path, file in sorted(self.backup.files.items()):
             stored = self.objects[path]
@@ -75,6 +93,7 @@ def parse(content: bytes, *, with_files: bool = True) -> Manifest:
     try:
         backup = backup_manifest.read(json.dumps({**head, "files": {}}))
         manifest = Manifest(backup, {}, str(head["epoch_id"]), int(head["epoch_number"]), int(head["size"]))
+        manifest.times = LogTimes(*map(int, head.get("times", ())))
     except (KeyError, TypeError, ValueError) as error:
         raise FormatError(f"the first line of the manifest is incomplete: {error!r}") from None
     for line in rest.decode("utf-8", "replace").splitlines() if with_files else ():
@@ -94,4 +113,4 @@ def fingerprint(descriptor: int) -> str:
     return hashlib.sha256(f"{size} ".encode() + ends).hexdigest()[:32]
 
 
-__all__ = ["NO_FINGERPRINT", "Manifest", "StoredFile", "fingerprint", "make_sort_key", "parse"]
+__all__ = ["NO_FINGERPRINT", "LogTimes", "Manifest", "StoredFile", "fingerprint", "make_sort_key", "parse"]

@@ -12,7 +12,11 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import HEAD_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    ConfigError,
+    FormatError,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     backup_manifest,
@@ -33,6 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     layout,
     manifest,
     settings,
+    standing,
     storage,
     upload,
 )
@@ -50,10 +55,29 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, alive: disk.Keep = lambda
 
     ``check``: only check that a backup could be made. ``alive`` is called as long as the work advances.
     """
+    warnings = _claim(params, check=check) if params.get("claim") else []
+    made = _back_up(params, check=check, alive=alive)
+    return {**made, "warnings": [*warnings, *made.get("warnings", ())]} if warnings else made
+
+
+def _claim(params: t.Mapping[str, t.Any], *, check: bool) -> list[str]:
+    """Make the node's log the current one of the repository, and return warnings."""
+    cluster, where = params["cluster"]["name"], standing.CLAIM_OPTION
+    if params["claim"] != cluster:
+        raise ConfigError(f"expected the name of the cluster, {cluster}, got {params['claim']!r}", where=where)
+    if not params.get("repository"):
+        raise ConfigError(f"needs {settings.LOCATION}, which is not set", where=where)
+    return standing.claim_repository(open_stored(params["repository"], cluster), Path(params["data"]), check=check)
+
+
+def _back_up(params: t.Mapping[str, t.Any], *, check: bool, alive: disk.Keep) -> Result:
+    """Make the backup: on the host, in the repository, or in both."""
     if not params.get("repository"):
         return node_backup.run(params, check=check, alive=alive)
     if not params["local"]:
         repository = open_stored(params["repository"], params["cluster"]["name"])
+        if params.get("is_scheduled"):
+            standing.require_own(repository, standing.OwnLog.read(Path(params["data"])).database)
         with contextlib.nullcontext() if check else _await_turn(params["repository"], alive):
             return back_up_directly(repository, params, node_backup.open_source(params), check=check, alive=alive)
     if check:  # a real run makes the local backup even if it cannot be uploaded
@@ -63,7 +87,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool, alive: disk.Keep = lambda
         return made
     directory = Path(made["directory"])
     try:
-        warnings = upload_local(params["repository"], directory)
+        warnings = upload_local(params["repository"], directory, params["data"])
     except ServiceError as error:
         raise report_not_uploaded(directory, error) from None
     store.Store.around(directory).note(directory.name, store.SENT)
@@ -105,16 +129,22 @@ def _await_turn(settings_path: str, alive: disk.Keep) -> t.Iterator[None]:
         yield
 
 
-def upload_local(settings_path: str, directory: Path) -> list[str]:
-    """Upload the local backup in a directory, and return warnings. A corrupt one is marked as failed instead."""
+def upload_local(settings_path: str, directory: Path, data: str = "", *, is_scheduled: bool = False) -> list[str]:
+    """Upload the local backup in a directory, and return warnings. A corrupt one is marked as failed instead.
+
+    ``data``: the directory of the node, whose log can be another one by now. ``is_scheduled``: a timer asks for this.
+    """
     with store.keep_in_use(directory):
         backup = backup_manifest.load(directory)
         repository = open_stored(settings_path, backup.cluster)
         storage.require_apart_from_data(repository.rclone.settings, backup.cluster)
+        is_imported = backup_manifest.BackupName.parse(backup.name).is_imported
+        if is_scheduled and not is_imported:
+            standing.require_own(repository, backup.database)
         warnings: list[str] = []
         with _await_turn(settings_path, lambda: None), node_copy.condemn_if_unreadable(backup):
             upload.upload_backup(repository, backup, warnings.extend)
-    return warnings + ([] if backup_manifest.BackupName.parse(backup.name).is_imported else aftercare.run(repository))
+    return warnings + ([] if is_imported else aftercare.run(repository, Path(data or directory / DB)))
 
 
 def back_up_directly(
@@ -170,7 +200,7 @@ def back_up_directly(
         "copied": running.sent_bytes,
         "seconds": round(time.time() - started, 1),
         "removed": [],
-        "warnings": [*warnings, *running.list_warnings(), *aftercare.run(repository)],
+        "warnings": [*warnings, *running.list_warnings(), *aftercare.run(repository, db)],
     }
 
 

@@ -21,7 +21,7 @@ class Content(t.NamedTuple):
     """The ``records`` from the position ``start`` on, with the ``header`` of their chunk.
 
     ``footer``: that of the chunk if these records complete it, else empty. ``history``: the name of the node's history.
-    ``version``: that of its server. Both are empty if they are unknown.
+    ``version``: that of its server. ``node``: its name. Each of these is empty if it is unknown.
     """
 
     start: int
@@ -30,6 +30,7 @@ class Content(t.NamedTuple):
     footer: bytes = b""
     history: str = ""
     version: str = ""
+    node: str = ""
 
     def compute_checksum(self) -> str:
         """Return the SHA-256 of the position and of all bytes that a restore writes."""
@@ -46,6 +47,8 @@ class Content(t.NamedTuple):
             "history": self.history,
             "version": self.version,
         }
+        if self.node:
+            head["node"] = self.node
         return json.dumps(head).encode() + b"\n" + self.records
 
 
@@ -61,7 +64,7 @@ def read(path: Path) -> Content:
             content = Content(int(head["start"]), records, header, footer, str(head["history"]), str(head["version"]))
             if content.compute_checksum() != head["sha256"]:
                 raise damaged
-            return content
+            return content._replace(node=str(head.get("node", "")))
     except (FormatError, LookupError, TypeError, ValueError):
         raise damaged from None
     problem = f"expected a segment of format {FORMAT}, found format {stated_format}"

@@ -9,6 +9,7 @@ restores and promotions make a tree of them. A restore follows one branch. Segme
 from __future__ import annotations
 
 import re
+import sys
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout
@@ -18,11 +19,11 @@ if t.TYPE_CHECKING:
 
 NO_EPOCH = "none"  # before the first one
 UNFINISHED = ".part"  # ends the name of a segment in a directory until it is on the disk
-_PATH = re.compile(
-    rf"{layout.SEGMENTS}/([0-9a-f-]+)/(\d+)_([0-9a-f-]+)_([0-9a-f-]+|{NO_EPOCH})_(\d+)"
-    r"/(\d+)-(\d+)-(\d+)-(\d+)-(\d+)\.[0-9a-f]+",
-    re.ASCII,
+# An epoch's first directory has no suffix. Each later one ends with the START, TICKS and HISTORY of its first segment.
+DIRECTORY = re.compile(
+    rf"{layout.SEGMENTS}/([0-9a-f-]+)/(\d+)_([0-9a-f-]+)_([0-9a-f-]+|{NO_EPOCH})_(\d+)(_\d+_\d+_\d+)?", re.ASCII
 )
+_PATH = re.compile(rf"{DIRECTORY.pattern}/(\d+)-(\d+)-(\d+)-(\d+)-(\d+)\.[0-9a-f]+", re.ASCII)
 
 
 class Segment(t.NamedTuple):
@@ -46,6 +47,7 @@ class Segment(t.NamedTuple):
     end: int
     ticks: int
     history_began: int = 0
+    is_archived: bool = False
 
     @classmethod
     def parse(cls, path: str, size: int) -> Segment | None:
@@ -59,19 +61,34 @@ class Segment(t.NamedTuple):
         found = _PATH.fullmatch(path.removesuffix(UNFINISHED))
         if not found:
             return None
-        numbers = map(int, found.group(5, 6, 7, 8, 9))
-        return cls(path, int(found[10]), found[1], int(found[2]), found[3], found[4], *numbers)
+        database, epoch_id, previous_id = map(sys.intern, found.group(1, 3, 4))  # an expiry holds all segments
+        number, position, start, end, ticks, began, size = map(int, found.group(2, 5, 7, 8, 9, 10, 11))
+        return cls(path, size, database, number, epoch_id, previous_id, position, start, end, ticks, began)
+
+    @property
+    def is_placeholder(self) -> bool:
+        """True if this stands for all segments of a directory that was not listed. See ``segment_list.py``."""
+        return self.path.endswith("/")
+
+    @property
+    def directory(self) -> str:
+        """The path of the directory that has this segment."""
+        return self.path.rpartition("/")[0]
 
     @property
     def fork(self) -> int:
         """The position at which the log leaves the previous epoch. Valid only in an epoch's first segment."""
         return min(self.start, self.epoch_position)
 
-    def with_new_path(self) -> Segment:
-        """Return the segment with a path that states its fields, and that no other upload uses."""
+    def with_new_path(self, directory: str = "") -> Segment:
+        """Return the segment with a path that states its fields, and that no other upload uses.
+
+        ``directory``: by default the first one of its epoch.
+        """
         epoch = f"{self.epoch_number}_{self.epoch_id}_{self.previous_id}_{self.epoch_position}"
         name = f"{self.start:016}-{self.end:016}-{self.ticks}-{self.history_began}-{self.size}"
-        return self._replace(path=f"{layout.SEGMENTS}/{self.database}/{epoch}/{name}.{layout.make_run_id()}")
+        directory = directory or f"{layout.SEGMENTS}/{self.database}/{epoch}"
+        return self._replace(path=f"{directory}/{name}.{layout.make_run_id()}")
 
 
 class Chain(t.NamedTuple):
@@ -95,7 +112,7 @@ def list_uploads(repository: Repository, database: str = "") -> tuple[list[Segme
     complete, unfinished = [], []
     for path, size in repository.rclone.list_files(f"{layout.SEGMENTS}/{database}".rstrip("/")).items():
         if segment := Segment.parse(path, size):
-            complete.append(segment)
+            complete.append(segment._replace(is_archived=path in repository.rclone.archived))
         elif segment := Segment.parse_name(path):
             unfinished.append(segment)
     return complete, unfinished
@@ -164,7 +181,21 @@ def _join_epochs(
 
 
 def join(position: int, segments: t.Iterable[Segment]) -> list[Segment]:
-    """Return segments of one epoch that continue the log from a position without a gap, as far as possible."""
+    """Return segments of one epoch that continue the log from a position without a gap, as far as possible.
+
+    Archived segments are taken only if the others do not lead as far.
+    """
+    segments = list(segments)
+    chain = _join_greedily(position, segments)
+    if any(each.is_archived for each in chain):
+        readable = _join_greedily(position, (each for each in segments if not each.is_archived))
+        if readable and readable[-1].end == chain[-1].end:
+            return readable
+    return chain
+
+
+def _join_greedily(position: int, segments: t.Iterable[Segment]) -> list[Segment]:
+    """Take each segment, in the order of their starts, that has the position reached so far."""
     chain = []
     for segment in sorted(segments, key=lambda each: (each.start, -each.end, each.path)):
         if segment.start <= position < segment.end:
@@ -174,6 +205,7 @@ def join(position: int, segments: t.Iterable[Segment]) -> list[Segment]:
 
 
 __all__ = [
+    "DIRECTORY",
     "NO_EPOCH",
     "UNFINISHED",
     "Chain",

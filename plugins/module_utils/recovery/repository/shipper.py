@@ -4,17 +4,25 @@
 
 from __future__ import annotations
 
-import enum
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import refuse_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Cache, Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segments
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    layout,
+    segment_list,
+    segments,
+    standing,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch, Piece
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_list import Directories
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -26,15 +34,6 @@ if t.TYPE_CHECKING:
 _BACKLOG_BYTES = 1024**3
 
 
-class Defect(enum.Enum):
-    """Why a restore would not get the uploaded log."""
-
-    NO_BACKUP = "the repository has no backup that the uploaded log continues"
-    OTHER_DATABASE = "the repository has only backups of another database"
-    GAP = "a scavenge has rewritten a part of the log before it was uploaded, so a restore ends there"
-    SUPERSEDED = "the repository has a newer history of this database, which a restore would take"
-
-
 class Upload(t.NamedTuple):
     """A segment that is ready to be stored."""
 
@@ -43,23 +42,51 @@ class Upload(t.NamedTuple):
 
 
 class Holdings(t.NamedTuple):
-    """What a repository has: the names of all manifests, the intact backups, and the segments of one database."""
+    """What a repository has: the names of all manifests, the intact backups, and the segments of one database.
+
+    ``defect``: that another cluster uses it, or that files are lost. ``files``: how many were listed to learn this.
+    ``directories``: those of the segments.
+    """
 
     backup_names: list[str]
     backups: list[Manifest]
     segments: list[Segment]
+    defect: Defect | None = None
+    files: int = 0
+    directories: t.Sequence[str] = ()
 
 
-def list_holdings(repository: Repository, database: str) -> Holdings:
-    """List what the repository has. This takes time in proportion to the segments, and opens no file of a node."""
-    names = repository.list_names()
-    backups = [each for each in repository.list_backups().backups if not each.backup.corrupt]
-    return Holdings(names, backups, segments.list_segments(repository, database))
+def list_holdings(repository: Repository, own: standing.OwnLog, *, may_object: bool = False) -> Holdings:
+    """List what the repository has of a log since its newest backup. This opens no file of a node.
+
+    ``may_object``: if the log was superseded, record there that its cluster still runs.
+    """
+    survey = Survey(repository, with_archived=False)
+    defect, files = standing.find_conflict(survey, own), 0
+    if may_object and defect is Defect.SUPERSEDED:
+        standing.object_to_successor(survey, own)
+    if defect is not Defect.OTHER_DATABASE and (base := own.find_base(survey.backups)):
+        survey.segment_list.open_range(own.database, base.backup.position)
+        if survey.list_lost_files([base.backup.name]):
+            defect = Defect.LOST_FILES
+        files = len(survey.copies)
+    listed = survey.claims.newest.rank_segments(each for each in survey.segments if each.database == own.database)
+    backups = [each for each in survey.backups if not each.backup.corrupt]
+    return Holdings(survey.names, backups, listed, defect, files + len(listed), survey.segment_list.directories)
 
 
-def read_database_id(db: Path) -> str:
-    """Return the ID under which the segments of a log are stored, which is that of its first epoch."""
-    return Branch(Log(db)).spans[0].epoch.id
+def has_news(repository: Repository, own: standing.OwnLog, holdings: Holdings) -> bool:
+    """Tell with two requests whether backups have come or gone since a listing, or another cluster has uploaded."""
+    if repository.list_names() != holdings.backup_names:
+        return True
+    new = set(repository.rclone.list_directories(f"{layout.SEGMENTS}/{own.database}", 1)) - set(holdings.directories)
+    return any(each and each.epoch_id not in own.epochs for each in map(segment_list.parse_directory, new))
+
+
+def date_position(log: Log, position: int) -> float | None:
+    """Return the Unix time of the first record from a position on; None at the end of the log."""
+    record = log.find_next(position)
+    return (record.time - UNIX_EPOCH) / SECOND if record else None
 
 
 class Shipper:
@@ -68,22 +95,22 @@ class Shipper:
     ``position``: up to where the log is uploaded. ``backup_names``: the manifests that the repository had at the start.
     """
 
-    def __init__(self, db: Path, holdings: Holdings) -> None:
+    def __init__(self, db: Path, holdings: Holdings, node: str = "") -> None:
         """Find the position from which to upload the log in ``db``, given what the repository already has."""
-        self._db, self._cache = db, Cache()
+        self._db, self._cache, self._node = db, Cache(), node
         branch = self._read_branch()
-        database = self._database = branch.spans[0].epoch.id
+        self._database = branch.spans[0].epoch.id
         self._history = history_marker.read_history(db, if_unmarked=UNKNOWN_HISTORY)
         mark = history_marker.read_mark(str(db))
         self._version = mark.version if mark else ""
         self.chunk_size = branch.log.chunks[-1].chunk_size
-        self.backup_names, backups, listed = holdings
+        self.backup_names, backups, listed = holdings.backup_names, holdings.backups, holdings.segments
+        self._directories = Directories(listed, holdings.directories)
         ends = [each.backup.position for each in backups if branch.has(each.epoch_id, each.backup.position)]
         self._backup_end = max(ends, default=-1)
-        self.defect = None if ends else Defect.NO_BACKUP
-        databases = {each.backup.database for each in backups if not each.backup.is_empty}
-        if databases and database not in databases:
-            self.defect = Defect.OTHER_DATABASE
+        self.defect = holdings.defect
+        if not ends:
+            self._note_defect(Defect.NO_BACKUP)
         self._stored = [each for each in listed if branch.find_epoch_span(each.epoch_id)]
         self._history_began = self._rank_history(branch, segments.find_tip(listed))
         self.position = self._choose_start(branch)
@@ -104,12 +131,31 @@ class Shipper:
         """
         began = self._history.began
         if not self._history.is_known:
-            began = max((each.history_began for each in self._stored), default=0)
+            began = max([0, *(each.history_began for each in self._stored)])
         if tip and branch.has(tip.epoch_id, tip.end):
             return max(began, tip.history_began)
-        if tip and (tip.history_began, tip.epoch_number) > (began, branch.spans[-1].epoch.number):
-            self.defect = Defect.SUPERSEDED
+        if tip and (tip.history_began, tip.epoch_number) >= (began, branch.spans[-1].epoch.number):
+            self._note_defect(Defect.SUPERSEDED)
         return began
+
+    @property
+    def is_restorable(self) -> bool:
+        """True if a restore would get the uploaded log, if need be by its name."""
+        return self.defect in (None, Defect.SHARED)
+
+    def _note_defect(self, defect: Defect) -> None:
+        """Keep the first defect, unless that one leaves the log restorable."""
+        if self.is_restorable:
+            self.defect = defect
+
+    def find_oldest_at_risk(self) -> float | None:
+        """Return the Unix time of the first record that a restore would not get; None if it would get all."""
+        position = max(self.position, self._backup_end)
+        if self.defect is Defect.GAP:
+            position = self._backup_end
+        elif not self.is_restorable:
+            position = 0
+        return date_position(self._read_branch().log, position)
 
     def _choose_start(self, branch: Branch) -> int:
         """Return the position from which the repository should have every segment."""
@@ -146,11 +192,13 @@ class Shipper:
         self._skip_stored(branch)
         while self.position < branch.log.end and (chunk := branch.log.find_chunk(self.position)):
             if not branch.is_rewritten(chunk):
-                piece = branch.cut_piece(chunk, self.position, last_commit)
+                limit = self._directories.find_limit(branch.find_span(self.position).epoch.id, self.position)
+                through = min(last_commit, limit - 1) if limit and limit < chunk.end else last_commit
+                piece = branch.cut_piece(chunk, self.position, through)
                 return piece and self._pack(branch, piece)
             explanations.explain(f"not uploading {chunk.name}: it was rewritten after position {self.position}")
             if chunk.end > self._backup_end:
-                self.defect = self.defect or Defect.GAP
+                self._note_defect(Defect.GAP)
             self.position = chunk.end
             self._skip_stored(branch)
         return None
@@ -158,7 +206,7 @@ class Shipper:
     def _pack(self, branch: Branch, piece: Piece) -> Upload:
         """Turn a piece of the log into a segment to upload: its path in the repository, and its bytes."""
         span = branch.find_span(self.position)
-        content = piece.content._replace(history=self._history.name, version=self._version).to_bytes()
+        content = piece.content._replace(history=self._history.name, version=self._version, node=self._node).to_bytes()
         segment = Segment(
             path="",
             size=len(content),
@@ -172,11 +220,12 @@ class Shipper:
             ticks=piece.ticks,
             history_began=self._history_began,
         )
-        return Upload(segment.with_new_path(), content)
+        return Upload(self._directories.place(segment), content)
 
     def confirm(self, upload: Upload) -> None:
         """Advance the upload position past a segment that the repository now has."""
         self.position = upload.segment.end
+        self._directories.add(upload.segment)
 
 
-__all__ = ["Defect", "Holdings", "Shipper", "Upload", "list_holdings", "read_database_id"]
+__all__ = ["Holdings", "Shipper", "Upload", "date_position", "has_news", "list_holdings"]

@@ -116,10 +116,10 @@ class Repository:
                     raise StorageError(problem, where=where, hint="Make room on that disk", codes=[STORAGE])
         return absent
 
-    def list_backups(self) -> Listing:
-        """List the backups by their sequence numbers, which a wrong clock cannot reorder."""
+    def list_backups(self, names: t.Sequence[str] | None = None) -> Listing:
+        """List these backups, by default all, by their sequence numbers, which a wrong clock cannot reorder."""
         listing = Listing([], [])
-        for found in self.read_manifests(with_files=False):
+        for found in self.read_manifests(names, with_files=False):
             if isinstance(found, Unreadable):
                 listing.unreadable.append(found)
             else:
@@ -189,13 +189,16 @@ def _parse_manifest(name: str, content: bytes, *, with_files: bool) -> manifest.
     return found if found.backup.name == name else Unreadable(name, f"it is the manifest of {found.backup.name}")
 
 
-def open_repository(settings: Settings, cluster: str, *, creates: bool = False) -> Repository:
+def open_repository(
+    settings: Settings, cluster: str, *, creates: bool = False, keep_alive: t.Callable[[], None] = lambda: None
+) -> Repository:
     """Return a cluster's repository, once the passphrase and the format are known to be right.
 
     ``creates``: begin a repository where there is none. Otherwise raise NoRepository. Raise LostRepository in either
     case if the settings remember one that is not there.
     """
     repository = Repository(Rclone(settings, cluster))
+    repository.rclone.keep_alive = keep_alive
     if settings.as_of:
         _require_past(repository)
         return repository

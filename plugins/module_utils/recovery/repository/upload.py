@@ -326,8 +326,11 @@ def begin_manifest(backup: Backup, files: t.Mapping[str, Content], db: Path) -> 
     new.backup.files = {path: content.file for path, content in files.items()}
     new.backup.is_checked = True
     with contextlib.suppress(FormatError):  # an encrypted log has no readable epochs, and gets no segments
-        if epoch := reader.Log(db).find_epoch(backup.position):
+        log = reader.Log(db)
+        if epoch := log.find_epoch(backup.position):
             new.epoch_id, new.epoch_number = epoch.id, epoch.number
+            last = log.find_previous(backup.position)
+            new.times = manifest.LogTimes(log.epochs[0].time, epoch.time, last.time if last else 0)
     return new
 
 

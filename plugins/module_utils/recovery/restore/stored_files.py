@@ -11,7 +11,6 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
     CorruptionError,
     FormatError,
     Remedy,
@@ -37,14 +36,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     settings,
     storage,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import (
     Manifest,
     fingerprint,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import (
-    Segment,
-    list_segments,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import file_reuse, stored_logs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.pieces import Piece
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staged_files import Stager
@@ -80,9 +78,13 @@ def require_manifest(repository: storage.Repository, name: str) -> Manifest:
 
 def suggest_same_log(repository: storage.Repository, name: str) -> Remedy | None:
     """Return the command that gets the events of a corrupt backup from an earlier one and its segments, if any does."""
-    same = stored_logs.find_same_log(name, repository.list_backups().backups, list_segments(repository))
-    purpose = "To get the same events from an earlier backup, without restore_until"  # the name has the end
-    return Remedy(purpose, Again({"backup_name": same.name})) if same else None
+    survey = Survey(repository)
+    lost = survey.list_lost_files(survey.names).keys() - {LogName.find_backup(name)}
+    backups = [each for each in survey.backups if each.backup.name not in lost]
+    while same := stored_logs.find_same_log(name, backups, survey.segments):
+        if not survey.segment_list.open_range(same.manifest.backup.database, same.manifest.backup.position, same.end):
+            return Remedy("To get the same events from an earlier backup", stored_logs.repeat_with(same))
+    return None
 
 
 class StoredFiles:

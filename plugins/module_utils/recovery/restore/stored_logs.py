@@ -17,7 +17,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
     Point,
     format_second,
@@ -25,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
     read_time,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.search import AMBIGUOUS
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segments
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import competition, segments
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import (
     EPOCH_DIGITS,
     LogName,
@@ -71,6 +70,12 @@ class StoredLog(t.NamedTuple):
         time = max(backup.time, re.sub("[-:]", "", format_second(self.last_ticks)))
         return str(LogName(time, self.end, self.segments[-1].epoch_id[:EPOCH_DIGITS], backup.name))
 
+    @property
+    def stretch(self) -> competition.Stretch:
+        """The history and the epoch in which the uploads of this log end."""
+        last = self.beyond_gap or (self.segments[-1] if self.segments else None)
+        return competition.describe_segment(last) if last else competition.describe_backup(self.manifest)
+
     def list_epochs(self) -> dict[str, int]:
         """Return the positions of the backup's last epoch and of all later ones, by ID."""
         first = {self.manifest.epoch_id: self.manifest.backup.epoch} if self.manifest.epoch_id else {}
@@ -78,7 +83,7 @@ class StoredLog(t.NamedTuple):
 
     def is_restored_at(self, position: int) -> bool:
         """Tell whether the epoch at this position of the log is the first after a restore or a promotion."""
-        began = History.parse(self.manifest.backup.history).began
+        began = self.manifest.history_began
         for segment in self.segments:
             if segment.epoch_position == position:
                 return segment.history_began > began
@@ -102,7 +107,7 @@ def list_newest_logs(backups: t.Sequence[Manifest], listed: t.Sequence[Segment])
     The database that was backed up or restored last comes first.
     """
     by_database: dict[str, list[Manifest]] = {}
-    for manifest in _list_usable(backups):
+    for manifest in list_usable(backups):
         by_database.setdefault(manifest.backup.database, []).append(manifest)
     logs: list[StoredLog] = []
     for database, own_backups in by_database.items():
@@ -113,7 +118,7 @@ def list_newest_logs(backups: t.Sequence[Manifest], listed: t.Sequence[Segment])
     return logs
 
 
-def _list_usable(backups: t.Sequence[Manifest]) -> list[Manifest]:
+def list_usable(backups: t.Sequence[Manifest]) -> list[Manifest]:
     """List the copies of nodes whose log was not known to be corrupt, the newest first."""
     usable = []
     for manifest in reversed(backups):
@@ -142,12 +147,14 @@ def _select(listed: t.Iterable[Segment], database: str) -> list[Segment]:
 
 def _find_newest_log(backups: t.Sequence[Manifest], own: t.Sequence[Segment]) -> StoredLog:
     """Return the longest log of one database's current branch. ``backups``: the newest first."""
-    tip, backups = segments.find_tip(own), _put_lagging_last(backups)
+    tip = segments.find_tip(own)
+    # A backup from before a restore can be uploaded after it.
+    backups = sorted(_put_lagging_last(backups), key=lambda manifest: -manifest.history_began)
     if tip is None:
         return StoredLog(backups[0])
     interrupted = []
     for manifest in backups:
-        began = History.parse(manifest.backup.history).began
+        began = manifest.history_began
         if (began, manifest.epoch_number) > (tip.history_began, tip.epoch_number):  # made after the last segment
             return StoredLog(manifest)
         if not manifest.epoch_id and began >= tip.history_began and manifest.backup.position >= tip.end:
@@ -165,17 +172,29 @@ def _find_newest_log(backups: t.Sequence[Manifest], own: t.Sequence[Segment]) ->
 
 def _put_lagging_last(backups: t.Sequence[Manifest]) -> list[Manifest]:
     """Move to the end each backup of a known epoch that ends before an earlier one. ``backups``: the newest first."""
-    lagging, ends = set(), dict[tuple[str, str, int], int]()  # by epoch: how far it or a later one is known to go
+    lagging, ends = set(), dict[tuple[int, str, int], int]()  # by epoch: how far it or a later one is known to go
     for manifest in reversed(backups):
-        backup, epoch = manifest.backup, (manifest.backup.history, manifest.epoch_id, manifest.epoch_number)
-        if backup.position < ends.get(epoch, 0):
+        backup, epoch = manifest.backup, (manifest.history_began, manifest.epoch_id, manifest.epoch_number)
+        if backup.position < ends.get(epoch, 0) or any(_is_outrun(manifest, other) for other in backups):
             lagging.add(backup.name)
         elif manifest.epoch_id and not BackupName.parse(backup.name).is_imported:
             ends[epoch] = backup.position
             for (history, epoch_id, number), end in ends.items():
-                if history == backup.history and number < manifest.epoch_number:
+                if history == manifest.history_began and number < manifest.epoch_number:
                     ends[history, epoch_id, number] = max(end, backup.position)
     return sorted(backups, key=lambda manifest: manifest.backup.name in lagging)
+
+
+def _is_outrun(manifest: Manifest, other: Manifest) -> bool:
+    """Tell whether another backup has a later epoch of the same history, which began after this one's last record."""
+    is_same = manifest.history_began == other.history_began
+    is_copy = not BackupName.parse(other.backup.name).is_imported
+    return (
+        is_same
+        and is_copy
+        and manifest.epoch_number < other.epoch_number
+        and 0 < manifest.times.ended < other.times.elected
+    )
 
 
 def report_gap(log: StoredLog) -> Problem | None:
@@ -191,10 +210,12 @@ def report_gap(log: StoredLog) -> Problem | None:
 
 def suggest_log(log: StoredLog) -> Remedy:
     """Return the command that restores a log in place of a later point that cannot be reached."""
-    again = Again({"backup_name": log.name})
-    return Remedy(
-        f"To restore up to {format_time(log.last_ticks)}, without restore_until", again, discards="later events"
-    )
+    return Remedy(f"To restore up to {format_time(log.last_ticks)}", repeat_with(log), discards="later events")
+
+
+def repeat_with(log: StoredLog) -> Again:
+    """Return the refused command with the name of a log, which has its end, in place of a point."""
+    return Again({"backup_name": log.name}, without="restore_until")
 
 
 def follow_name(name: LogName, manifest: Manifest, own: t.Sequence[Segment]) -> StoredLog:
@@ -216,7 +237,7 @@ def find_same_log(name: str, backups: t.Sequence[Manifest], listed: t.Sequence[S
         return None
     wanted = LogName.parse(name) or LogName(base.backup.time, base.backup.position, base.epoch_id, name)
     own = _select(listed, base.backup.database)
-    for manifest in _list_usable(backups):
+    for manifest in list_usable(backups):
         if manifest.backup.database == base.backup.database and manifest.backup.position < base.backup.position:
             with contextlib.suppress(ServiceError):  # its segments have a gap, so the next one is tried
                 return follow_name(wanted, manifest, own)
@@ -228,7 +249,7 @@ def list_logs_through(point: Point, backups: t.Sequence[Manifest], listed: t.Seq
 
     A time means the database as it was then. A position refers to the current branch of the newest database.
     """
-    usable = _list_usable(backups)
+    usable = list_usable(backups)
     tip = _find_segment_of_time(point, usable, listed) if point.is_time else _find_current_tip(backups, listed)
     if tip is None:
         return []
@@ -300,7 +321,7 @@ def has_other_events_before(point: Point, log: StoredLog, position: int, listed:
     # A history's first segment can only complete a chunk, and then has the time of a record from before that history.
     written = [each for each in log.segments if each.history_began <= each.ticks or each.epoch_id == last.epoch_id]
     histories = [each.history_began for each in written if each.start < position]
-    began = max([History.parse(log.manifest.backup.history).began, *histories])
+    began = max([log.manifest.history_began, *histories])
     return last.end > position or began < last.history_began <= last.ticks
 
 
@@ -324,7 +345,9 @@ __all__ = [
     "has_other_events_before",
     "list_logs_through",
     "list_newest_logs",
+    "list_usable",
     "list_witnesses",
+    "repeat_with",
     "report_gap",
     "report_missing_point",
     "suggest_log",

@@ -4,87 +4,83 @@
 
 from __future__ import annotations
 
-import contextlib
 import dataclasses
+import time
 import typing as t
 import zlib
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
     CorruptionError,
     EventStoreError,
-    FormatError,
     Playbook,
     Problem,
     ProblemFacts,
     Remedy,
     ServiceError,
     StorageError,
+    read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     backup_manifest,
-    checkpoints,
-    chunk_files,
     data_directory,
     disk,
     emptiness,
-    gate,
-    index_rewind,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import EpochStart, Lineage
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import search
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
+    SECOND,
+    UNIX_EPOCH,
     Point,
     format_second,
     format_time,
     parse_point,
+    read_time,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import download as local_download
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    download,
+    competition,
     segments,
     settings,
+    shipper,
+    standing,
     storage,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import GIVEN_UP
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_list import SegmentList
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect, OwnLog
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
     candidates,
     losses,
+    stored_choice,
     stored_files,
     stored_logs,
+    stored_spans,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.blueprint import (
-    Blueprint,
-    StoredParts,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.pieces import Piece
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.source_choice import NOT_IN_LOG
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_files import StoredFiles
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_choice import View
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_logs import StoredLog
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_reader import (
+    Description,
+    StoredReader,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
 
 Params = t.Mapping[str, t.Any]
 Result = dict[str, t.Any]
-_INDEX_MAP = str(FileKey(INDEX, data_directory.INDEX_MAP))
-_PREVIEWED_CHUNKS = 2  # the last one can be empty
-
-
-class Description(t.TypedDict):
-    """A log of the repository: its packed ``blueprint``, the ``lines`` of the preview, and what is ``kept``."""
-
-    blueprint: str
-    lines: list[str]
-    kept: candidates.CutFacts
+CHECK_S = 30.0
 
 
 class FoundPoint(t.NamedTuple):
@@ -124,200 +120,11 @@ class _Cut(t.NamedTuple):
     time_before: int
 
 
-class _Reader:
-    """Reads one log of the repository, from its ``files``, up to the ``checkpoints`` that a restored node gets."""
-
-    def __init__(self, repository: storage.Repository, log: StoredLog, highest_epoch: int = -1) -> None:
-        """``highest_epoch``: the highest number in any branch, which the restored nodes must not use again."""
-        if not log.manifest.backup.files:  # a listing leaves them out
-            log = log._replace(manifest=stored_files.require_manifest(repository, log.manifest.backup.name))
-        self.log, self._repository, self._highest_epoch = log, repository, highest_epoch
-        self._backup = log.manifest.backup
-        self._last_chunk = self._read_last_header() if log.segments else None
-        self.chunk_size = self._last_chunk.chunk_size if self._last_chunk else 0
-        self.files = StoredFiles(repository, log, self.chunk_size)
-
-    def _read_last_header(self) -> chunk_files.Chunk:
-        """Read the size and the format of the chunks from the header of the backup's last one.
-
-        Where the copies of that header differ, the checksum decides. Otherwise the download of the chunk verifies it.
-        """
-        key, rclone = stored_files.find_last_chunk(self.log.manifest), self._repository.rclone
-        headers = {}
-        for copy in download.Downloader(self._repository, self.log.manifest).list_copies(key):
-            try:
-                head = rclone.run("cat", f"--count={HEADER_BYTES}", rclone.remote(copy.path))
-            except StorageError:
-                if download.hash_stored(self._repository, copy):
-                    raise
-                continue  # it cannot be decrypted
-            header = chunk_files.parse_header(head)
-            if header.is_chunk and header.chunk_size > 0:
-                headers[copy] = header
-        for copy, header in headers.items():
-            if len({*headers.values()}) == 1 or download.hash_stored(self._repository, copy) == copy.sha256:
-                return chunk_files.Chunk(
-                    key, header.first, header.last, None, header.chunk_size, version=header.version
-                )
-        raise self.report_lost([key])
-
-    def report_lost(self, keys: t.Sequence[str]) -> CorruptionError:
-        """Return the error for files of the backup that have no intact copy."""
-        return CorruptionError(
-            f"{gate.list_names(keys)} of backup {self._backup.name} is corrupt or missing",
-            where=self._repository.rclone.location,
-            hint=f"{stored_logs.UNCHANGED}. Use another backup",
-            codes=[stored_files.CORRUPT],
-            remedies=[stored_logs.LIST_BACKUPS],
-        )
-
-    def list_pieces(self) -> dict[str, Piece]:
-        """Describe the chunks and the index files. ``middle`` is a fingerprint, and the ends are unknown."""
-        pieces = {}
-        for key, file in self._backup.files.items():
-            if not _is_checkpoint(key, file):
-                is_final = file.used == file.size and key not in (self.files.last_of_backup, _INDEX_MAP)
-                mark = self.log.manifest.objects[key].fingerprint
-                pieces[key] = Piece(key, file.size, file.used, "", mark, "", False, file.crc32, is_final)
-        if self._last_chunk:
-            pieces |= self._estimate_rebuilt(pieces[self.files.last_of_backup], self._last_chunk.active_bytes)
-        return pieces
-
-    def _estimate_rebuilt(self, beginning: Piece, active_bytes: int) -> dict[str, Piece]:
-        """Describe the rebuilt chunks. Only the size of one that the node goes on writing to is exact."""
-        used = {**dict.fromkeys(self.files.rebuilt, 0), beginning.path: beginning.used}
-        for segment in self.log.segments:
-            key = str(FileKey(DB, chunk_files.format_name(segment.start // self.chunk_size)))
-            used[key if key in used else beginning.path] += segment.size
-        sizes = {key: min(size, active_bytes - 1) for key, size in used.items()}
-        pieces = {key: Piece(key, size, size, "", "", "", False) for key, size in sizes.items()}
-        if self.log.end % self.chunk_size:
-            last = self.files.rebuilt[-1]
-            pieces[last] = pieces[last]._replace(size=active_bytes)
-        return pieces
-
-    def read_checkpoints(self, db: Path) -> dict[str, int]:
-        """Return the checkpoints at the end of the log, and write them into an empty directory."""
-        keys = [key for key, file in self._backup.files.items() if _is_checkpoint(key, file)]
-        if lost := self.files.downloader.download(keys, db):
-            raise self.report_lost(lost)
-        names = [FileKey.parse(key).name for key in keys]
-        found = {name: checkpoints.read_checkpoint(db, name) or 0 for name in names}
-        if self.log.segments:
-            found[data_directory.WRITER] = found[data_directory.CHASER] = self.log.end
-            found[data_directory.TRUNCATE] = -1
-            # The first segment of an epoch may only complete the chunk into which its record did not fit.
-            begun = [each.epoch_position for each in self.log.segments if each.epoch_position < self.log.end]
-            found[data_directory.EPOCH] = max(begun, default=self._backup.epoch)
-        if data_directory.PROPOSAL in found:
-            found[data_directory.PROPOSAL] = max(found[data_directory.PROPOSAL], self._highest_epoch)
-        for name, position in found.items():
-            (db / name).write_bytes(checkpoints.encode(position))
-        return found
-
-    @contextlib.contextmanager
-    def download_end(self, chunks: int | None = _PREVIEWED_CHUNKS) -> t.Iterator[tuple[Path, dict[str, int]]]:
-        """Yield a temporary directory with the last chunks of the log, for None with all, and its checkpoints."""
-        with self.files.downloader.open_preview() as db:
-            positions = self.read_checkpoints(db)
-            self._download_chunks(db, chunks)
-            yield db, positions
-
-    def _download_chunks(self, db: Path, count: int | None) -> None:
-        """Download those of the last ``count`` chunks, for None of all, that a directory lacks."""
-        keys = sorted(key for key in self.list_pieces() if data_directory.CHUNK.search(key))
-        lacking = [key for key in keys[-(count or 0) :] if not (db / FileKey.parse(key).name).exists()]
-        if lost := self.files.fetch(lacking, {DB: db}):
-            raise self.report_lost(lost)
-
-    @contextlib.contextmanager
-    def _download_last_event(self) -> t.Iterator[tuple[Path, dict[str, int]]]:
-        """Do as ``download_end``, but download only as much as it takes to find a client's last event."""
-        with self.files.downloader.open_preview() as db:
-            positions = self.read_checkpoints(db)
-            if (partial := self.files.fetch_tail(db)) and not self._has_client_event(db):
-                gate.remove_file(partial)
-            if not self.log.segments:
-                self._download_chunks(db, 1)
-            if not self._has_client_event(db):
-                self._download_chunks(db, _PREVIEWED_CHUNKS)
-            yield db, positions
-
-    def _has_client_event(self, db: Path) -> bool:
-        """Tell whether an event of a client is near the end of the log in a directory, which may lack chunks."""
-        try:
-            return candidates.find_last_client_event(Log(db), self.log.end) is not None
-        except FormatError:
-            return False
-
-    def has_events(self) -> bool:
-        """Tell whether a client has written to this log. That of a new cluster has only the events of its servers."""
-        if self.log.end > emptiness.LONGEST_BYTES:
-            return True
-        with self.download_end(chunks=None) as (db, _positions):
-            return not emptiness.is_empty(db)
-
-    def describe(self, name: str, target: str) -> Description:
-        """Check that the repository has all files of the log, and describe it for the restore of a cluster."""
-        backup, downloader, pieces = self._backup, self.files.downloader, self.list_pieces()
-        lost = [key for key in backup.files if not downloader.list_copies(key)]
-        if chunks := [key for key in lost if FileKey.parse(key).is_log]:
-            raise self.report_lost(chunks)
-        with self._download_last_event() as (db, positions):
-            kept, last_event = self._describe_kept(db)
-            has_index = _INDEX_MAP in pieces and not (lost or downloader.download([_INDEX_MAP], db))
-            indexed = index_rewind.read_reach(db) if has_index else 0
-        stored = StoredParts(
-            backup=backup.name,
-            segments=[list(it) for it in self.log.segments],
-            chunk_size=self.chunk_size,
-            as_of=self._repository.rclone.settings.as_of,
-        )
-        suspects = [key for key in backup.corrupt if FileKey.parse(key).is_log]
-        found = Blueprint(name, backup.cluster, self.files.version, backup.database, positions, pieces)
-        found = dataclasses.replace(found, indexed=indexed, keys=backup.keys, suspects=suspects, stored=stored)
-        if not indexed or suspects != backup.corrupt:
-            found = found.without_index()
-        count = len(self.log.segments)
-        more = f" and {count:,} segment{'s' if count > 1 else ''}" if count else ""
-        lines = [
-            f"{target} gets backup {backup.name}{more} from the repository, up to position {self.log.end}",
-            last_event,
-            losses.format_revival(backup.name),
-        ]
-        return Description(blueprint=found.pack(), lines=lines, kept=kept)
-
-    def _describe_kept(self, db: Path) -> tuple[candidates.CutFacts, str]:
-        """Return the lineage and the last events of the log whose end is in a directory, and the line about them."""
-        end, positions = self.log.end, self.log.list_epochs()
-        epochs = tuple(EpochStart(position, epoch_id) for epoch_id, position in positions.items())
-        kept: candidates.CutFacts = {
-            **Lineage(end, epochs, self._backup.database).facts(),
-            "records_end": None,
-            "last": None,
-            "last_of_clients": None,
-        }
-        with contextlib.suppress(FormatError):  # an encrypted log cannot be read
-            log = Log(db)
-            last, of_clients = log.find_last_event(end), candidates.find_last_client_event(log, end)
-            kept["records_end"] = candidates.find_records_end(log, end)
-            kept["last"] = describe_event(last) if last else None
-            kept["last_of_clients"] = describe_event(of_clients) if of_clients else None
-        if kept["last"]:
-            return kept, losses.format_kept(kept)
-        return kept, f"Last event kept:     not known; the log ends at about {format_time(self.log.last_ticks)}"
-
-
-def _is_checkpoint(key: str, file: disk.File) -> bool:
-    """Tell whether a file of a backup is one of the log's checkpoints."""
-    return key.endswith(".chk") and file.size == len(checkpoints.encode(0))
-
-
 class _NoOriginal(Exception):
     """The storage works, and has no repository of the original of a clone, which need not have one."""
 
 
-def _open_repository(params: Params) -> storage.Repository:
+def _open_repository(params: Params, keep_alive: t.Callable[[], None] = lambda: None) -> storage.Repository:
     """Open the repository with this host's settings; raise StorageError if the inventory names another one."""
     stored = settings.load(params["repository"], params.get("as_of"))
     if (location := params.get("location")) and location.rstrip("/") != stored.location.rstrip("/"):
@@ -328,7 +135,7 @@ def _open_repository(params: Params) -> storage.Repository:
             remedies=[Remedy("To store the new settings", Playbook("site"))],
         )
     try:
-        return storage.open_repository(stored, params["cluster"])
+        return storage.open_repository(stored, params["cluster"], keep_alive=keep_alive)
     except storage.NoRepository:
         if params["target"] in ("", params["cluster"]):
             raise
@@ -336,55 +143,114 @@ def _open_repository(params: Params) -> storage.Repository:
     raise _NoOriginal
 
 
-def _open_log(repository: storage.Repository, name: str) -> _Reader:
-    """Return the reader of the backup or the log with this name."""
+def _open_log(repository: storage.Repository, name: str) -> tuple[StoredReader, list[segments.Segment]]:
+    """Return the reader of the backup or the log with this name, and the known segments of its database."""
     manifest = stored_files.require_manifest(repository, LogName.find_backup(name))
-    own = segments.list_segments(repository, manifest.backup.database) if manifest.backup.database else []
-    named = LogName.parse(name)
-    log = stored_logs.follow_name(named, manifest, own) if named else StoredLog(manifest)
-    return _Reader(repository, log, max((segment.epoch_number for segment in own), default=-1))
-
-
-def _find_latest(
-    repository: storage.Repository, backups: t.Sequence[Manifest], listed: t.Sequence[segments.Segment]
-) -> StoredLog | None:
-    """Return the newest log that has events of clients, so never that of a new cluster; None if there is none."""
-    for log in stored_logs.list_newest_logs(backups, listed):
-        if not log.manifest.backup.is_empty or (log.segments and _Reader(repository, log).has_events()):
-            return log
-    return None
+    backup, named = manifest.backup, LogName.parse(name)
+    if not (backup.database or named):
+        return StoredReader(repository, StoredLog(manifest)), []
+    own = SegmentList(repository.rclone, backup.database)
+    if named:
+        own.open_range(backup.database, backup.position, named.end)
+    log = stored_logs.follow_name(named, manifest, own.segments) if named else StoredLog(manifest)
+    return StoredReader(repository, log, max((each.epoch_number for each in own.segments), default=-1)), own.segments
 
 
 def list_stored(params: Params) -> Result:
     """List the backups in the repository, and name its latest log. A failure is returned: a host may have a backup."""
+    return _list(params, checks_files=False)  # the restore checks the one log that it takes
+
+
+def check_stored(params: Params) -> Result:
+    """Do as ``list_stored``, but offer only what is stored intact, and add the times that can be restored."""
+    return _list(params, checks_files=True)
+
+
+def _list(params: Params, *, checks_files: bool) -> Result:
+    """Return the result of ``list_stored`` or ``check_stored``."""
     found: Result = {"backups": [], "latest": "", "until": "", "error": None, "doubt": None}
     try:
-        repository = _open_repository(params)
-        listing = repository.list_backups()
-        found["backups"] = [_describe_listed(manifest) for manifest in listing.backups]
-        latest = _find_latest(repository, listing.backups, segments.list_segments(repository))
+        survey = Survey(_open_repository(params), with_archived=not checks_files)
+        found |= {"backups": list(map(_describe_listed, survey.backups)), "location": survey.repository.rclone.location}
+        if checks_files:
+            found["lost"] = {name: len(keys) for name, keys in survey.list_lost_files(survey.names).items()}
+            survey.left_out = set(found["lost"])
+        found |= _describe_latest(survey)
+        if checks_files:
+            found["doubt"] = found["doubt"] and _suggest_restores(read_problem(found["doubt"]), params["cluster"])
+            found["spans"], found["unlisted_spans"] = stored_spans.find_spans(survey)
     except _NoOriginal:
         return {"changed": False, "stored": found}
     except EventStoreError as error:
-        return {"changed": False, "stored": {**found, "error": error.as_problem(STORAGE).facts()}}
-    doubt = (stored_logs.report_gap(latest) if latest else None) or _report_unreadable(listing.unreadable, latest)
-    found["doubt"] = doubt.facts() if doubt else None
-    times = [BackupName.parse(each.name).time for each in listing.unreadable]
-    if latest:
-        found |= {"latest": latest.name, "until": format_time(latest.last_ticks)}
-        times.append(format_second(latest.last_upload_ticks).replace("-", "").replace(":", ""))
-    found["doubt_until"] = max(times, default="")
-    warnings = [
-        f"Backup {each.name} of the repository cannot be restored: {each.reason}" for each in listing.unreadable
-    ]
+        return {"changed": False, "stored": {**found, "latest": "", "error": error.as_problem(STORAGE).facts()}}
+    warnings = [f"Backup {each.name} of the repository cannot be restored: {each.reason}" for each in survey.unreadable]
     return {"changed": False, "stored": found, **({"warnings": warnings} if warnings else {})}
+
+
+def _suggest_restores(problem: Problem, cluster: str) -> ProblemFacts:
+    """Return a refusal of a restore as playbook backups shows it, where "the same command" would restore nothing."""
+    remedies = []
+    for remedy in problem.remedies:
+        if isinstance(again := remedy.commands[0], Again):
+            restore = Playbook("restore", {**again.variables, "stop_cluster": cluster})
+            remedies.append(Remedy(remedy.purpose, restore, discards=remedy.discards))
+    if problem.code == standing.CONTESTED:
+        remedies.append(standing.suggest_claim(cluster))
+    return Problem(problem.code, problem.text, "", remedies=remedies).facts()
+
+
+def _describe_latest(survey: Survey) -> Result:
+    """Name the latest log, and say why it may not be what the operator means."""
+    latest = View.of_repository(survey).find_latest()
+    doubt = _report_unreadable(survey.unreadable, latest)
+    found, times = {}, [BackupName.parse(each.name).time for each in survey.unreadable]
+    if latest:
+        found = {"latest": latest.name, "until": format_time(latest.last_ticks)}
+        times.append(format_second(latest.last_upload_ticks).replace("-", "").replace(":", ""))
+        doubt = stored_logs.report_gap(latest) or doubt
+        if competitors := stored_choice.list_competitors(survey, latest.stretch, survey.list_rivals(latest.stretch)):
+            doubt = stored_choice.report_competition([(it, Again({"backup_name": it.log.name})) for it in competitors])
+    return {**found, "doubt": doubt.facts() if doubt else None, "doubt_until": max(times, default="")}
+
+
+def check_protection(params: Params) -> Result:
+    """Compare the repository with the log of a node, for playbook status. A failure is returned.
+
+    ``at_risk_s``: the age of the oldest record that a restore would not get; None if it would not get this log at all.
+    ``backup_age_s``: of the newest backup of this log; None if there is none.
+    """
+    db, deadline = Path(params["data"][0]), time.monotonic() + CHECK_S
+    found: Result = {"problem": None, "at_risk_s": None, "backup_age_s": None, "is_empty": emptiness.is_empty(db)}
+
+    def give_up_when_late() -> None:
+        """Keep storage that hangs from holding up the report on the cluster."""
+        if time.monotonic() > deadline:
+            raise StorageError(f"the repository could not be listed within {CHECK_S:g} s", codes=[STORAGE])
+
+    try:
+        own = OwnLog.read(db)
+        holdings = shipper.list_holdings(_open_repository(params, give_up_when_late), own)
+        base = own.find_base(holdings.backups)
+        defect = holdings.defect or (None if base else Defect.NO_BACKUP)
+        if own.branch:
+            uploads = shipper.Shipper(db, holdings)
+            defect, oldest = uploads.defect, uploads.find_oldest_at_risk()
+            if uploads.is_restorable:
+                found["at_risk_s"] = time.time() - oldest if oldest else 0.0
+    except EventStoreError as error:
+        return {"changed": False, "protection": {**found, "problem": error.as_problem(STORAGE).facts()}}
+    if base and defect is not Defect.LOST_FILES:
+        found["backup_age_s"] = time.time() - ((read_time(base.backup.time) or 0) - UNIX_EPOCH) / SECOND
+    if defect and not (found["is_empty"] and defect.needs_backup):
+        found["problem"] = defect.report(params["cluster"]).facts()
+    return {"changed": False, "protection": found}
 
 
 def _describe_listed(manifest: Manifest) -> Result:
     """Describe a backup of the repository with the keys that es_backup_info uses."""
     backup = manifest.backup
     facts = {"name": backup.name, "database": backup.database, "position": backup.position, "size": manifest.size}
-    return {**facts, "history": backup.history, "is_empty": backup.is_empty}
+    return {**facts, "history": backup.history, "is_empty": backup.is_empty, "epoch_id": manifest.epoch_id}
 
 
 def _report_unreadable(unreadable: t.Iterable[storage.Unreadable], latest: StoredLog | None) -> Problem | None:
@@ -401,7 +267,8 @@ def describe_stored(params: Params) -> Result:
     """Return the blueprint and the preview of a backup or a log of the repository."""
     repository = _open_repository(params)
     try:
-        description = _open_log(repository, params["backup"]).describe(params["backup"], params["target"])
+        reader, listed = _open_log(repository, params["backup"])
+        description = reader.describe(params["backup"], params["target"])
     except CorruptionError as error:
         remedy = stored_files.suggest_same_log(repository, params["backup"])
         if remedy is None:
@@ -409,7 +276,18 @@ def describe_stored(params: Params) -> Result:
         raise CorruptionError(
             error.problem, where=error.where, hint=stored_logs.UNCHANGED, codes=error.codes, remedies=[remedy]
         ) from None
-    return {"changed": False, "description": description}
+    return {"changed": False, "description": {**description, "later": _describe_later(repository, reader.log, listed)}}
+
+
+def _describe_later(repository: storage.Repository, log: StoredLog, listed: t.Sequence[segments.Segment]) -> list[str]:
+    """Say up to when the repository has records of the same database that were written after a log's last one."""
+    names = [name for name in repository.list_names() if name > log.manifest.backup.name]
+    backups = [
+        it for it in repository.list_backups(names).backups if it.backup.database == log.manifest.backup.database
+    ]
+    end, stretches = log.stretch, competition.list_stretches(backups, listed)
+    times = [it.last for it in stretches if (it.end > log.end if it.epoch_id == end.epoch_id else it.last > end.last)]
+    return [f"The repository has later records of this database, up to {format_time(max(times))}"] if times else []
 
 
 def find_stored_point(params: Params) -> Result:
@@ -419,21 +297,73 @@ def find_stored_point(params: Params) -> Result:
         repository = _open_repository(params)
     except _NoOriginal:
         return {"changed": False, "found": {}}
-    backups, listed = repository.list_backups().backups, segments.list_segments(repository)
-    found = FoundPoint(backups=stored_logs.list_witnesses(backups))
+    survey = Survey(repository)
+    if point.is_time:
+        survey.segment_list.open_time(point.value)
+    view = View.of_repository(survey, point)
+    commands = [(each, _name_point(each, point)) for each in stored_choice.list_competitors_at(view, point)]
+    if len({str(again) for _competitor, again in commands}) > 1:  # else the point is before they diverge
+        raise ServiceError.of(stored_choice.report_competition(commands))
+    backups = [_describe_listed(each) for each in view.backups if each.history_began != GIVEN_UP]
+    found, earlier = _find_point(view, point), _list_earlier(view, point) if point.is_time else []
+    return {"changed": False, "found": found._asdict(), "backups": backups, "earlier": [it._asdict() for it in earlier]}
+
+
+def _list_earlier(view: View, point: Point) -> list[FoundPoint]:
+    """Describe the newest log that each database had in the repository at a time."""
+    begun = [it for it in view.backups if max(read_time(it.backup.time) or 0, it.times.ended) < point.value]
+    written = [each for each in view.segments if max(each.ticks, each.history_began) < point.value]
+    logs = []
+    for log in stored_logs.list_newest_logs(begun, written):
+        database = log.manifest.backup.database
+        if log.segments and view.survey.segment_list.open_range(database, log.manifest.backup.position, log.end):
+            return _list_earlier(view, point)
+        began = max([log.manifest.history_began, *(each.history_began for each in log.segments)])
+        epochs = {
+            it.epoch_id: it.epoch_position for it in written if (it.database, it.history_began) == (database, began)
+        }
+        found = FoundPoint(log.name, database=database, time_before=log.last_ticks, history_began=began)
+        logs.append(found._replace(epochs=epochs | log.list_epochs()))
+    return logs
+
+
+def _name_point(competitor: stored_choice.Competitor, point: Point) -> Again:
+    """Return the command that restores one of several competing logs up to a point, or as far as it goes."""
+    log = competitor.log
+    if exact := _find_point(competitor.view, point).exact:
+        return Again({"backup_name": exact}, without="restore_until")
+    is_within = point.value <= (log.last_ticks if point.is_time else log.end)
+    return Again({"backup_name": log.name}) if is_within else stored_logs.repeat_with(log)
+
+
+def _find_point(view: View, point: Point) -> FoundPoint:
+    """Look for a point in the current log of a view."""
+    backups, listed = view.backups, view.segments
+    found = FoundPoint(backups=stored_logs.list_witnesses([it for it in backups if it.history_began != GIVEN_UP]))
     logs = stored_logs.list_logs_through(point, backups, listed)
     for log in logs:
-        cut = _find_cut(_Reader(repository, log), point, listed)
-        if cut and cut.position >= log.manifest.backup.position:  # else the backup has later events
+        backup = log.manifest.backup
+        if point.is_time and point.value <= log.manifest.times.ended:
+            continue
+        if view.survey.segment_list.open_range(backup.database, backup.position, log.end):
+            return _find_point(view, point)
+        try:
+            reader = StoredReader(view.survey.repository, log)
+            if lost := reader.list_lost_chunks():
+                raise reader.report_lost(lost)
+        except (CorruptionError, StorageError):
+            if log is logs[-1]:
+                raise
+            continue  # an earlier backup leads to the same point
+        cut = _find_cut(reader, point, listed)
+        if cut and cut.position >= backup.position:  # else the backup has later events
             found = found._replace(exact=log.cut(cut.position).name, covering=log.name, warnings=cut.warnings)
-            found = found._replace(database=log.manifest.backup.database, time_before=cut.time_before)
-            found = found._replace(history_began=log.segments[-1].history_began, epochs=logs[-1].list_epochs())
-            return {"changed": False, "found": found._asdict()}
-    problem = stored_logs.report_missing_point(point, _find_latest(repository, backups, listed))
-    return {"changed": False, "found": found._replace(problem=problem.facts())._asdict()}
+            found = found._replace(database=backup.database, time_before=cut.time_before)
+            return found._replace(history_began=log.segments[-1].history_began, epochs=logs[-1].list_epochs())
+    return found._replace(problem=stored_logs.report_missing_point(point, view.find_latest()).facts())
 
 
-def _find_cut(reader: _Reader, point: Point, listed: t.Sequence[segments.Segment]) -> _Cut | None:
+def _find_cut(reader: StoredReader, point: Point, listed: t.Sequence[segments.Segment]) -> _Cut | None:
     """Return where a log ends if it has only the writes before a point; None if its last chunks do not tell.
 
     Raise ServiceError for a position at which no record begins or ends, which is probably mistyped.
@@ -456,13 +386,13 @@ def _find_cut(reader: _Reader, point: Point, listed: t.Sequence[segments.Segment
 def receive(backups: store.Store, name: str, settings_path: str, as_of: str) -> None:
     """Add a backup or a log of the repository to the backups of this host, as an ordinary backup of that name."""
     repository = stored_files.open_repository(settings_path, backups.path.name, as_of)
-    reader = _open_log(repository, name)
+    reader, _listed = _open_log(repository, name)
     local_download.receive_with(
         backups, name, lambda path: _write_backup(reader, name, path), repository.rclone.location
     )
 
 
-def _write_backup(reader: _Reader, name: str, directory: Path) -> None:
+def _write_backup(reader: StoredReader, name: str, directory: Path) -> None:
     """Download a log into an empty directory, and write the backup.json that lists its files."""
     original, pieces = reader.log.manifest.backup, reader.list_pieces()
     parts = {DB: directory / DB, INDEX: directory / INDEX}
@@ -486,4 +416,14 @@ def _write_backup(reader: _Reader, name: str, directory: Path) -> None:
     (directory / backup_manifest.MANIFEST).write_text(backup.to_text(), "utf-8")
 
 
-__all__ = ["Description", "FoundPoint", "describe_stored", "find_stored_point", "list_stored", "receive"]
+__all__ = [
+    "CHECK_S",
+    "Description",
+    "FoundPoint",
+    "check_protection",
+    "check_stored",
+    "describe_stored",
+    "find_stored_point",
+    "list_stored",
+    "receive",
+]

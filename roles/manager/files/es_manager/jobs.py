@@ -59,6 +59,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
     upload,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload, sources
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload, standing
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseHeld
 
 if t.TYPE_CHECKING:
@@ -194,7 +195,11 @@ def back_up(settings: JobSettings) -> str:
         with contextlib.closing(signals.Beacon(others, _load_trust(settings))) as beacon:
             beacon.done(signals.SKIPPED)
         return AWAITS_RESTORE
-    if place:
+    if place and data and results.read_results(data).get(units.CONTINUOUS, {}).get("code") == standing.NEEDED:
+        # The continuous backup has started this job, on this host alone. Only a running backup is worth waiting for.
+        if maker := signals.await_backup(here, signals.HOLD_S, is_empty=True):
+            return f"the host {maker} has made the backup"
+    elif place:
         print(f"waiting for the backup of {order[0]}", flush=True)
         is_empty = bool(data) and emptiness.is_empty(Path(data))
         if maker := signals.await_backup(here, place * TURN_S, is_empty):
@@ -228,6 +233,7 @@ def _copy_node(settings: JobSettings, own: JobNode, here: list[Endpoint], others
             **own,
             "event": _write_event(settings),
             "current": True,
+            "is_scheduled": True,
             "cluster": _build_cluster_option(settings, "backup"),
         }
         skips = {"skip_corrupt": bool(others), "skip_lagging": bool(others)}

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 from tests.doubles import certificates, logs
 from tests.doubles.gossip.picture import modern_body
 from tests.doubles.gossip.server import Act, ScriptedCluster
+from tests.doubles.memory_storage import MemoryRclone
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -57,7 +58,7 @@ class Cluster:
         if self.is_down:
             raise StorageError("the storage is down", codes=["backup-storage"])
 
-    def list_holdings(self, _repository: object, _database: str) -> shipper.Holdings:
+    def list_holdings(self, _repository: object, _own: object, **_how: bool) -> shipper.Holdings:
         self._require_up()
         holdings = shipper.Holdings(["backup"], [self.backup], list(self.stored))
         self.has_listed.set()
@@ -86,6 +87,7 @@ def test_an_election_during_an_outage_does_not_hide_what_is_at_risk(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, is_restarted: bool
 ) -> None:
     monkeypatch.setattr(continuous, "BACKUP_LOOK_S", 0.0)
+    monkeypatch.setattr(shipper, "has_news", lambda *_reading: False)
     uploader, cluster.is_down = cluster.make_uploader(), True
     uploader.run_round()
     os.utime(cluster.note, (1, 1))
@@ -102,6 +104,18 @@ def test_an_election_during_an_outage_does_not_hide_what_is_at_risk(
     cluster.state = "follower"
     assert uploader.run_round() == ("", "the leader's host uploads the log")
     assert cluster.note.stat().st_mtime > 1
+
+
+@pytest.mark.parametrize("is_down", [False, True])
+def test_a_new_leader_takes_the_time_at_risk_from_the_repository(cluster: Cluster, monkeypatch, is_down: bool) -> None:
+    uploader, cluster.state, noted = cluster.make_uploader(), "follower", []
+    uploader.run_round()
+    monkeypatch.setattr(cluster, "send", lambda *_segment: noted.append(cluster.note.stat().st_mtime))
+    cluster.write(3950)
+    cluster.state, cluster.is_down = "leader", is_down
+    uploader.run_round()
+    noon = 1797595200  # the log has an epoch of that second, and an event of each of the next two
+    assert (noted or [cluster.note.stat().st_mtime]) == ([noon] if is_down else [noon + 1, noon + 2])
 
 
 def test_a_follower_does_not_read_the_repository(cluster: Cluster) -> None:
@@ -126,7 +140,7 @@ def test_a_directory_that_the_node_has_left_is_no_backup(cluster: Cluster) -> No
 
 
 def test_uploads_go_on_while_a_large_repository_is_read(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
-    for name, value in {"REVIEW_S": 0.0, "REVIEW_WAIT_S": 0.0, "_REVIEW_SHARE": 1e9}.items():
+    for name, value in {"REVIEW_S": 0.0, "REVIEW_WAIT_S": 0.0}.items():
         monkeypatch.setattr(continuous, name, value)
     uploader, threads = cluster.make_uploader(), set(threading.enumerate())
     uploader.run_round()
@@ -149,8 +163,8 @@ def test_uploads_go_on_while_a_large_repository_is_read(cluster: Cluster, monkey
     assert segments.join(cluster.backup.backup.position, cluster.stored)[-1].end == cluster.log.position
 
 
-@pytest.mark.parametrize(("state", "pause_s"), [("leader", 600), ("follower", 2), ("", 2)])
-def test_only_a_leader_waits_a_whole_interval(cluster: Cluster, state: str, pause_s: float) -> None:
+@pytest.mark.parametrize(("state", "pause_s"), [("leader", 240), ("follower", 2), ("", 2)])
+def test_only_a_leader_waits_long(cluster: Cluster, state: str, pause_s: float) -> None:
     uploader, cluster.state = cluster.make_uploader(), state
     assert uploader.compute_pause(600) == 0
     uploader.run_round()
@@ -211,7 +225,7 @@ class Service:
     def _open(self) -> t.Any:
         assert threading.current_thread().daemon, "a storage that hangs would keep the service from ending"
         self.steps.append("read")
-        return SimpleNamespace(rclone=None, list_names=self._list_names)
+        return SimpleNamespace(rclone=MemoryRclone({}, lambda *_request: None), list_names=self._list_names)
 
     def _list_names(self) -> list[str]:
         self.steps.append("look")
@@ -303,9 +317,9 @@ def test_a_leader_that_is_deposed_during_a_round_uploads_nothing(cluster, servic
     assert (service.run_at(0)[0], cluster.stored, service.uploader.compute_pause(600)) == (None, [], 2)
 
 
-def test_the_repository_is_read_again_after_an_hour_an_election_or_an_unreadable_log(cluster, service) -> None:
-    assert [service.run_at(now)[1] for now in (0, 3600)] == [["read"], []]
-    assert service.run_at(3601) == ("", ["read", "close"])
+def test_the_repository_is_read_again_after_four_minutes_an_election_or_an_unreadable_log(cluster, service) -> None:
+    assert [service.run_at(now)[1] for now in (0, 59, 240)] == [["read"], [], ["look"]]
+    assert service.run_at(241) == ("", ["read", "close"])
     service.answers = [FileNotFoundError(), FileNotFoundError()]
     assert [service.run_at(3602) for _round in range(3)] == [(None, []), ("failed", ["close"]), ("", ["read"])]
     service.answers = [PermissionError(), *[make_role(cluster.last_commit, "next")] * 2]
@@ -322,26 +336,17 @@ def test_only_one_round_waits_for_a_slow_reading(service: Service, monkeypatch: 
     assert ([service.run_at(4000)[0] for _round in range(2)], waits) == (["", ""], [continuous.REVIEW_WAIT_S, 0])
 
 
-def test_a_missing_backup_is_started_once_an_hour_and_looked_for_each_minute(
-    cluster: Cluster, service: Service
-) -> None:
+def test_a_missing_backup_is_started_once_an_hour_and_looked_for_often(cluster: Cluster, service: Service) -> None:
     backup, cluster.backup = cluster.backup, Manifest(cluster.backup.backup, {}, "another epoch")
-    rounds = {
-        0: ["read", "backup", "look"],
-        59: [],
-        60: ["look"],
-        3600: ["backup", "look"],
-        3601: ["read", "close", "look"],
-    }
+    rounds = {0: ["read", "backup"], 9: [], 10: ["look"], 3599: ["read", "close"], 3600: ["backup"]}
     for now, steps in rounds.items():
-        assert service.run_at(now) == ("failed", steps)
+        assert service.run_at(now) == ("backup-needed", steps)
+    assert results.read_results(cluster.log.directory)["continuous"]["code"] == "backup-needed"
     cluster.backup, service.names = backup, ["backup", "new"]
-    assert [service.run_at(now)[0] for now in (3700, 3701)] == ["failed", ""]
+    assert [service.run_at(now)[0] for now in (3700, 3701)] == ["backup-needed", ""]
 
 
-def test_a_new_database_starts_no_backup_and_is_at_risk_from_its_first_event(
-    cluster: Cluster, service: Service
-) -> None:
+def test_a_new_database_needs_a_backup_only_from_its_first_event(cluster: Cluster, service: Service) -> None:
     cluster.log = logs.Writer(cluster.log.directory, chunk_size=4096)
     cluster.last_commit, cluster.state = cluster.log.elect(), "follower"
     cluster.log.close()
@@ -350,7 +355,7 @@ def test_a_new_database_starts_no_backup_and_is_at_risk_from_its_first_event(
     cluster.state = "leader"
     assert service.run_at(1) == ("", ["read"])
     cluster.write()
-    assert service.run_at(2) == ("failed", ["look"])
+    assert service.run_at(2) == ("backup-needed", ["backup"])
 
 
 def test_a_former_leader_is_current_only_if_a_restore_would_get_its_log(cluster: Cluster, service: Service) -> None:
@@ -371,7 +376,7 @@ def test_a_former_leader_is_current_only_if_a_restore_would_get_its_log(cluster:
 def test_the_hurry_for_a_completed_chunk_ends(cluster: Cluster, service: Service) -> None:
     service.run_at(0)
     cluster.write(3950)
-    for service.now, pause_s in ((0, 0.5), (9, 0), (10, 590)):
+    for service.now, pause_s in ((0, 0.5), (9, 0), (10, 230)):
         assert service.uploader.compute_pause(600) == pause_s
 
 
@@ -382,8 +387,8 @@ def test_the_service_records_each_new_outcome_until_its_settings_change(
     good, bad = continuous.Outcome("", "stored"), continuous.Outcome("failed", "down")
     outcomes, steps, due = [good, good, None, bad], list[object](), [True]
 
-    def make_uploader(*_node: object, is_behind: bool) -> SimpleNamespace:
-        assert is_behind == bool(last_code)
+    def make_uploader(*_node: object, is_behind: bool, node: str) -> SimpleNamespace:
+        assert (is_behind, node) == (bool(last_code), "node")
         return SimpleNamespace(
             compute_pause=lambda interval_s: 0 if due else {60: 60}[interval_s],
             run_round=lambda: due.pop() and outcomes.pop(0),
@@ -420,4 +425,4 @@ def test_a_database_that_has_had_events_is_not_taken_for_a_new_one(
     service.run_at(0)
     monkeypatch.setattr(continuous.emptiness, "is_empty", lambda _db: True)
     cluster.write()
-    assert service.run_at(1)[0] == "failed"
+    assert service.run_at(1)[0] == "backup-needed"

@@ -36,7 +36,9 @@ class Host:
         if name == self.fails:
             raise ServiceError(f"{name} fails")
 
-    def _upload(self, _settings: str, path: Path) -> list[str]:
+    def _upload(self, _settings: str, path: Path, _data: str, *, is_scheduled: bool) -> list[str]:
+        if is_scheduled and path.name == "foreign":
+            raise upload.ForeignRepository("another database")
         self._require("repository")
         assert path.name not in self.sent
         self.sent.append(path.name)
@@ -119,3 +121,13 @@ def test_the_last_backup_that_release_2_0_has_sent_is_not_sent_again(host: Host)
     host.add("b", database="another")
     host.send(send="copy", repository=None)
     assert (host.sent, (host.folder / "last-sent").read_text()) == (["copy b after a"], "a\n")
+
+
+def test_a_backup_that_the_repository_refuses_holds_up_others_only_while_the_node_has_its_database(host: Host) -> None:
+    host.add("foreign", store.DUE)
+    host.add("restored", store.DUE)
+    with pytest.raises(upload.ForeignRepository):
+        host.send()
+    host.listed[0].database = "replaced"
+    assert ("foreign not sent" in host.send(), host.sent) == (True, ["restored"])
+    assert host.send() == "no backup waits to be sent"

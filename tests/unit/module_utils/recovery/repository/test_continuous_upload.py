@@ -79,9 +79,22 @@ def test_a_log_that_would_not_be_exact_is_refused(tmp_path: Path, fault: str) ->
 
 def test_format_1_stays_readable(tmp_path: Path) -> None:
     (tmp_path / "segment").write_bytes(STORED)
-    assert segment_file.read(tmp_path / "segment") == (7, b"records", b"\2\3", b"\3", "original", "26.1.0")
+    assert segment_file.read(tmp_path / "segment") == (7, b"records", b"\2\3", b"\3", "original", "26.1.0", "")
     path = "segments/0a-1/3_0c-3_0b-2_4096/0000000000004096-0000000000005000-639-600-1300.00ff"
-    assert segments.Segment.parse(path, 1300) == (path, 1300, "0a-1", 3, "0c-3", "0b-2", 4096, 4096, 5000, 639, 600)
+    assert segments.Segment.parse(path, 1300) == (
+        path,
+        1300,
+        "0a-1",
+        3,
+        "0c-3",
+        "0b-2",
+        4096,
+        4096,
+        5000,
+        639,
+        600,
+        False,
+    )
     assert segments.Segment.parse(path, 1299) is None
 
 
@@ -123,7 +136,8 @@ def test_the_uploader_catches_up_after_an_outage_and_reports_a_gap(tmp_path: Pat
     shutil.rmtree(stored / "segments")  # as if the outage had lasted until after a scavenge of chunk 17
     uploaded_at = continuous_note.read_time(db)
     assert "a scavenge has rewritten" in run_round("later").text
-    assert (started, continuous_note.read_time(db)) == (["backup"], uploaded_at)
+    assert started == ["backup"]
+    assert continuous_note.read_time(db) < uploaded_at, "the events in the gap are at risk again"
     chain = segments.find_chain(base.backup.position, base.epoch_id, segments.list_segments(repository))
     assert chain
     assert (chain.is_complete, chain.segments[-1].end) == (False, 17 * 4096)

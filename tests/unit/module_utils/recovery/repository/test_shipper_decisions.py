@@ -10,10 +10,12 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import MARK
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segment_file, shipper
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import NO_EPOCH, Segment
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.shipper import Defect, Shipper
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.shipper import Shipper
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect, OwnLog
 from tests.doubles.memory_storage import DATABASE, add_backup, connect, count_ticks, format_day, make_manifest
 from tests.unit.module_utils.recovery.repository.test_segment_boundaries import begin_log, write_to
 
@@ -30,7 +32,7 @@ def db(tmp_path: Path) -> Path:
 
 def start(db: Path, backups: t.Sequence[int], stored: t.Sequence[tuple[int, int]] = (), **fields: t.Any) -> Shipper:
     """Start with the ends of backups and the ranges of segments, by default of the first epoch."""
-    own = shipper.read_database_id(db)
+    own = OwnLog.read(db).database
     manifests = [Manifest(make_manifest(0, [], position=end, database=own).backup, {}, own, 0) for end in backups]
     listed = [Segment("", 1, own, 0, own, NO_EPOCH, 0, low, high, 0)._replace(**fields) for low, high in stored]
     return Shipper(db, shipper.Holdings([], manifests, listed))
@@ -85,13 +87,15 @@ def test_records_that_an_election_has_replaced_do_not_count_as_uploaded(tmp_path
 
 @pytest.mark.parametrize(("is_empty", "defect"), [(False, Defect.OTHER_DATABASE), (True, Defect.NO_BACKUP)])
 def test_backups_of_another_database_are_reported(db: Path, is_empty: bool, defect: Defect) -> None:
-    assert Shipper(db, shipper.Holdings([], [make_manifest(0, [], is_empty=is_empty)], [])).defect is defect
+    files: dict[str, bytes] = {}
+    add_backup(files, 0, is_empty=is_empty)
+    assert Shipper(db, shipper.list_holdings(connect(files), OwnLog.read(db))).defect is defect
 
 
 def test_a_corrupt_backup_is_not_continued() -> None:
     files: dict[str, bytes] = {}
     names = [add_backup(files, 0), add_backup(files, 1, corrupt=["db/chunk-000001.000000"])]
-    holdings = shipper.list_holdings(connect(files), DATABASE)
+    holdings = shipper.list_holdings(connect(files), OwnLog(DATABASE, ORIGINAL_HISTORY, None))
     assert (holdings.backup_names, [each.backup.name for each in holdings.backups]) == (names, names[:1])
 
 
@@ -101,7 +105,7 @@ def test_a_corrupt_backup_is_not_continued() -> None:
         (HISTORY, {}, BEGAN, False),
         (HISTORY, {"history_began": BEGAN + 1}, BEGAN + 1, False),
         (HISTORY, {"epoch_id": "f", "epoch_number": 9}, BEGAN, False),
-        (HISTORY, {"epoch_id": "f", "history_began": BEGAN}, BEGAN, False),
+        (HISTORY, {"epoch_id": "f", "history_began": BEGAN}, BEGAN, True),
         (HISTORY, {"epoch_id": "f", "history_began": BEGAN, "epoch_number": 1}, BEGAN, True),
         ("", {"epoch_id": "f", "history_began": BEGAN}, 0, True),
     ],
@@ -121,7 +125,7 @@ def test_segments_state_their_history_and_a_later_one_is_reported(
 
 
 def test_unmarked_data_take_the_latest_history_of_their_own_segments(db: Path) -> None:
-    first = Segment("", 1, "", 0, shipper.read_database_id(db), NO_EPOCH, 0, 0, 300, 0)
+    first = Segment("", 1, "", 0, OwnLog.read(db).database, NO_EPOCH, 0, 0, 300, 0)
     listed = [first, first._replace(history_began=BEGAN), first._replace(history_began=BEGAN + 1, epoch_id="f")]
     upload = Shipper(db, shipper.Holdings([], [], listed)).read_next(9000)
     assert upload

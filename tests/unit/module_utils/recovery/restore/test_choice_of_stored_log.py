@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import LogTimes, Manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import NO_EPOCH, Segment
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_logs
 from tests.doubles.logs import NOON, SECOND
@@ -181,11 +181,21 @@ def test_latest_means_the_current_branch(
         [make_backup(1, 200)],
         [change(make_backup(1, 900), node="import-900-0123abcd")],
         [BASE, make_backup(2, 900, epoch_id="f0")],
-        [BASE, change(Manifest(make_backup(2, 900).backup, {}, "e1", 1), history=PROMOTION)],
     ],
 )
 def test_a_backup_lags_only_behind_more_of_its_own_log(earlier: list[Manifest]) -> None:
     assert stored_logs.list_newest_logs([*earlier, LATER], [])[0].manifest is LATER
+
+
+def test_a_backup_of_the_old_site_is_not_the_latest_although_it_is_uploaded_last() -> None:
+    promoted = change(Manifest(make_backup(2, 900).backup, {}, "e1", 1), history=PROMOTION)
+    assert stored_logs.list_newest_logs([BASE, promoted, LATER], [])[0].manifest is promoted
+
+
+def test_a_node_lags_also_in_an_epoch_of_which_there_is_no_other_backup() -> None:
+    current = Manifest(make_backup(2, 900).backup, {}, "e1", 1, times=LogTimes(1, 5, 9))
+    lagging = dataclasses.replace(make_backup(3, 400), times=LogTimes(1, 1, 4))
+    assert stored_logs.list_newest_logs([current, lagging], [])[0].manifest is current
 
 
 def test_a_shorter_encrypted_log_may_be_a_new_database() -> None:

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segment_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_reader, stored_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.blueprint import Blueprint
 from tests.doubles import corruption
 from tests.doubles.backup_repository import PASSPHRASE, needs_rclone
@@ -269,7 +269,7 @@ def test_a_copy_that_cannot_be_decrypted_is_passed_over(tmp_path: Path, monkeypa
     tag = intact.name.split(".")[1]
     corruption.flip(shutil.copy(intact, intact.with_name(intact.name.replace(tag, "0" * len(tag)))), 300)
     log = stored_task.StoredLog(manifest, [mock.Mock()])
-    assert stored_task._Reader(original.repository, log).chunk_size == CHUNK
+    assert stored_reader.StoredReader(original.repository, log).chunk_size == CHUNK
 
 
 def test_a_failed_request_for_a_header_is_not_taken_for_corruption(stored: Stored) -> None:
@@ -282,7 +282,7 @@ def test_a_failed_request_for_a_header_is_not_taken_for_corruption(stored: Store
         return run(*arguments, **options)
 
     with mock.patch.object(stored.repository.rclone, "run", fail_for_headers), pytest.raises(StorageError):
-        stored_task._Reader(stored.repository, log)
+        stored_reader.StoredReader(stored.repository, log)
 
 
 @needs_rclone
@@ -297,4 +297,4 @@ def test_a_short_outage_is_not_taken_for_corruption(tmp_path: Path, monkeypatch:
         return start(*arguments[:-1], arguments[-1] + suffix, **options)
 
     with mock.patch.object(original.repository.rclone, "start", fail_twice), pytest.raises(StorageError):
-        stored_task._Reader(original.repository, log)
+        stored_reader.StoredReader(original.repository, log)

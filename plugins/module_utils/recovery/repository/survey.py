@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Reads which logs a repository has. Restores, reports and the continuous backup all decide from this one view."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    CorruptionError,
+    FormatError,
+    StorageError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    competition,
+    layout,
+    segment_file,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import (
+    Claim,
+    Rival,
+    Stretch,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_list import SegmentList
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
+
+
+class Claims(t.NamedTuple):
+    """The ``newest`` claim, which is the only one that counts, its ``number``, and the ``names`` of all notes."""
+
+    newest: Claim
+    number: int
+    names: list[str]
+
+
+def read_claims(repository: Repository) -> Claims:
+    """Read the directory of claims. A damaged claim counts as none, so that its logs compete again."""
+    names = sorted(path.partition("/")[2] for path in repository.rclone.list_files(layout.CLAIMS))
+    numbered = [name for name in names if name.partition(".")[0].isdecimal()]
+    if not numbered:
+        return Claims(Claim(), 0, names)
+    path, claim = f"{layout.CLAIMS}/{numbered[-1]}", Claim()
+    with make_scratch() as scratch, contextlib.suppress(FileNotFoundError, FormatError):  # as after a killed write
+        if path not in repository.rclone.archived:
+            repository.download_readable([path], scratch)
+        claim = Claim.parse((scratch / path).read_bytes())
+    return Claims(claim, int(numbered[-1].partition(".")[0]), names)
+
+
+class Writers(t.NamedTuple):
+    """The ``hosts`` that have uploaded a log, and the name of its ``history``. Both are empty if they are unknown."""
+
+    hosts: list[str]
+    history: str
+
+
+class Survey:
+    """One look at a repository. ``backups``: the oldest first, without their files.
+
+    ``left_out``: the names of backups that must not be chosen, although they still show which logs exist.
+    """
+
+    def __init__(self, repository: Repository, *, with_archived: bool = True) -> None:
+        """List the repository; raise StorageError if that fails.
+
+        ``with_archived``: count archived files as stored. A restore does, because they may have been retrieved for it.
+        """
+        self.repository, self._with_archived = repository, with_archived
+        self.left_out: set[str] = set()
+        self.names = repository.list_names()
+        backups, self.unreadable = repository.list_backups(self.names)
+        self.segment_list, self.claims = SegmentList(repository.rclone), read_claims(repository)
+        self.backups = competition.infer_histories(backups, self.segment_list.segments)
+
+    @property
+    def segments(self) -> list[Segment]:
+        """The segments that count as stored, with placeholders for those that were not listed."""
+        return [each for each in self.segment_list.segments if self._with_archived or not each.is_archived]
+
+    def list_stretches(self) -> list[Stretch]:
+        """List the stretches of the databases that have a backup. Segments alone cannot be restored."""
+        databases = {each.backup.database for each in self.backups}
+        listed = [each for each in self.segment_list.segments if each.database in databases]
+        return competition.list_stretches(self.backups, listed)
+
+    def list_rivals(self, current: Stretch) -> list[Rival]:
+        """List the logs that may compete with the one that ends in this stretch."""
+        return competition.list_rivals(current, self.list_stretches(), self.claims.newest, self.claims.names)
+
+    @functools.cached_property
+    def copies(self) -> dict[str, list[layout.Copy]]:
+        """The stored files of the backups, by SHA-256. They are listed at their first use."""
+        return self.repository.list_copies()
+
+    def list_lost_files(self, names: t.Sequence[str]) -> dict[str, list[str]]:
+        """Map each of these backups that cannot be restored to its chunks and checkpoints without an intact copy.
+
+        Index files do not count, because the server rebuilds them.
+        """
+        lost = {}
+        for found in self.repository.read_manifests(names):
+            if isinstance(found, Manifest):
+                keys = [key for key in found.objects if not self._has(found, key) and FileKey.parse(key).is_log]
+                if keys:
+                    lost[found.backup.name] = keys
+        return lost
+
+    def _has(self, manifest: Manifest, key: str) -> bool:
+        """Tell whether a file of a backup has an intact copy."""
+        size = manifest.backup.files[key].used
+        return any(copy.is_intact(size) for copy in self.copies.get(manifest.objects[key].sha256, ()))
+
+    def find_writers(self, stretch: Stretch) -> Writers:
+        """Find out who has written a stretch: from the backups of its history, and from its last segment."""
+        own = [each.backup for each in self.backups if competition.describe_backup(each).history == stretch.history]
+        written = [(each.node, each.history) for each in own]
+        listed = [each for each in self.segments if competition.describe_segment(each).key == stretch.key]
+        if last := max(listed, key=lambda each: each.end, default=None):
+            unreadable = (FileNotFoundError, CorruptionError, StorageError)
+            with make_scratch() as scratch, contextlib.suppress(*unreadable):  # its writer is then unknown
+                self.repository.download_readable([last.path], scratch)
+                content = segment_file.read(scratch / last.path)
+                written.append((content.node, content.history))
+        hosts = sorted({node.partition("/")[0] for node, _history in written if node})
+        return Writers(hosts, max((history for _node, history in written), default=""))
+
+
+__all__ = ["Claims", "Survey", "Writers", "read_claims"]
