@@ -53,7 +53,7 @@ A code has several severities if it is reported in several situations.
 ADVICE_HEAD = '''\
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The problem codes that leave a cluster healthy. Written by scripts/problem_codes.py, from problem_codes.yml."""
+"""The problem codes of a cluster, by severity. Written by scripts/problem_codes.py, from problem_codes.yml."""
 
 from __future__ import annotations
 '''
@@ -127,9 +127,12 @@ def _render_paragraph(text: str, prefix: str) -> str:
 
 
 def render_advice(table: Table) -> str:
-    """Return the Python module with the codes of the severity ``warning``."""
-    members = "".join(f'        "{code}",\n' for code in sorted(table.find_codes("warning")))
-    return f"{ADVICE_HEAD}\nADVICE = frozenset(\n    {{\n{members}    }}\n)\n"
+    """Return the Python module with the codes of the severities ``warning`` and ``unhealthy``."""
+    text = ADVICE_HEAD
+    for name, severity in (("ADVICE", "warning"), ("UNHEALTHY", "unhealthy")):
+        members = "".join(f'        "{code}",\n' for code in sorted(table.find_codes(severity)))
+        text += f"\n{name} = frozenset(\n    {{\n{members}    }}\n)\n"
+    return text
 
 
 class Report(t.NamedTuple):

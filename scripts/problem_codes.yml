@@ -2,8 +2,8 @@
 # Every problem code that the collection reports, for an operator who was paged. After a change, run python scripts/problem_codes.py, which writes
 # docs/docsite/rst/problems.rst and plugins/module_utils/cluster/gossip/advice_generated.py.
 #
-# severity: what follows from the problem; a list, because a code can be reported in several places. The code reads `warning`: a problem of a running
-#   cluster makes it unhealthy unless its code has that severity.
+# severity: what follows from the problem; a list, because a code can be reported in several places. The code reads `unhealthy`, which decides
+#   whether a cluster is healthy, and `warning`, which decides how a problem is shown.
 # meaning, remedy: full sentences. Write `a name` in backticks, and [another-code] in brackets to link to it.
 severities:
   unhealthy:

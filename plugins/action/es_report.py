@@ -11,13 +11,12 @@ from ansible import constants
 
 from ansible_collections.eventstore.cluster.plugins.action import es_drift
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import default_password
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE, is_healthy_with
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Playbook,
     Remedy,
     format_problem_lines,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.last_verification import CORRUPT
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.changes import list_undeployed_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
@@ -33,7 +32,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     format_restart_table,
     list_watched_restarts,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import DAMAGED
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
     USER,
     ControllerAction,
@@ -74,6 +72,8 @@ ARGUMENT_SPEC: Spec = {
 
 OPERATION = "__report_outcome"  # a variable of the task; see page.view
 SUPPORT_CODES = ("support-ends", "known-defect")
+# These can also be about a disk without data, or a host that leaves. If they affect a node, that has already counted.
+_OF_HOSTS = {"disk-full", "machine-unreachable"}
 
 # Names of ansible's settings, so that an operator's own colours hold; they are empty where NO_COLOR is set.
 _COLOURS = {overview.GOOD: "COLOR_OK", overview.BAD: "COLOR_ERROR", overview.DOUBTFUL: "COLOR_CHANGED"}
@@ -162,8 +162,8 @@ class ActionModule(ControllerAction):
             params["backup_faults"] = jobs.get("backup_faults") if wait["backups"] else None
             gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
             gossip["problems"] = add_ways_back(gossip, plan, self.read_looks())
-            gossip["healthy"] &= all(problem["code"] not in (DAMAGED, CORRUPT) for problem in gossip["problems"])
             gossip["problems"] = add_half_done_changes(gossip, plan, self.read_looks())
+            gossip["healthy"] &= is_healthy_with({problem["code"] for problem in gossip["problems"]} - _OF_HOSTS)
             # The causes come first, then their symptoms, and last what can wait.
             gossip["problems"].sort(key=lambda each: (each["code"] in SUPPORT_CODES, each["code"] == "no-answer"))
         elif wait["version"] and self._has_changes and not answer.get("not_met"):

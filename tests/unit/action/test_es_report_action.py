@@ -253,10 +253,17 @@ def test_a_machine_runs_if_any_of_its_nodes_does():
     assert es_report._find_running(known) == {"a": True}
 
 
-def test_corruption_among_other_problems_makes_the_status_unhealthy(ended):
-    problems = [{"code": code, "text": code, "hint": "", "where": ""} for code in (es_report.CORRUPT, "job")]
+@pytest.mark.parametrize(
+    ("found", "is_healthy"),
+    [
+        *((code, False) for code in ("data-corrupt", "data-damaged", "log-deleted")),
+        *((code, True) for code in ("job-mismatch", "drift", "disk-full", "machine-unreachable")),
+    ],
+)
+def test_the_severity_of_a_problem_on_a_host_decides_the_status(ended, found, is_healthy):
+    problems = [{"code": code, "text": code, "hint": "", "where": ""} for code in (found, "job")]
     result = ended(healthy(), status=True, problems=problems)[0]
-    assert not result["ansible_facts"]["es_gossip"]["healthy"]
+    assert result["ansible_facts"]["es_gossip"]["healthy"] == is_healthy
 
 
 @pytest.mark.parametrize(("code", "is_asked"), [("job", True), ("options-unknown", False)])

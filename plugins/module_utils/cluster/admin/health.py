@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import group_health, projections
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Groups
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import is_healthy_with
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits, space
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
@@ -85,7 +85,7 @@ class Health:
     def added_to(self, gossip: _Facts) -> _Facts:
         """Return the fact ``es_gossip`` with these findings added."""
         members = [{**member, "free_bytes": self.free.get(member["name"])} for member in gossip["members"]]
-        is_well = all(problem.code in ADVICE for problem in self.problems)
+        is_well = is_healthy_with(problem.code for problem in self.problems)
         found = {
             "members": members,
             "problems": [*gossip["problems"], *(problem.facts() for problem in self.problems)],

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The problem codes that leave a cluster healthy. Written by scripts/problem_codes.py, from problem_codes.yml."""
+"""The problem codes of a cluster, by severity. Written by scripts/problem_codes.py, from problem_codes.yml."""
 
 from __future__ import annotations
 
@@ -33,5 +33,64 @@ ADVICE = frozenset(
         "take-over-unfinished",
         "unreached-seed",
         "versions-differ",
+    }
+)
+
+UNHEALTHY = frozenset(
+    {
+        "certificate-ends",
+        "certificate-expired",
+        "certificate-name",
+        "certificate-not-yet-valid",
+        "certificate-untrusted",
+        "cluster-size",
+        "cluster-size-one",
+        "cut-off",
+        "data-corrupt",
+        "data-damaged",
+        "data-missing",
+        "dead-manager",
+        "dead-to-peers",
+        "disagree",
+        "disk-full",
+        "gossip-not-ready",
+        "gossip-off",
+        "gossip-port",
+        "held",
+        "lagging",
+        "log-deleted",
+        "machine-unreachable",
+        "master-silent",
+        "missing-member",
+        "name-unresolved",
+        "never-formed",
+        "no-answer",
+        "no-master",
+        "no-quorum",
+        "no-version",
+        "node-forgotten",
+        "not-asked",
+        "not-deployed",
+        "not-in-sync",
+        "not-itself",
+        "not-running",
+        "old-site-runs",
+        "only-replicas",
+        "plain-http",
+        "projections-faulted",
+        "projections-stalled",
+        "projections-stuck",
+        "quorum-unknown",
+        "replica-leaderless",
+        "restore-unfinished",
+        "several-masters",
+        "surplus-node",
+        "tls-expected",
+        "tls-handshake",
+        "two-databases",
+        "unexpected-member",
+        "unresolved-seed",
+        "user-refused",
+        "wildcard-address",
     }
 )

@@ -11,7 +11,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
     rules_quorum,
     rules_reachability,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.advice_generated import (
+    ADVICE,
+    UNHEALTHY,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import Doubts, Findings
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replica_lag import (
@@ -36,7 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentence
 UNREACHABLE = "Unreachable"
 
 # In the order of importance. Each code that a rule reports has an entry in scripts/problem_codes.yml, whose severity
-# decides whether it is in ADVICE, and so leaves the cluster healthy.
+# decides whether it leaves the cluster healthy.
 RULES: tuple[t.Callable[[ClusterView], Findings], ...] = (
     rules_quorum.check_has_quorum,
     rules_quorum.check_voter_count,
@@ -83,7 +86,7 @@ def report(
         "has_quorum": cluster.has_quorum,
         "can_lose": cluster.can_lose,
         "agreed": cluster.agreed,
-        "healthy": cluster.has_quorum and cluster.agreed and all(problem.code in ADVICE for problem in problems),
+        "healthy": cluster.has_quorum and cluster.agreed and is_healthy_with(problem.code for problem in problems),
         "master": _describe_node(cluster.master) if cluster.master else None,
         "members": nodes,
         "managers": [_describe_server(node) for node in cluster.managers],
@@ -94,6 +97,11 @@ def report(
         "views": [_describe_view(cluster, view) for view in cluster.views],
         "problems": [problem.facts() for problem in problems],
     }
+
+
+def is_healthy_with(codes: t.Iterable[str]) -> bool:
+    """Tell whether problems with these codes leave a cluster healthy, by their severities."""
+    return UNHEALTHY.isdisjoint(codes)
 
 
 def is_whole_without(gossip: ClusterFacts, lost: t.Collection[str]) -> bool:
@@ -169,4 +177,4 @@ def _describe_view(cluster: ClusterView, view: View) -> ViewFacts:
     }
 
 
-__all__ = ["ADVICE", "RULES", "UNREACHABLE", "is_whole_without", "report"]
+__all__ = ["ADVICE", "RULES", "UNREACHABLE", "is_healthy_with", "is_whole_without", "report"]

@@ -12,7 +12,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replica_lag import summarise_replicas
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import is_healthy_with
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
@@ -85,7 +85,7 @@ def review_sites(gossip: ClusterFacts, plan: Plan, looks: Looks) -> ClusterFacts
         return gossip
     replaced = {found.code, *_SYMPTOMS[found.code]}
     others = [problem for problem in gossip["problems"] if problem["code"] not in replaced]
-    is_advice = found.code in ADVICE
+    is_advice = is_healthy_with([found.code])
     problems = [*others, found.facts()] if is_advice else [found.facts(), *others]
     problems.sort(key=lambda problem: problem["code"] != "no-quorum")  # which points to those below it
     return {**gossip, "problems": problems, "healthy": gossip["healthy"] and is_advice}
