@@ -877,7 +877,7 @@ codes:
       as the password, is outdated or corrupt. The message can also say that the jobs could not be inspected.
     remedy: >-
       Run playbook `site` with the whole inventory. It starts no job, and does not make up for missed runs, so run
-      playbook `backup` if you need one now.
+      playbook `backup` if you need one now. To remove a job, set its schedule to an empty string.
 
   known-defect:
     severity: [warning]
@@ -2131,7 +2131,8 @@ codes:
       A persistent subscription has unprocessed events that a new leader would never deliver. It is on `$all`, where a
       filter lets the checkpoint pass them, or it starts at the end of its stream and has no checkpoint yet.
     remedy: >-
-      Let the consumers catch up and try again. To accept the loss, add `-e allow_skipped_events=<group>`.
+      Let the consumers catch up and try again. To accept the loss, add `-e allow_skipped_events=<group>`. List groups
+      on `$all` that have no filter in `eventstore_unfiltered_subscriptions`.
 
   subscriptions-unknown:
     severity: [warning]

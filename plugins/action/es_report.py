@@ -32,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     format_restart_table,
     list_watched_restarts,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
     USER,
     ControllerAction,
@@ -39,6 +40,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
     Spec,
     TaskFailure,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes as run_notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords
 
@@ -183,6 +185,7 @@ class ActionModule(ControllerAction):
         )
         params["gossip"] = gossip
         params["outcome"] = [*users, *self._note_undeployed(), *told["lines"], *params["outcome"]]
+        params["outcome"] += run_notes.read(f"repository lines {ansible_internals.identify_play()}") or []
         params["failure"] = params["failure"] or told["failure"]
         return result
 

@@ -123,7 +123,7 @@ class StoredReader:
         headers = {}
         for copy in self._downloader.list_copies(key):
             try:
-                head = rclone.run("cat", f"--count={HEADER_BYTES}", rclone.remote(copy.path))
+                head = rclone.read_part(copy.path, 0, HEADER_BYTES)
             except StorageError:
                 if download.hash_stored(self._repository, copy):
                     raise
