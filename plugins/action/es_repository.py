@@ -5,11 +5,18 @@ from __future__ import annotations
 
 import hashlib
 import json
+import tempfile
+from pathlib import Path
 
+from ansible import constants
 from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import host_setup, settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    host_setup,
+    rclone_setup,
+    settings,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
@@ -24,14 +31,18 @@ class ActionModule(HostAction):
 
     def run_on_posix(self) -> Result:
         place = {"cluster": self.plan["cluster_name"], "config": settings.locate(self.plan["hosts"][self.host])}
-        wanted = None if self._task.args.get("state") == "absent" else self._read_settings()
+        given = {} if self._task.args.get("state") == "absent" else self._read_variables()
+        wanted = settings.read_variables(given)
         if wanted is None:
             return self.run_module({**place, **self._task.args})
         arguments = {**place, "settings": wanted.to_text(), "forget": self._is_given_up(), **self._task.args}
+        if archive := settings.read_archive(given):
+            program, arguments["program"] = self._unpack_rclone(*archive)
         result, has_installed = self.run_module(arguments), False
         if result.get("needs") == "rclone":
-            installed = self._install_rclone()
-            if installed.get("failed"):
+            if archive:
+                arguments["program"]["src"] = self.put_file(program, "rclone")
+            elif (installed := self._install_rclone()).get("failed"):
                 return installed
             result, has_installed = self.run_module(arguments), True
         if result.get("needs") == "rclone":
@@ -39,10 +50,25 @@ class ActionModule(HostAction):
         result = self._agree_with_other_hosts(wanted, arguments, result)
         return {**result, "changed": has_installed or bool(result.get("changed"))}
 
-    def _read_settings(self) -> settings.Settings | None:
-        """Return the inventory's settings for this host; None without a repository."""
+    def _read_variables(self) -> Result:
+        """Return the inventory's variables of the repository for this host."""
         given = {name: self.variables[name] for name in settings.VARIABLES if name in self.variables}
-        return settings.read_variables(decrypt(self._templar.template(given)))
+        return dict(decrypt(self._templar.template(given)))
+
+    def _unpack_rclone(self, path: str, checksum: str) -> tuple[str, rclone_setup.Supplied]:
+        """Unpack the operator's archive once in a run, and return the path and the description of its program."""
+        try:
+            path = self._find_needle("files", path)
+        except AnsibleError:
+            hint = "Put the file there, or fix the path"
+            raise ConfigError(f"{path} is not on the controller", where=settings.ARCHIVE, hint=hint) from None
+        state, name = open_run_state(), f"rclone {checksum}"
+        with state.lock(name):
+            if not state.load(name):
+                directory = Path(tempfile.mkdtemp(dir=constants.DEFAULT_LOCAL_TMP))  # type: ignore[attr-defined]
+                state.store(name, [str(directory / "rclone"), rclone_setup.unpack(path, checksum, directory)])
+            program, supplied = state.load(name)
+        return program, supplied
 
     def _is_given_up(self) -> bool:
         """Tell whether the operator has confirmed with new_repository that a lost repository will not come back."""
@@ -77,8 +103,7 @@ class ActionModule(HostAction):
         if result.get("failed"):
             result = self.run_step("ansible.builtin.package", {"name": "rclone", "update_cache": True})
         if result.get("failed"):
-            hint = "Install rclone 1.60 or later on the host; Red Hat's distributions have it in EPEL"
-            return {"failed": True, "msg": f"rclone could not be installed: {result.get('msg')}. {hint}"}
+            return {"failed": True, "msg": f"rclone could not be installed: {result.get('msg')}. {rclone_setup.SUPPLY}"}
         return result
 
     def _agree_with_other_hosts(self, wanted: settings.Settings, arguments: Result, result: Result) -> Result:

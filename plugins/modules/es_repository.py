@@ -10,7 +10,8 @@ short_description: Internal - Connect a host to the backup repository
 version_added: 2.5.0
 description:
   - Installs rclone if the host has none, begins the repository if there is none, and proves that the host can
-    write and read it. Then stores the settings, which only root can read.
+    write and read it. Then stores the settings, which only root can read. If the repository can only be read, which
+    is enough for a restore, the module warns.
   - Reads the plan from the variable C(preflight_plan), and the settings from C(eventstore_backup_repository) and the
     variables that belong to it. A task therefore needs no option.
   - Fails and changes nothing if the passphrase is wrong. If the host has these settings already, an outage of the
@@ -51,13 +52,18 @@ options:
     description: A host that has found the repository in this play, set by the action plugin.
     type: str
     default: ""
+  program:
+    description: Describes the rclone of C(eventstore_rclone_archive), set by the action plugin.
+    type: dict
+    version_added: 2.6.0
   state:
     description:
       - With V(absent), the settings are deleted from the host. The repository stays.
       - V(recalled) only returns the ID of the repository that the host has used. The action plugin asks all hosts for
         it before one of them begins a repository.
+      - V(checked) changes nothing, and fails if rclone or new settings cannot be used. It was added in 2.6.0.
     type: str
-    choices: [present, absent, recalled]
+    choices: [present, absent, recalled, checked]
     default: present
 """
 
@@ -84,7 +90,11 @@ from pathlib import Path
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import host_setup, settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    host_setup,
+    rclone_setup,
+    settings,
+)
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "str", "required": True},
@@ -94,7 +104,8 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "forget": {"type": "bool", "default": False},
     "locked": {"type": "bool", "default": False},
     "seen_by": {"type": "str", "default": ""},
-    "state": {"type": "str", "choices": ["present", "absent", "recalled"], "default": "present"},
+    "program": {"type": "dict"},
+    "state": {"type": "str", "choices": ["present", "absent", "recalled", "checked"], "default": "present"},
 }
 
 
@@ -108,6 +119,11 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if params["state"] == "recalled":
         return host_setup.recall(wanted.location, params["cluster"], Path(params["config"]))
     leave = host_setup.Leave(params["create"], params["forget"], params["seen_by"], params["locked"])
+    is_checked = params["state"] == "checked"
+    if pending := rclone_setup.provide(params["program"], check=check or is_checked):
+        return {"changed": False} if is_checked else pending
+    if is_checked:
+        return host_setup.check_first(wanted, params["cluster"], Path(params["config"]), leave)
     return host_setup.set_up(wanted, params["cluster"], Path(params["config"]), leave, check=check)
 
 

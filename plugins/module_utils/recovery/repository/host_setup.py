@@ -11,19 +11,32 @@ import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy, StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Playbook,
+    Remedy,
+    StorageError,
+    end_sentence,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import layout, rclone, storage
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    layout,
+    rclone,
+    rclone_setup,
+    storage,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone_setup import (
+    require_version as _require_version,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
+    ENVIRONMENT,
+    LOCATION,
     NEW_REPOSITORY,
     STORAGE,
     Settings,
     load,
 )
 
-OLDEST_RCLONE = (1, 60)
 _MODE = 0o600
 
 
@@ -41,45 +54,69 @@ class Leave(t.NamedTuple):
     is_locked: bool = False
 
 
+def check_first(wanted: Settings, cluster: str, path: Path, leave: Leave) -> dict[str, t.Any]:
+    """Before a play's first change, raise what ``set_up`` would. The storage is asked only about new settings."""
+    if _load_if_usable(path) == rclone_setup.adopt_login(wanted):
+        _require_version(str(rclone.find_program()))
+    else:
+        set_up(wanted, cluster, path, leave, check=True)
+    return {"changed": False}
+
+
 def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: bool) -> dict[str, t.Any]:
     """Store the repository's settings on this host and test its access; return the result of es_repository.
 
-    The key ``needs`` asks the caller to install rclone, or for permission to create the repository.
+    The key ``needs`` asks the caller for permission to create the repository.
 
     An outage only causes a warning if the host has these settings already, so that it cannot block other work.
     """
     stored = _load_if_usable(path)
-    program = rclone.find_program()
-    if not program:
-        return {"changed": True} if check else {"changed": False, "needs": "rclone"}
-    _require_version(program)
+    _require_version(str(rclone.find_program()))
+    warnings = rclone_setup.review_remotes(wanted, stored)
     if stored and not leave.forgets and stored.location == wanted.location:  # also with a new key for the storage
         wanted = replace(wanted, ids=stored.ids)
-    found = _try_repository(wanted, cluster, leave, is_stored=stored == wanted, check=check)
+    given, wanted = wanted, rclone_setup.adopt_login(wanted)
+    is_stored = stored is not None and stored == replace(given, environment=given.environment or stored.environment)
+    try:
+        found = _try_repository(wanted, cluster, leave, stored, is_stored=is_stored, check=check)
+    except StorageError as error:
+        error.problem = " ".join([*map(end_sentence, warnings), error.problem])  # they can be its cause
+        raise
     if found is None:
-        return {"changed": True, "id": None} if check else {"changed": False, "needs": "repository"}
+        if not check:
+            return {"changed": False, "needs": "repository"}
+        return {"changed": True, "id": None, **({"warnings": warnings} if warnings else {})}
     if stored and stored.location != wanted.location and stored.ids.get(cluster) != found.get("id"):
         left = f"The backups at {stored.location} are no longer listed or expired: {wanted.location} does not have them"
-        found["warnings"] = [*found.get("warnings", ()), left]
+        warnings.append(left)
     if "id" in found:
         wanted = replace(wanted, ids={cluster: found["id"] or wanted.ids.get(cluster, "")})
+    elif stored:  # an environment that could not be tested must not replace the one that the jobs have
+        wanted = stored
+    if wanted.environment not in (given.environment, stored and stored.environment):
+        names = ", ".join(wanted.environment)
+        warnings.append(f"Backups use {names} from this login, also in jobs. To choose the values, set {ENVIRONMENT}")
+    if warnings:
+        found["warnings"] = [*found.get("warnings", ()), *warnings]
     if stored and stored.to_text() == wanted.to_text() and path.stat().st_mode & 0o777 == _MODE:
         return {"changed": False, **found}
     return {"changed": True, "diff": _store(wanted, path, check=check), **found}
 
 
 def _try_repository(
-    wanted: Settings, cluster: str, leave: Leave, *, is_stored: bool, check: bool
+    wanted: Settings, cluster: str, leave: Leave, stored: Settings | None, *, is_stored: bool, check: bool
 ) -> dict[str, t.Any] | None:
     """Test the access to the repository, and return its ID and any warning; None if it does not exist yet.
 
-    If the storage is only out of reach, return just a warning.
+    If the storage is only out of reach, return just a warning. A dry run tests only reading.
     """
     try:
-        return _prove_usable(wanted, cluster, creates=leave.creates, check=check)
+        repository = _open(wanted, cluster, creates=leave.creates and not check)
+        warnings = [] if check else _prove_access(repository.rclone, stored, must_write=leave.creates or leave.forgets)
     except storage.NoRepository:
         if leave.seen_by:
             raise report_unshared(wanted, f"{leave.seen_by} has a repository there, but this host has none") from None
+        _require_outside_repository(rclone.Rclone(wanted, cluster))
         return None
     except storage.WrongPassphrase:
         if leave.is_locked or leave.creates or leave.seen_by or check or is_stored:
@@ -89,6 +126,23 @@ def _try_repository(
         if not is_stored or leave.forgets:
             raise
         return {"warnings": [f"Backups cannot be uploaded now. {error}"]}
+    return {"id": repository.id, "warnings": warnings} if warnings else {"id": repository.id}
+
+
+def _require_outside_repository(files: rclone.Rclone) -> None:
+    """Raise StorageError if the inventory has the path of a cluster's repository in place of the one above it."""
+    if {layout.MARKER, layout.MARKER + layout.ENCRYPTED_SUFFIX}.isdisjoint(files.list_neighbours()):
+        return
+    location = files.settings.location
+    name = re.split("[:/]", location)[-1]
+    above = re.sub(r"(?<=[^:])/$", "", location.removesuffix(name))
+    advice = f"Set it to {above}" if name else "Remove the cluster's name from the path of the remote"
+    raise StorageError(
+        f"expected the place that has a directory for each cluster, but {location} is itself a repository",
+        where=LOCATION,
+        hint=advice if name in ("", files.cluster) else f"{advice}. Those backups are of {name}, not {files.cluster}",
+        codes=[STORAGE],
+    )
 
 
 def remove(path: Path, *, check: bool) -> dict[str, t.Any]:
@@ -155,15 +209,13 @@ def _load_if_usable(path: Path) -> Settings | None:
         return None
 
 
-def _prove_usable(wanted: Settings, cluster: str, *, creates: bool, check: bool) -> dict[str, t.Any]:
-    """Open the repository, and except in a dry run, prove that this host can use it. Return its ID and any warning."""
+def _open(wanted: Settings, cluster: str, *, creates: bool) -> storage.Repository:
+    """Open the repository, if it is in a place where backups are safe."""
     if wanted.is_directory:  # or a new repository would begin on the disk below the mount point
         mounts.require_mounted(wanted.location)
         _refresh_directories(Path(wanted.location, cluster))
     storage.require_apart_from_data(wanted, cluster)
-    repository = storage.open_repository(wanted, cluster, creates=creates and not check)
-    warnings = [] if check else _prove_access(repository.rclone)
-    return {"id": repository.id, "warnings": warnings} if warnings else {"id": repository.id}
+    return storage.open_repository(wanted, cluster, creates=creates)
 
 
 def _refresh_directories(root: Path) -> None:
@@ -181,23 +233,32 @@ def _store(wanted: Settings, path: Path, *, check: bool) -> dict[str, str]:
     return {"before_header": str(path), "after_header": str(path), **shown}
 
 
-def _require_version(program: str) -> None:
-    """Raise StorageError if rclone says that it is older than the oldest version that is supported."""
-    found = re.match(r"rclone v(\d+)\.(\d+)", programs.said(program, "version"))
-    if found and (int(found[1]), int(found[2])) < OLDEST_RCLONE:
-        raise StorageError(
-            f"expected rclone {OLDEST_RCLONE[0]}.{OLDEST_RCLONE[1]} or later, found {found[1]}.{found[2]}",
-            where=program,
-            hint="Install a later version from rclone.org",
-            codes=[STORAGE],
-        )
+def _can_write(files: rclone.Rclone) -> bool:
+    """Tell whether the storage takes a small file."""
+    path = f"{layout.PROBES}/{layout.make_run_id()}"
+    try:
+        files.write(path, b"probe")
+    except StorageError:
+        return False
+    with contextlib.suppress(StorageError):  # backups need no right to delete
+        files.delete([path])
+    return True
 
 
-def _prove_access(files: rclone.Rclone) -> list[str]:
-    """Write a small file and read it back, or raise StorageError. Return a warning if it cannot be deleted."""
+def _prove_access(files: rclone.Rclone, stored: Settings | None, *, must_write: bool) -> list[str]:
+    """Write a small file and read it back, or raise StorageError. Return a warning if it cannot be deleted.
+
+    A restore only reads, so a refused write is a warning too, unless the host's ``stored`` settings can write there.
+    """
     run_id = layout.make_run_id()
     path = f"{layout.PROBES}/{run_id}"
-    files.write(path, run_id.encode())
+    try:
+        files.write(path, run_id.encode())
+    except StorageError as error:
+        former = stored if stored and stored != files.settings and stored.location == files.settings.location else None
+        if must_write or (former and _can_write(rclone.Rclone(former, files.cluster))):
+            raise
+        return [f"Backups cannot be uploaded now, but the repository can be read for a restore. {error}"]
     content = files.read(path)
     warnings = []
     try:
@@ -214,4 +275,4 @@ def _prove_access(files: rclone.Rclone) -> list[str]:
     return warnings
 
 
-__all__ = ["Leave", "recall", "remove", "report_unasked", "report_unshared", "require_unused", "set_up"]
+__all__ = ["Leave", "check_first", "recall", "remove", "report_unasked", "report_unshared", "require_unused", "set_up"]

@@ -245,6 +245,14 @@ class Rclone:
         """List the files and directories at the root as the storage has them, which needs no passphrase."""
         return self.run("lsf", f"{self.location}/", accepts_missing=True).decode("utf-8", "replace").splitlines()
 
+    def list_neighbours(self) -> list[str]:
+        """List the files and directories beside the repository; none if that fails, as with a key for one prefix."""
+        try:
+            names = self.run("lsf", self.location.removesuffix(self.cluster)).decode("utf-8", "replace").splitlines()
+        except StorageError:
+            return []
+        return [name for name in names if name != f"{self.cluster}/"]
+
     def download(
         self, paths: t.Iterable[str], target: Path, *, decrypts: bool = True, follow: Follow | None = None
     ) -> None:

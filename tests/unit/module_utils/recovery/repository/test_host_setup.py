@@ -56,12 +56,47 @@ def test_the_variables_become_settings_that_show_no_secret() -> None:
         ({"remotes": {"store": {"key": "hidden"}}}, "with a type"),
         ({"remotes": {"store": {"type": "s3", "key": ["hidden"]}}}, "values are text"),
         ({"bandwidth": 20}, "with the unit"),
+        ({"bandwidth": "50Mb"}, "with the unit"),
+        ({"keep_days": "36h"}, "whole number of days"),
+        ({"keep_days": 0}, "whole number of days"),
+        ({"passphrase": "\ufeff"}, "needs a passphrase"),
+        ({"remotes": "type = s3\nkey = hidden"}, r"with their \[NAME\]"),
+        ({"remotes": "[store] type = s3 key = hidden"}, "on its own line"),
+        ({"remotes": "[store]\ntype = s3\nhidden"}, "OPTION = VALUE"),
+        ({"remotes": "[store]\ntype = s3\nkey = hidden\nkey = other"}, "only once"),
+        ({"remotes": "{store: {key: hidden}}"}, "not JSON"),
+        ({"remotes": {"store": {"type": "s3", "override.ca_cert": "hidden"}}}, "eventstore_backup_environment"),
+        ({"environment": "https_proxy=hidden"}, "expected a dictionary"),
+        ({"environment": {"RCLONE_DRY_RUN": "hidden"}}, "got RCLONE_DRY_RUN"),
     ],
 )
 def test_bad_variables_are_refused_without_their_values(changes: dict[str, object], problem: str) -> None:
     with pytest.raises(ConfigError, match=problem) as refusal:
         read(**changes)
     assert "hidden" not in str(refusal.value)
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"remotes": "\ufeff# mine\r\n[store]\r\ntype = s3\r\n  v2_auth=true\r\nregion =\r\n"},
+        {"remotes": '{"store": {"type": "s3", "v2_auth": true}}'},
+        {"remotes": {"store": {"type": "s3", "v2_auth": True, "region": None}}},
+        {"passphrase": "\ufeffhidden"},
+        {"bandwidth": "off", "environment": "{}"},
+    ],
+)
+def test_variables_are_read_as_people_write_them(changes: dict[str, object]) -> None:
+    assert read(**changes) == read()
+
+
+def test_a_pasted_secret_keeps_every_character() -> None:
+    assert read(remotes="[store]\ntype = s3\nkey = a%b #c;d:e==").remotes["store"]["key"] == "a%b #c;d:e=="
+
+
+def test_rates_reach_rclone_with_a_unit_and_weeks_become_days() -> None:
+    rates = [read(bandwidth=given).bandwidth for given in ("20M", "1.5 G", "512k", "1MiB/s", 50000000)]
+    assert (rates, read(keep_days="2w").keep_days) == (["20M", "1.5G", "524288B", "1048576B", "50000000B"], 14)
 
 
 def test_a_bucket_is_read_only_as_it_was_in_the_past() -> None:
@@ -98,8 +133,10 @@ def test_the_settings_are_stored_only_after_the_proof(tmp_path: Path) -> None:
     assert "cannot be uploaded now" in set_up()["warnings"][0]
     path.unlink()
     with pytest.raises(StorageError, match="rclone copy has failed"):
-        set_up()
+        set_up(creates=True)
     assert not path.exists()
+    assert "can be read for a restore" in set_up()["warnings"][0]
+    assert settings.load(str(path)).ids == {"orders": storage.open_repository(wanted, "orders").id}
 
 
 @directory_rclone.install()
@@ -232,17 +269,6 @@ def test_a_wrong_passphrase_is_final_unless_another_host_may_be_writing_the_mark
         assert host.set_up()["needs"] == "repository"
 
 
-@pytest.mark.parametrize("version", ["rclone v1.60.0", "a custom build"])
-def test_rclone_is_asked_for_only_if_it_is_missing(tmp_path: Path, monkeypatch, version: str) -> None:
-    monkeypatch.setattr(rclone, "find_program", mock.Mock(side_effect=[None, None, "rclone"]))
-    monkeypatch.setattr(host_setup.programs, "said", lambda *_command: version)
-    monkeypatch.setattr(storage, "open_repository", mock.Mock(side_effect=storage.NoRepository("none")))
-    monkeypatch.setattr(host_setup.mounts, "require_mounted", pytest.fail)
-    host = Host(tmp_path)
-    host.wanted = read()
-    assert [host.set_up(check=check).get("needs") for check in (True, False, False)] == [None, "rclone", "repository"]
-
-
 def test_a_removal_takes_each_copy_of_the_settings_and_leaves_the_repository(host: Host, tmp_path: Path) -> None:
     assert (host_setup.remove(host.path, check=True), host.path.exists()) == ({"changed": True}, True)
     with mock.patch.object(host_setup.atomic, "clear") as clear:
@@ -256,3 +282,55 @@ def test_no_repository_is_begun_if_another_host_may_have_used_one() -> None:
     for recalled in ({}, {"id": ""}, {"id": "a1"}):
         with pytest.raises(StorageError, match="es2"):
             host_setup.require_unused(read(), "orders", "es2", recalled)
+
+
+@pytest.mark.parametrize("check", [True, False])
+def test_no_repository_is_begun_inside_another(host: Host, check: bool) -> None:
+    above = host.wanted.location
+    host.wanted = replace(host.wanted, location=f"{above}/orders")
+    with pytest.raises(StorageError, match=f"is itself a repository. Set it to {above} "):
+        host.set_up(check=check)
+    storage.open_repository(host.wanted, "orders", creates=True)  # as 2.5.0 did
+    assert host.set_up(check=check)["id"]
+
+
+def test_the_first_check_asks_the_storage_only_about_new_settings(host: Host) -> None:
+    host.refused = "list"
+    assert host_setup.check_first(host.wanted, "orders", host.path, host_setup.Leave()) == {"changed": False}
+    with pytest.raises(StorageError, match="refused"):
+        host_setup.check_first(replace(host.wanted, keep_days=1), "orders", host.path, host_setup.Leave())
+
+
+def test_settings_that_only_read_do_not_replace_those_that_write(host: Host) -> None:
+    before, host.wanted = host.path.read_text(), replace(host.wanted, keep_days=1)
+    with (
+        mock.patch.object(rclone.Rclone, "write", side_effect=[StorageError("denied"), None]),
+        pytest.raises(StorageError, match="denied"),
+    ):
+        host.set_up()
+    assert host.path.read_text() == before
+    host.refused = "put"  # a full bucket
+    assert "can be read for a restore" in host.set_up()["warnings"][0]
+    assert settings.load(str(host.path)) == host.wanted
+
+
+@needs_rclone
+def test_jobs_get_the_proxy_with_which_the_repository_was_proved(tmp_path: Path, monkeypatch) -> None:
+    def read_proxies() -> list[str | None]:
+        environment = rclone.Rclone(settings.load(str(host.path)), "orders").environment
+        return [environment.get("https_proxy"), environment.get("HTTPS_PROXY")]
+
+    host, proxy = Host(tmp_path), "http://me:hidden@127.0.0.1:1"
+    host.wanted = settings.Settings(f"store:{tmp_path}/bucket", {"store": {"type": "local"}})
+    for name in settings.NETWORK_VARIABLES:
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setenv("https_proxy", proxy)
+    result = host.set_up(creates=True)
+    assert ("https_proxy from this login" in result["warnings"][0], "hidden" in str(result)) == (True, False)
+    assert host.set_up(check=True) == {"changed": False, "id": result["id"]}
+    monkeypatch.delenv("https_proxy")
+    monkeypatch.setenv("HTTPS_PROXY", "http://127.0.0.1:2")
+    with mock.patch.object(storage, "open_repository", side_effect=StorageError("outage")):
+        assert (host.set_up()["changed"], read_proxies()) == (False, [proxy, None])
+    host.wanted = replace(host.wanted, environment={"no_proxy": "*"})
+    assert ("warnings" in host.set_up(), read_proxies()) == (False, [None, None])

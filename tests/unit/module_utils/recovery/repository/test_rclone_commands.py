@@ -158,3 +158,24 @@ def test_an_upload_to_a_directory_counts_only_when_it_is_on_the_disk(tmp_path: P
     monkeypatch.setattr(os, "fsync", lambda descriptor: synced.append(os.fstat(descriptor).st_ino))
     files.write("log/a", b"")
     assert synced == [path.stat().st_ino for path in (stored, *stored.parents)[:4]]
+
+
+def test_a_playbook_takes_the_same_rclone_as_a_job(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(rclone.shutil, "which", lambda name, path="/usr/bin": f"{path.partition(':')[0]}/{name}")
+    assert rclone.find_program() == "/usr/local/bin/rclone"
+
+
+def test_an_error_has_no_request_id_and_no_secret_of_the_environment() -> None:
+    files = connect(environment={"AWS_SECRET_ACCESS_KEY": "PLANTED"})
+    for errors in (b"PLANTED 403, request id: 18F6, host id: a+/=", b"PLANTED 403, RequestID: 18F6, HostID: "):
+        assert files.explain_failure("cat", errors).problem == "rclone cat has failed: *** 403"
+
+
+def test_a_directory_is_listed_for_many_files_and_after_a_failed_lookup(program: Program) -> None:
+    files = connect(remotes={"store": {"type": "s3"}})
+    files.delete(map(str, range(256)))
+    files.delete(map(str, range(257)))
+    program.returncode = 1
+    with pytest.raises(StorageError):
+        files.delete(["a"])
+    assert ["--no-traverse" in run for run in program.runs] == [True, False, True, False]
