@@ -15,7 +15,7 @@ from ansible.errors import AnsibleError
 from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import users
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem, read_remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings as jobs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings as repository
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import passwords
@@ -47,8 +47,9 @@ def _check_repository(action: Action) -> t.Iterator[Problem]:
         return
     if unresolved := list(_report_unresolved(action, repository.VARIABLES)):
         yield from unresolved
-    else:
-        repository.read_variables(_read(action, repository.VARIABLES))
+        return
+    repository.read_variables(_read(action, repository.VARIABLES))
+    yield from _try_module(action, "es_repository", {"state": "checked"}, repository.STORAGE)
 
 
 def _check_timers(action: Action) -> t.Iterator[Problem]:
@@ -58,12 +59,21 @@ def _check_timers(action: Action) -> t.Iterator[Problem]:
     if unresolved := list(_report_unresolved(action, jobs.VARIABLES)):
         yield from unresolved
         return
+    yield from _try_module(action, "es_timers", {}, _CODE)
+
+
+def _try_module(action: Action, name: str, arguments: Result, code: str) -> t.Iterator[Problem]:
+    """Yield the failure of a module's dry run. Its warnings are left to the real run."""
     try:
-        trial = action.run_step("es_timers", {}, check=True)
+        trial = action.run_step(name, arguments, check=True)
     except TaskFailure as failure:
-        trial = {"failed": True, "msg": failure.text}
+        trial = {**failure.result, "failed": True, "msg": failure.text}
     if trial.get("failed"):
-        yield Problem(_CODE, f"the timers cannot be set up: {trial['msg']}", "")
+        remedies = [read_remedy(facts) for facts in trial.get("remedies", ())]
+        text = str(trial["msg"]).removesuffix(f" [{code}]")
+        for remedy in remedies:  # the problem appends them again
+            text = text.replace(f" {remedy}", "")
+        yield Problem(code, text.rstrip("."), "", remedies=remedies)
 
 
 def check_first_passwords(action: Action) -> t.Iterator[Problem]:

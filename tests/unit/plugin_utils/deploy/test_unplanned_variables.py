@@ -9,6 +9,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy, StorageError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unplanned_variables
 from tests.unit.plugin_utils.deploy.test_first_passwords import EMPTY, FULL, make_action
@@ -18,10 +19,10 @@ UNDEFINED = "hunter2{{ vault_ops }}"
 ALL = ("repository", "timers", "passwords")
 
 
-def check(given: dict[str, t.Any], sets_up: t.Sequence[str] = ALL, data: object = EMPTY, timers: object = None) -> str:
+def check(given: dict[str, t.Any], sets_up: t.Sequence[str] = ALL, data: object = EMPTY, trial: object = None) -> str:
     action = make_action(data)
     action.variables |= {"preflight_sets_up": sets_up, **{f"eventstore_{name}": value for name, value in given.items()}}
-    action.run_step = MagicMock(side_effect=[timers or {}])
+    action.run_step = MagicMock(side_effect=[trial or {}] * 2)
     problems = [*unplanned_variables.check_host(action), *unplanned_variables.check_first_passwords(action)]
     assert all(call.kwargs == {"check": True} for call in action.run_step.call_args_list)
     return "".join(f"{problem.text}. {problem.hint}" for problem in problems)
@@ -58,7 +59,13 @@ def test_what_the_deployment_does_not_need_may_be_undefined_or_wrong() -> None:
 
 @pytest.mark.parametrize("failure", [{"failed": True, "msg": "no such time"}, TaskFailure("no such time")])
 def test_the_host_judges_a_schedule(failure: object) -> None:
-    assert "no such time" in check({"backup_schedule": "nightly"}, timers=failure)
+    assert "no such time" in check({"backup_schedule": "nightly"}, trial=failure)
+
+
+def test_the_storage_judges_the_key() -> None:
+    remedy = Remedy("Then", Playbook("site"))
+    error = StorageError("access denied", codes=["backup-storage"], remedies=[remedy])
+    assert check(REPOSITORY, trial={"failed": True, **error.facts()}) == f"access denied. {remedy}"
 
 
 @pytest.mark.parametrize(("inventory", "count"), [("hosts.yml", 0), (".", 0), ("inventory/hosts.yml", 1)])
