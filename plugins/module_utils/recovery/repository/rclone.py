@@ -232,7 +232,8 @@ class Rclone:
                 self.archived.discard(path)
             return path, entry["Size"]
 
-        options = ("--recursive", "--no-modtime", "--no-mimetype", *selection)
+        # Newer versions hide the storage class for most S3 providers. The ! turns that feature on.
+        options = ("--recursive", "--no-modtime", "--no-mimetype", "--disable=!GetTier", *selection)
         output = self.run("lsjson", *options, self.remote(f"{directory}/"), accepts_missing=True)
         return dict(json.loads(output or "[]", object_hook=take))
 
