@@ -12,12 +12,14 @@ from ansible import constants
 from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_service_entries
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    contents,
     host_setup,
     rclone_setup,
     settings,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, own_group
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.notes import open_run_state
@@ -36,6 +38,8 @@ class ActionModule(HostAction):
         if wanted is None:
             return self.run_module({**place, **self._task.args})
         arguments = {**place, "settings": wanted.to_text(), "forget": self._is_given_up(), **self._task.args}
+        if self._lists_contents():
+            arguments["database"] = contents.identify_database(self.plan["hosts"], self.preflight_results)
         if archive := settings.read_archive(given):
             program, arguments["program"] = self._unpack_rclone(*archive)
         result, has_installed = self.run_module(arguments), False
@@ -54,6 +58,14 @@ class ActionModule(HostAction):
         """Return the inventory's variables of the repository for this host."""
         given = {name: self.variables[name] for name in settings.VARIABLES if name in self.variables}
         return dict(decrypt(self._templar.template(given)))
+
+    def _lists_contents(self) -> bool:
+        """Tell whether this is the one host that lists the repository for the last lines of playbook site."""
+        if self.variables.get("preflight_playbook") != "site" or "state" in self._task.args:
+            return False
+        machines = self.plan["hosts"]
+        staying = (host for host in self.variables["ansible_play_hosts"] if build_service_entries(machines[host]))
+        return next(staying, None) == self.host
 
     def _unpack_rclone(self, path: str, checksum: str) -> tuple[str, rclone_setup.Supplied]:
         """Unpack the operator's archive once in a run, and return the path and the description of its program."""
@@ -122,6 +134,9 @@ class ActionModule(HostAction):
                 result = self.run_module({**arguments, **({"seen_by": first["host"]} if first else {"create": True})})
             if "id" in result and not first:
                 state.store(name, {"host": self.host, "id": result["id"]})
+            for_report = f"repository lines {play[0]}"  # es_report prints them
+            if "lines" in result and not state.load(for_report):
+                state.store(for_report, [own_group.add_group_to_text(line) for line in result["lines"]])
         if first and result.get("id", first["id"]) != first["id"]:
             theirs, own = (_name_repository(each["id"]) for each in (first, result))
             raise host_setup.report_unshared(wanted, f"{first['host']} has {theirs} there, and {self.host} has {own}")

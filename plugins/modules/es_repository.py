@@ -52,6 +52,10 @@ options:
     description: A host that has found the repository in this play, set by the action plugin.
     type: str
     default: ""
+  database:
+    description: The ID of the nodes' database, or an empty string. The action plugin sets it to ask for RV(lines).
+    type: str
+    version_added: 2.6.0
   program:
     description: Describes the rclone of C(eventstore_rclone_archive), set by the action plugin.
     type: dict
@@ -77,6 +81,12 @@ id:
   description: The ID of the repository. It is null in check mode if there is no repository yet.
   returned: if the storage has answered
   type: str
+lines:
+  description: What the repository has, or that it is new. The playbook C(site) ends with these lines.
+  returned: for a new repository, and with O(database)
+  type: list
+  elements: str
+  version_added: 2.6.0
 needs:
   description: What the action plugin has to provide before it runs the module again, V(rclone) or V(repository).
   returned: to the action plugin
@@ -91,7 +101,9 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    contents,
     host_setup,
+    rclone,
     rclone_setup,
     settings,
 )
@@ -104,6 +116,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "forget": {"type": "bool", "default": False},
     "locked": {"type": "bool", "default": False},
     "seen_by": {"type": "str", "default": ""},
+    "database": {"type": "str"},
     "program": {"type": "dict"},
     "state": {"type": "str", "choices": ["present", "absent", "recalled", "checked"], "default": "present"},
 }
@@ -124,7 +137,14 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
         return {"changed": False} if is_checked else pending
     if is_checked:
         return host_setup.check_first(wanted, params["cluster"], Path(params["config"]), leave)
-    return host_setup.set_up(wanted, params["cluster"], Path(params["config"]), leave, check=check)
+    result = host_setup.set_up(wanted, params["cluster"], Path(params["config"]), leave, check=check)
+    if "id" in result:
+        files = rclone.Rclone(wanted, params["cluster"])
+        if leave.creates or result["id"] is None:
+            result["lines"] = contents.describe_new(files, check=check)
+        elif params["database"] is not None:
+            result["lines"] = contents.describe(files, params["database"])
+    return result
 
 
 def main() -> None:

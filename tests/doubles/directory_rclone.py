@@ -15,7 +15,7 @@ import typing as t
 from pathlib import Path
 from unittest import mock
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import host_setup, rclone, sender
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import rclone, rclone_setup, sender
 
 # Gets the kind of each request (list, get, put or delete) and its path. An OSError of it fails the request.
 Before = t.Callable[[str, str], None]
@@ -147,6 +147,6 @@ def install(before: Before = lambda _kind, _path: None, archived: t.Container[st
         mock.patch.object(rclone.Rclone, "start", start),
         mock.patch.object(sender.Sender, "_copy", copy),
         mock.patch.object(rclone, "find_program", return_value="rclone"),
-        mock.patch.object(host_setup, "_require_version"),
+        mock.patch.object(rclone_setup, "require_version"),
     ):
         yield

@@ -126,3 +126,9 @@ def test_a_removal_does_not_read_the_inventory(play: Play) -> None:
 def test_rclone_is_installed_where_it_is_missing(play: Play, answers, calls: list[str], words: str) -> None:
     assert words in str(play.run("es1", NO_RCLONE, *answers))
     assert play.calls == ["look", *calls]
+
+
+def test_the_report_says_that_a_repository_is_new_although_a_later_host_finds_it(play: Play, tmp_path: Path) -> None:
+    play.run("es2", MISSING, MISSING, UNUSED, {**FOUND, "lines": ["began"]})
+    play.run("es1", {**FOUND, "lines": ["no backup"]})
+    assert RunState(str(tmp_path)).load("repository lines play") == ["began"]

@@ -26,8 +26,13 @@ def test_each_change_needs_its_own_argument(
     config = tmp_path / "repository.json"
     assert run(forget=True)["needs"] == "repository"
     assert run(create=True, check=True)["changed"]
+    assert run(check=True)["lines"][0].startswith("Would begin a new")
+    assert not run(create=True, state="checked")["changed"]
     assert not (tmp_path / "share").exists()
-    begun = run(create=True)["id"]
+    (tmp_path / "share/order").mkdir(parents=True)
+    assert f"Began a new backup repository at {tmp_path}/share/orders, beside order/." in run(create=True)["lines"][0]
+    assert ("lines" in run(), run(database="")["lines"][0].endswith("has no backup.")) == (False, True)
+    begun = run()["id"]
     (tmp_path / "share").rename(tmp_path / "unmounted")
     assert not run(settings="")["changed"]
     assert run(state="absent", check=True)["changed"]

@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings, storage
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import rclone, settings, storage
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from tests.doubles.backup_repository import PASSPHRASE, needs_rclone
 from tests.lab_site import ROOT
@@ -68,3 +68,8 @@ def test_the_history_of_a_restore_from_segments_names_its_log() -> None:
     mark = history_marker.read_mark(str(Path(__file__).parent / "stored/2.5.0-recovery/from-repository"))
     name = LogName.parse(RestoreName.parse(mark.history).backup)
     assert name == ("20261228T090000Z", 399640, "5e1f00c2", "20261228T023000Z-es1-database")
+
+
+def test_the_stored_proxy_reaches_rclone() -> None:
+    loaded = settings.load(str(Path(__file__).with_name("stored") / "2.6.0/proxy/repository.json"))
+    assert rclone.Rclone(loaded, "orders").environment["https_proxy"] == "http://proxy.example.com:3128"

@@ -25,9 +25,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     rclone_setup,
     storage,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone_setup import (
-    require_version as _require_version,
-)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import (
     ENVIRONMENT,
     LOCATION,
@@ -57,7 +54,7 @@ class Leave(t.NamedTuple):
 def check_first(wanted: Settings, cluster: str, path: Path, leave: Leave) -> dict[str, t.Any]:
     """Before a play's first change, raise what ``set_up`` would. The storage is asked only about new settings."""
     if _load_if_usable(path) == rclone_setup.adopt_login(wanted):
-        _require_version(str(rclone.find_program()))
+        rclone_setup.require_version(str(rclone.find_program()))
     else:
         set_up(wanted, cluster, path, leave, check=True)
     return {"changed": False}
@@ -71,7 +68,7 @@ def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: b
     An outage only causes a warning if the host has these settings already, so that it cannot block other work.
     """
     stored = _load_if_usable(path)
-    _require_version(str(rclone.find_program()))
+    rclone_setup.require_version(str(rclone.find_program()))
     warnings = rclone_setup.review_remotes(wanted, stored)
     if stored and not leave.forgets and stored.location == wanted.location:  # also with a new key for the storage
         wanted = replace(wanted, ids=stored.ids)
