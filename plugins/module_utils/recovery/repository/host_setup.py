@@ -77,7 +77,8 @@ def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: b
     try:
         found = _try_repository(wanted, cluster, leave, stored, is_stored=is_stored, check=check)
     except StorageError as error:
-        error.problem = " ".join([*map(end_sentence, warnings), error.problem])  # they can be its cause
+        if warnings:  # they can be its cause
+            error.hint = " ".join(map(end_sentence, filter(None, [error.hint, *warnings])))
         raise
     if found is None:
         if not check:
@@ -107,9 +108,11 @@ def _try_repository(
 
     If the storage is only out of reach, return just a warning. A dry run tests only reading.
     """
+    has_new_login = is_stored and stored != wanted  # whose proxy must not reach the jobs if it blocks uploads
+    must_write = leave.creates or leave.forgets or has_new_login
     try:
         repository = _open(wanted, cluster, creates=leave.creates and not check)
-        warnings = [] if check else _prove_access(repository.rclone, stored, must_write=leave.creates or leave.forgets)
+        warnings = [] if check else _prove_access(repository.rclone, stored, must_write=must_write)
     except storage.NoRepository:
         if leave.seen_by:
             raise report_unshared(wanted, f"{leave.seen_by} has a repository there, but this host has none") from None

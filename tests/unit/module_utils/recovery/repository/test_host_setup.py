@@ -332,5 +332,14 @@ def test_jobs_get_the_proxy_with_which_the_repository_was_proved(tmp_path: Path,
     monkeypatch.setenv("HTTPS_PROXY", "http://127.0.0.1:2")
     with mock.patch.object(storage, "open_repository", side_effect=StorageError("outage")):
         assert (host.set_up()["changed"], read_proxies()) == (False, [proxy, None])
+    with mock.patch.object(rclone.Rclone, "write", side_effect=StorageError("blocked")):
+        assert (host.set_up()["changed"], read_proxies()) == (False, [proxy, None])
     host.wanted = replace(host.wanted, environment={"no_proxy": "*"})
     assert ("warnings" in host.set_up(), read_proxies()) == (False, [None, None])
+
+
+def test_a_failure_names_the_ignored_options_that_may_have_caused_it(host: Host, monkeypatch) -> None:
+    monkeypatch.setattr(host_setup.rclone_setup, "review_remotes", lambda *_settings: ["no option ca_cert"])
+    host.refused = "list"
+    with pytest.raises(StorageError, match=r"refused.*no option ca_cert"):
+        host.set_up(forgets=True)
