@@ -108,8 +108,7 @@ class ActionModule(ControllerAction):
             if not params["until"] and (doubt := stale_restores.check_latest(nodes, unfinished, name)):
                 raise ServiceError.of(doubt)
             return unfinished
-        unknown = lookup.check_repository(name, places) or lookup.check_latest(places)
-        unknown = unknown or lookup.check_latest_has_events(name, places)
+        unknown = _find_doubt(name, places, nodes)
         is_own = params["source"] == self.plan["cluster_name"]
         if unknown or not name:
             text = f"there is no backup of {params['source']} that has events and has not failed a check"
@@ -130,6 +129,15 @@ class ActionModule(ControllerAction):
 def _list_unfinished(nodes: Result) -> list[str]:
     """List the backups of the restores that the nodes have not finished."""
     return [RestoreName.parse(str(node["restore"])).backup for node in nodes.values() if node.get("restore")]
+
+
+def _find_doubt(latest: str, places: lookup.Places, nodes: Result) -> Problem | None:
+    """Return the reason why the latest backup may not be the one that the operator means."""
+    doubt = lookup.check_repository(latest, places) or lookup.check_latest(places)
+    local = places.find(lookup.find_latest(places, move_aside.now()))
+    if local and any(node.get("database") == local.database for node in nodes.values()):
+        doubt = doubt or lookup.check_same_database(local.name, places)  # however new the repository's log is
+    return doubt or lookup.check_latest_has_events(latest, places)
 
 
 def _parse_stored(listed: Result | None, wanted: str, unfinished: t.Iterable[str]) -> lookup.Stored | None:

@@ -287,24 +287,24 @@ def check_repository(latest: str, places: Places) -> Problem | None:
             remedies.append(Remedy(purpose, Again({"backup_name": latest}), discards=_SINCE))
         return Problem("backup-unknown", text, error.hint, remedies=remedies)
     if not (places.stored and (doubt := places.stored.doubt)):
-        return _check_same_database(latest, places)
+        return check_same_database(latest, places)
     if latest in ("", places.stored.latest):
         return doubt
     if BackupName.parse(latest).time >= places.stored.doubt_until and doubt.code != CONTESTED:
-        return _check_same_database(latest, places)
+        return check_same_database(latest, places)
     remedy = Remedy("To take the newer backup outside of it", Again({"backup_name": latest}), discards=_SINCE)
     return Problem(doubt.code, doubt.text, "Nothing was changed", remedies=[remedy, *doubt.remedies])
 
 
-def _check_same_database(latest: str, places: Places) -> Problem | None:
-    """Report that the latest backup is on a host, and of another database than the repository's latest log."""
+def check_same_database(latest: str, places: Places) -> Problem | None:
+    """Report that the latest backup of the hosts is of another database than the repository's latest log."""
     local, stored = places.find(latest), places.stored.newest if places.stored else None
     if (
         not (places.stored and local and stored and local.database and stored.database)
         or local.database == stored.database
     ):
         return None
-    text = f"the newest backup, {latest}, is of another database than the latest log in the repository"
+    text = f"the newest backup on the hosts, {latest}, is of another database than the latest log in the repository"
     remedies = [
         Remedy(
             f"To restore database {stored.database[:8]} from the repository",
@@ -354,6 +354,7 @@ __all__ = [
     "check_latest_has_events",
     "check_latest_is_own",
     "check_repository",
+    "check_same_database",
     "find_latest",
     "prefer_repository",
 ]

@@ -24,12 +24,14 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
 
 GIVEN_UP = -1  # as the beginning of a history, this ranks below every other
+_ANY = "*"
 
 
 class Stretch(t.NamedTuple):
     """What the repository has of one epoch in one history, in segments or as the end of backups.
 
     ``start``, ``end``: positions. ``first``, ``last``: the earliest and the latest known time, in ticks.
+    ``restored``: the time of the history's first record, if a backup states it.
     """
 
     database: str
@@ -40,6 +42,7 @@ class Stretch(t.NamedTuple):
     end: int
     first: int
     last: int
+    restored: int = 0
 
     @property
     def history(self) -> tuple[str, int]:
@@ -62,17 +65,25 @@ class Claim(t.NamedTuple):
 
     ``given_up``: where each stretch that is no part of it ended at that moment, by ``Stretch.key``. A claim says
     nothing about what is written later, so a later restore outranks it, and later events of another log compete again.
+    ``demoted``: the keys of those that could outrank this or an earlier claim. The epoch * stands for a whole history.
     """
 
     database: str = ""
     history_began: int = GIVEN_UP
     given_up: t.Mapping[tuple[str, int, str], int] = {}
+    demoted: frozenset[tuple[str, int, str]] = frozenset()
 
-    @classmethod
-    def make(cls, history: tuple[str, int], epochs: t.Container[str], stretches: t.Iterable[Stretch]) -> Claim:
-        """Claim the log of a history that has these epochs."""
-        others = (each for each in stretches if each.history != history or each.epoch_id not in epochs)
-        return cls(*history, {each.key: each.end for each in others})
+    def renew(self, history: tuple[str, int], epochs: t.Container[str], stretches: t.Sequence[Stretch]) -> Claim:
+        """Return the claim that follows this one, for the log of a history that has these epochs."""
+        others = [each for each in stretches if each.history != history or each.epoch_id not in epochs]
+        own = {history, *(each.history for each in stretches if each.epoch_id and each.epoch_id in epochs)}
+        demoted = {key for key in self.demoted if key[2] not in epochs and (key[2] != _ANY or key[:2] not in own)}
+        for each in others:
+            if each.history == history:  # as on a copy of a virtual machine
+                demoted.add(each.key)
+            elif each.database == history[0] and each.history > history:
+                demoted.add((*each.history, _ANY))
+        return Claim(*history, {each.key: each.end for each in others}, frozenset(demoted))
 
     @classmethod
     def parse(cls, content: bytes) -> Claim:
@@ -82,14 +93,15 @@ class Claim(t.NamedTuple):
             given_up = {
                 (str(database), int(began), str(epoch)): int(end) for database, began, epoch, end in stored["given_up"]
             }
-            return cls(str(stored["database"]), int(stored["history_began"]), given_up)
+            demoted = frozenset((str(database), int(began), str(epoch)) for database, began, epoch in stored["demoted"])
+            return cls(str(stored["database"]), int(stored["history_began"]), given_up, demoted)
         except (LookupError, TypeError, ValueError, OverflowError) as error:
             raise FormatError(f"the claim is incomplete: {error!r}") from None
 
     def to_bytes(self) -> bytes:
         """Return the claim as it is stored."""
         given_up = sorted([*key, end] for key, end in self.given_up.items())
-        return json.dumps({**self._asdict(), "given_up": given_up}).encode() + b"\n"
+        return json.dumps({**self._asdict(), "given_up": given_up, "demoted": sorted(self.demoted)}).encode() + b"\n"
 
     @property
     def history(self) -> tuple[str, int]:
@@ -98,11 +110,7 @@ class Claim(t.NamedTuple):
 
     def demotes(self, database: str, history_began: int, epoch_id: str) -> bool:
         """Tell whether an epoch was given up that could outrank the claimed log of the same database."""
-        if database != self.database or history_began < self.history_began:
-            return False
-        if history_began == self.history_began:  # as on a copy of a virtual machine
-            return (database, history_began, epoch_id) in self.given_up
-        return any(key[:2] == (database, history_began) for key in self.given_up)
+        return (database, history_began, epoch_id) in self.demoted or (database, history_began, _ANY) in self.demoted
 
     def find_end(self, stretch: Stretch) -> int:
         """Return the position up to which the log of a stretch was given up, in this or an earlier epoch; else 0."""
@@ -154,7 +162,7 @@ def describe_backup(manifest: Manifest) -> Stretch:
     """Return the stretch that one backup shows. Its date stands in for times that its manifest lacks."""
     backup, made = manifest.backup, read_time(manifest.backup.time) or 0
     epoch = (manifest.epoch_id, manifest.epoch_number, backup.epoch)
-    times = (manifest.times.elected or made, manifest.times.ended or made)
+    times = (manifest.times.elected or made, manifest.times.ended or made, manifest.times.restored)
     return Stretch(backup.database, manifest.history_began, *epoch, backup.position, *times)
 
 
@@ -165,7 +173,10 @@ def list_stretches(backups: t.Iterable[Manifest], listed: t.Iterable[Segment]) -
     for new in (*map(describe_backup, copies), *map(describe_segment, listed)):
         old = by_key.get(new.key, new)
         by_key[new.key] = new._replace(
-            end=max(old.end, new.end), first=min(old.first, new.first), last=max(old.last, new.last)
+            end=max(old.end, new.end),
+            first=min(old.first, new.first),
+            last=max(old.last, new.last),
+            restored=old.restored,
         )
     return sorted(by_key.values(), key=lambda each: each.rank)
 
@@ -198,29 +209,51 @@ def list_rivals(current: Stretch, stretches: t.Sequence[Stretch], claim: Claim, 
     for end in (*others.values(), *_list_dead_ends(own, current)):
         if bool(end.database) != bool(current.database):  # encryption hides the ID, so they can be the same
             continue
-        since, position = _find_takeover(end, current, own), claim.find_end(end)
-        has_objected = claim.history != current.history and name_objection(end.history, current.history_began) in notes
+        since, position = _find_takeover(end, current, stretches), claim.find_end(end)
+        has_objected = _has_objected(end, current, stretches, claim, notes)
         if has_objected or (end.last > since and end.end > position):
             rivals.append(Rival(end, since, position, has_objected))
     return rivals
 
 
+def _has_objected(
+    end: Stretch, current: Stretch, stretches: t.Sequence[Stretch], claim: Claim, notes: t.Container[str]
+) -> bool:
+    """Tell whether a log's cluster has objected to a restore, and no claim or restore of that log has settled it."""
+    later = [each for each in stretches if each.database == current.database and each.history <= current.history]
+    for each in later:
+        is_claimed = each.database == claim.database and (each.history <= claim.history or claim.demotes(*each.key))
+        if not is_claimed and name_objection(end.history, each.history_began) in notes:
+            is_restored = any(it.history > each.history and it.start == end.end for it in later)
+            if not is_restored:
+                return True
+    return False
+
+
 def _list_dead_ends(own: t.Sequence[Stretch], current: Stretch) -> list[Stretch]:
     """List the epochs of the current history that the next one does not continue, without the current epoch."""
     known = [each for each in own if each.epoch_id and current.epoch_id]
-    ends = [each for each, following in zip(known, known[1:]) if each.end > following.start]
+    ends = [each for each, following in zip(known, known[1:]) if _goes_beyond(each, following)]
     return [each for each in (*ends, *known[-1:]) if each.epoch_id != current.epoch_id]
 
 
-def _find_takeover(end: Stretch, current: Stretch, own: t.Sequence[Stretch]) -> int:
-    """Return the time at which the current log, whose history has the stretches ``own``, took another's place."""
+def _goes_beyond(earlier: Stretch, later: Stretch) -> bool:
+    """Tell whether an epoch goes on after a later one has begun. Times count only if epochs between are unknown."""
+    return earlier.end > later.start or (later.epoch_number > earlier.epoch_number + 1 and earlier.last > later.first)
+
+
+def _find_takeover(end: Stretch, current: Stretch, stretches: t.Sequence[Stretch]) -> int:
+    """Return the time at which the current log took another's place; 0 if nobody has decided that."""
+    own = [each for each in stretches if each.history == current.history]
     if end.history == current.history:
         return min([current.first, *(each.first for each in own if each.rank > end.rank)])
     began = current.history_began
-    if not began:  # nobody has chosen this log by restoring it
+    # A restore replaces the new database of rebuilt hosts, but not one that was in the repository first.
+    eldest = min((it for it in stretches if it.database in (end.database, current.database)), key=lambda it: it.first)
+    if not began or eldest.database != current.database:
         return 0
     # The former nodes go on writing while a restore is prepared, so it is the first record afterwards that counts.
-    return min((each.first for each in own if each.first >= began), default=began)
+    return min((each.restored or each.first for each in own if each.first >= began), default=began)
 
 
 __all__ = [

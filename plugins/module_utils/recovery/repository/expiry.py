@@ -17,6 +17,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     expiry_plan,
@@ -79,7 +80,12 @@ def _delete_expired(repository: Repository, keep_days: int, claim: Claim, outcom
         outcome.warnings.append(f"nothing expires while a manifest is unreadable. Restore or delete {names}")
         return
     listed, unfinished = segments.list_uploads(repository)
-    plan = expiry_plan.plan_expiry(inventory, claim.rank_segments(listed), keep_days)
+    given_up = {
+        it.name
+        for it in inventory.backups
+        if claim.demotes(it.backup.database, History.parse(it.backup.history).began, it.epoch_id)
+    }
+    plan = expiry_plan.plan_expiry(inventory, claim.rank_segments(listed), keep_days, given_up)
     spans_period = expiry_plan.spans_period(inventory, keep_days)
     if inventory.vanished or not _is_listed_again(repository, inventory, listed, plan):
         outcome.warnings.append("nothing has expired, because two listings differ. The next backup tries again")

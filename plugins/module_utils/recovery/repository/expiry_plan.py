@@ -65,14 +65,21 @@ def measure_ages(backups: t.Sequence[StoredBackup]) -> list[int]:
     return [max(0, age - (own - time)) for age, own, time in zip(ages, stated, times)]
 
 
-def plan_expiry(inventory: Inventory, segments: t.Sequence[Segment], keep_days: int) -> Plan:
-    """Return the backups and segments that may be deleted: none if a manifest is unknown."""
+def plan_expiry(
+    inventory: Inventory, segments: t.Sequence[Segment], keep_days: int, given_up: t.Container[str] = ()
+) -> Plan:
+    """Return the backups and segments that may be deleted: none if a manifest is unknown.
+
+    ``given_up``: the backups of a rehearsal, by a claim. They stay, and neither keep nor replace anything.
+    """
     plan = Plan([], [], [])
     if inventory.unreadable or inventory.vanished:
         return plan
     lasting = inventory.find_lasting_contents()
     by_epoch = {segment.epoch_id: segment for segment in segments}
-    backups = _tell_encrypted_databases_apart(_list_without_imports(inventory.backups))
+    backups = _tell_encrypted_databases_apart(
+        _list_without_imports(it for it in inventory.backups if it.name not in given_up)
+    )
     kept: list[StoredBackup] = []
     old: list[StoredBackup] = []
     bases: list[StoredBackup] = []

@@ -34,11 +34,12 @@ class StoredFile(t.NamedTuple):
 
 
 class LogTimes(t.NamedTuple):
-    """When a log's first record, its last epoch and its last record were written, in ticks; 0 if that is unknown."""
+    """The ticks of a log's first record, last epoch, last record, and first epoch since a restore; 0 if unknown."""
 
     created: int = 0
     elected: int = 0
     ended: int = 0
+    restored: int = 0
 
 
 @dataclass

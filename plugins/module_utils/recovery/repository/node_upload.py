@@ -67,6 +67,10 @@ def _claim(params: t.Mapping[str, t.Any], *, check: bool) -> list[str]:
         raise ConfigError(f"expected the name of the cluster, {cluster}, got {params['claim']!r}", where=where)
     if not params.get("repository"):
         raise ConfigError(f"needs {settings.LOCATION}, which is not set", where=where)
+    stops = node_backup.open_source(params).stops
+    if stops.require_current(stops.target(params["name"])):  # it could give up the leader's epoch
+        hint = "Nothing was changed. Choose the leader's host with --limit"
+        raise ServiceError(f"{params['name']} is behind the leader", where=where, hint=hint)
     return standing.claim_repository(open_stored(params["repository"], cluster), Path(params["data"]), check=check)
 
 

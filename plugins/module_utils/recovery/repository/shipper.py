@@ -56,12 +56,14 @@ class Holdings(t.NamedTuple):
     directories: t.Sequence[str] = ()
 
 
-def list_holdings(repository: Repository, own: standing.OwnLog, *, may_object: bool = False) -> Holdings:
+def list_holdings(
+    repository: Repository, own: standing.OwnLog, *, may_object: bool = False, survey: Survey | None = None
+) -> Holdings:
     """List what the repository has of a log since its newest backup. This opens no file of a node.
 
-    ``may_object``: if the log was superseded, record there that its cluster still runs.
+    ``may_object``: if the log was superseded, record there that its cluster still runs. ``survey``: one to reuse.
     """
-    survey = Survey(repository, with_archived=False)
+    survey = survey or Survey(repository, with_archived=False)
     defect, files = standing.find_conflict(survey, own), 0
     if may_object and defect is Defect.SUPERSEDED:
         standing.object_to_successor(survey, own)
@@ -76,10 +78,14 @@ def list_holdings(repository: Repository, own: standing.OwnLog, *, may_object: b
 
 
 def has_news(repository: Repository, own: standing.OwnLog, holdings: Holdings) -> bool:
-    """Tell with two requests whether backups have come or gone since a listing, or another cluster has uploaded."""
+    """Tell with two requests whether backups have come, something has gone, or another cluster has uploaded."""
     if repository.list_names() != holdings.backup_names:
         return True
-    new = set(repository.rclone.list_directories(f"{layout.SEGMENTS}/{own.database}", 1)) - set(holdings.directories)
+    root = f"{layout.SEGMENTS}/{own.database}"
+    listed = set(repository.rclone.list_directories(root, 1))
+    if any(each.startswith(f"{root}/") and each not in listed for each in holdings.directories):
+        return True
+    new = listed.difference(holdings.directories)
     return any(each and each.epoch_id not in own.epochs for each in map(segment_list.parse_directory, new))
 
 

@@ -118,10 +118,13 @@ class OwnLog(t.NamedTuple):
         return Stretch(self.database, began, epoch.id, epoch.number, epoch.position, end, epoch.time, epoch.time)
 
 
-def is_foreign(database: str, backups: t.Iterable[Manifest], claim: Claim) -> bool:
-    """Tell whether the repository has events only of other databases, and was not claimed for this one."""
+def is_foreign(database: str, backups: t.Sequence[Manifest], claim: Claim) -> bool:
+    """Tell whether the repository has events only of other databases, and was not claimed for this one.
+
+    The database of the oldest backup may have all its events in segments, so it is never foreign.
+    """
     stored = {each.backup.database for each in backups if not each.backup.is_empty}
-    return bool(database and stored) and database not in (*stored, claim.database)
+    return bool(database and stored) and database not in (*stored, claim.database, backups[0].backup.database)
 
 
 def require_own(repository: Repository, database: str) -> None:
@@ -140,8 +143,22 @@ def find_conflict(survey: Survey, own: OwnLog) -> Defect | None:
     if is_given_up or _find_successor(end, stretches, claim):
         return Defect.SUPERSEDED
     others = {each.backup.database for each in survey.backups if not each.backup.is_empty} - {own.database}
-    rivals = competition.list_rivals(end, [*stretches, end], claim, survey.claims.names)
-    return Defect.SHARED if any(each.has_objected or each.stretch.database in others for each in rivals) else None
+    rivals = competition.list_rivals(
+        end, sorted([*stretches, end], key=lambda each: each.rank), claim, survey.claims.names
+    )
+    return Defect.SHARED if any(_is_evident(each, end, own, others) for each in rivals) else None
+
+
+def _is_evident(rival: competition.Rival, end: Stretch, own: OwnLog, others: t.Container[str]) -> bool:
+    """Tell whether a rival counts without a look at its events. ``others``: the other databases that have events."""
+    theirs = rival.stretch
+    if rival.has_objected or theirs.database != own.database:
+        return rival.has_objected or theirs.database in others
+    if rival.position or (own.branch and own.branch.has(theirs.epoch_id, theirs.end)):  # given up, or part of this log
+        return False
+    if theirs.history == end.history:
+        return theirs.start < end.end  # else this node may only lag
+    return own.history.origin is not Origin.PROMOTION  # the servers of an old site write events of their own
 
 
 def _find_successor(end: Stretch, stretches: t.Sequence[Stretch], claim: Claim) -> Stretch | None:
@@ -179,7 +196,7 @@ def claim_repository(repository: Repository, db: Path, *, check: bool) -> list[s
     survey = Survey(repository)
     own, stretches = OwnLog.read(db), survey.list_stretches()  # read last, so that it has every uploaded epoch
     end = own.locate(stretches)
-    claim = Claim.make(end.history, own.epochs, stretches)
+    claim = survey.claims.newest.renew(end.history, own.epochs, stretches)
     if claim == survey.claims.newest:
         return []
     if not check:

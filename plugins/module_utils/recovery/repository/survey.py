@@ -78,6 +78,10 @@ class Survey:
         self.names = repository.list_names()
         backups, self.unreadable = repository.list_backups(self.names)
         self.segment_list, self.claims = SegmentList(repository.rclone), read_claims(repository)
+        # The first record after a restore says which logs have gone on beside it.
+        by_start = sorted(self.segment_list.segments, key=lambda each: -each.start)
+        firsts = {each.history_began: each for each in by_start if each.history_began}
+        self.segment_list.open(lambda each: each in firsts.values())
         self.backups = competition.infer_histories(backups, self.segment_list.segments)
 
     @property

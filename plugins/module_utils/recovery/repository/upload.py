@@ -30,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
     ServerChecksum,
     read_open_file,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History, Stamp
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import reader
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import download, layout, manifest
@@ -330,7 +331,11 @@ def begin_manifest(backup: Backup, files: t.Mapping[str, Content], db: Path) -> 
         if epoch := log.find_epoch(backup.position):
             new.epoch_id, new.epoch_number = epoch.id, epoch.number
             last = log.find_previous(backup.position)
-            new.times = manifest.LogTimes(log.epochs[0].time, epoch.time, last.time if last else 0)
+            history = History.parse(backup.history)
+            since = [
+                it.time for it in log.epochs if history.began and history.had_begun_at(Stamp(it.position, it.time))
+            ]
+            new.times = manifest.LogTimes(log.epochs[0].time, epoch.time, last.time if last else 0, *since[:1])
     return new
 
 

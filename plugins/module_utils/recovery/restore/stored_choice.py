@@ -56,7 +56,9 @@ class View(t.NamedTuple):
     @classmethod
     def of_stretch(cls, survey: Survey, end: Stretch) -> View:
         """Return the view that a claim of the log with this end would give."""
-        return cls(survey, Claim.make(end.history, {end.epoch_id}, survey.list_stretches()), {end.database})
+        return cls(
+            survey, survey.claims.newest.renew(end.history, {end.epoch_id}, survey.list_stretches()), {end.database}
+        )
 
     @property
     def backups(self) -> list[Manifest]:

@@ -173,28 +173,23 @@ def _find_newest_log(backups: t.Sequence[Manifest], own: t.Sequence[Segment]) ->
 def _put_lagging_last(backups: t.Sequence[Manifest]) -> list[Manifest]:
     """Move to the end each backup of a known epoch that ends before an earlier one. ``backups``: the newest first."""
     lagging, ends = set(), dict[tuple[int, str, int], int]()  # by epoch: how far it or a later one is known to go
+    copies = (each for each in backups if not BackupName.parse(each.backup.name).is_imported)
+    elected_last = {each.history_began: each for each in sorted(copies, key=lambda each: each.times.elected)}
     for manifest in reversed(backups):
         backup, epoch = manifest.backup, (manifest.history_began, manifest.epoch_id, manifest.epoch_number)
-        if backup.position < ends.get(epoch, 0) or any(_is_outrun(manifest, other) for other in backups):
+        if backup.position < ends.get(epoch, 0) or _is_outrun(manifest, elected_last.get(epoch[0], manifest)):
             lagging.add(backup.name)
         elif manifest.epoch_id and not BackupName.parse(backup.name).is_imported:
             ends[epoch] = backup.position
             for (history, epoch_id, number), end in ends.items():
-                if history == manifest.history_began and number < manifest.epoch_number:
+                if history == epoch[0] and number < manifest.epoch_number:
                     ends[history, epoch_id, number] = max(end, backup.position)
     return sorted(backups, key=lambda manifest: manifest.backup.name in lagging)
 
 
 def _is_outrun(manifest: Manifest, other: Manifest) -> bool:
-    """Tell whether another backup has a later epoch of the same history, which began after this one's last record."""
-    is_same = manifest.history_began == other.history_began
-    is_copy = not BackupName.parse(other.backup.name).is_imported
-    return (
-        is_same
-        and is_copy
-        and manifest.epoch_number < other.epoch_number
-        and 0 < manifest.times.ended < other.times.elected
-    )
+    """Tell whether a backup of the same history has a later epoch, which began after this one's last record."""
+    return manifest.epoch_number < other.epoch_number and 0 < manifest.times.ended < other.times.elected
 
 
 def report_gap(log: StoredLog) -> Problem | None:
@@ -280,6 +275,7 @@ def _find_segment_of_time(point: Point, backups: t.Iterable[Manifest], listed: t
 
 def _list_without_old_sites(point: Point, listed: t.Sequence[Segment]) -> list[Segment]:
     """Return the segments without those that a history wrote after a later one had taken over, before a time."""
+    listed = [each for each in listed if each.history_began != competition.GIVEN_UP]
     takeovers: dict[str, Segment] = {}  # by database: the first segment written in the last history before that time
     for each in sorted(listed, key=lambda each: (each.history_began, -each.ticks)):
         if each.history_began <= each.ticks < point.value:

@@ -229,7 +229,8 @@ def check_protection(params: Params) -> Result:
 
     try:
         own = OwnLog.read(db)
-        holdings = shipper.list_holdings(_open_repository(params, give_up_when_late), own)
+        survey = Survey(_open_repository(params, give_up_when_late), with_archived=False)
+        holdings = shipper.list_holdings(survey.repository, own, survey=survey)
         base = own.find_base(holdings.backups)
         defect = holdings.defect or (None if base else Defect.NO_BACKUP)
         if own.branch:
@@ -237,6 +238,8 @@ def check_protection(params: Params) -> Result:
             defect, oldest = uploads.defect, uploads.find_oldest_at_risk()
             if uploads.is_restorable:
                 found["at_risk_s"] = time.time() - oldest if oldest else 0.0
+        if not (defect or found["is_empty"]) and (doubt := _describe_latest(survey)["doubt"]):
+            found["problem"] = _suggest_restores(read_problem(doubt), params["cluster"])
     except EventStoreError as error:
         return {"changed": False, "protection": {**found, "problem": error.as_problem(STORAGE).facts()}}
     if base and defect is not Defect.LOST_FILES:
@@ -256,8 +259,11 @@ def _describe_listed(manifest: Manifest) -> Result:
 def _report_unreadable(unreadable: t.Iterable[storage.Unreadable], latest: StoredLog | None) -> Problem | None:
     """Return a problem if a backup whose manifest cannot be read may have later events than the latest log."""
     for each in unreadable:
-        if latest is None or BackupName.parse(each.name).time > BackupName.parse(latest.name).time:
-            text = f"the newest backup in the repository may be {each.name}, but {each.reason}"
+        name, created = BackupName.parse(each.name), latest.manifest.times.created if latest else 0
+        is_foreign = (name.ticks or created) + SECOND < created  # it is older than the latest log's database
+        if latest is None or is_foreign or name.time > BackupName.parse(latest.name).time:
+            kind = "right" if is_foreign else "newest"
+            text = f"the {kind} backup in the repository may be {each.name}, but {each.reason}"
             remedy = stored_logs.suggest_log(latest) if latest else stored_logs.LIST_BACKUPS
             return Problem("backup-unknown", text, stored_logs.UNCHANGED, remedies=[remedy])
     return None

@@ -3,21 +3,27 @@
 
 from __future__ import annotations
 
+import collections
 import dataclasses
 import re
 import typing as t
+from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.action import es_backup_find
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     aftercare,
     node_upload,
+    segment_list,
     standing,
 )
 from tests.doubles.shared_repository import Bucket, Site, list_names
 
 DAY_S = 86400
+PROMOTION = "promotion-{fork}@{time}"
 
 
 @pytest.fixture(params=[True, False], ids=["continuous", "only backups"])
@@ -75,7 +81,7 @@ def test_an_ordinary_restore_causes_no_refusal_although_clients_write_while_it_i
 
 
 def test_an_old_site_competes_only_if_clients_write_to_it_after_the_failover(bucket: Bucket, production: Site) -> None:
-    production.copy("standby", history="promotion-{fork}@{time}").store("second")
+    production.copy("standby", history=PROMOTION).store("second")
     production.elect()
     production.store("eventstore.cluster-canary")
     assert bucket.restore_latest() == ["first", "second"]
@@ -181,12 +187,10 @@ def test_nothing_expires_beside_another_cluster_and_a_rehearsal_does_not_block_i
         bucket.wait(DAY_S)
         production.store("more")
         production.back_up()
-    repository = bucket.open()
-    repository.rclone.settings = dataclasses.replace(repository.rclone.settings, keep_days=1)
-    assert "do not expire" in aftercare.run(repository, production.db)[0]
+    assert "do not expire" in expire(bucket, production)[0]
     assert oldest.exists()
     production.claim()
-    assert (aftercare.run(repository, production.db), oldest.exists()) == ([], False)
+    assert (expire(bucket, production), oldest.exists()) == ([], False)
     assert bucket.restore_latest() == ["first", "more", "more", "more"]
 
 
@@ -194,3 +198,146 @@ def test_nothing_expires_beside_another_cluster_and_a_rehearsal_does_not_block_i
 def test_a_claim_needs_the_name_of_the_cluster_and_a_repository(claim: str, repository: str | None) -> None:
     with pytest.raises(ConfigError, match="claim_repository"):
         node_upload.run({"claim": claim, "cluster": {"name": "orders"}, "repository": repository}, check=False)
+
+
+def expire(bucket: Bucket, site: Site) -> list[str]:
+    """Run what follows a backup with eventstore_backup_keep_days: 1, and return the warnings."""
+    repository = bucket.open()
+    repository.rclone.settings = dataclasses.replace(repository.rclone.settings, keep_days=1)
+    return aftercare.run(repository, site.db)
+
+
+def test_a_rehearsal_stays_given_up_after_a_failover_and_another_claim(bucket: Bucket) -> None:
+    production = bucket.deploy("es1")
+    production.write("first")
+    production.back_up()
+    rehearsal = production.copy("spare")
+    rehearsal.store("test")
+    production.write("second")
+    during = bucket.tell_time()
+    rehearsal.store("late")
+    production.claim()
+    production.store("third")
+    promoted = production.copy("standby", history=PROMOTION)
+    promoted.store("fourth")
+    promoted.claim()
+    assert bucket.restore(bucket.ask("find_stored_point", until=during)["exact"]) == ["first", "second"]
+
+
+def test_only_the_restore_of_the_log_that_has_objected_settles_the_objection(bucket: Bucket, production: Site) -> None:
+    rehearsal = production.copy("spare")
+    rehearsal.store("test")
+    production.store("second", "third")
+    rehearsal.copy("spare").store("again")
+    assert bucket.ask("list_stored")["doubt"]
+    production.copy("new").store("fourth")
+    assert bucket.restore_latest() == ["first", "second", "third", "fourth"]
+
+
+@pytest.mark.parametrize("other", ["restored staging", "twin", "restarted twin"])
+def test_another_cluster_does_not_expire_the_backups_of_production(
+    bucket: Bucket, production: Site, other: str
+) -> None:
+    site = production.copy("twin", history="original") if "twin" in other else bucket.deploy("staging")
+    site.write(*"abcd")
+    if other == "restarted twin":
+        site.elect()
+    site.back_up()
+    production.write("second")
+    production.back_up()
+    site = site if "twin" in other else site.copy("staging")
+    for _day in range(3):
+        bucket.wait(DAY_S)
+        site.write("more")
+        site.back_up()
+    assert "do not expire" in expire(bucket, site)[0]
+    assert len(list(bucket.root.glob("backups/*es1*"))) == 2
+    assert production.check()["problem"]["code"] == bucket.ask("list_stored")["doubt"]["code"] == "backup-contested"
+
+
+def test_a_split_brain_is_reported_also_after_later_elections_and_backups(
+    bucket: Bucket, production: Site, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(segment_list, "DIRECTORY_SEGMENTS", 2)
+    promoted = production.copy("standby", history=PROMOTION)
+    if bucket.is_continuous:
+        promoted.upload()
+    production.store("split")
+    for event in "abc" if bucket.is_continuous else "":
+        promoted.store(event)
+    promoted.elect()
+    promoted.store("d")
+    promoted.back_up()
+    assert promoted.check()["problem"]["code"] == bucket.ask("list_stored")["doubt"]["code"] == "backup-contested"
+
+
+def test_a_node_that_has_missed_an_election_reports_no_other_cluster(production: Site) -> None:
+    follower = production.copy("es2", history="original", starts=False)
+    production.elect()
+    production.store("second")
+    assert follower.back_up() == []
+
+
+def test_a_database_whose_events_are_all_in_segments_is_not_locked_out(bucket: Bucket) -> None:
+    production, staging = bucket.deploy("es1"), bucket.deploy("staging")
+    production.back_up()
+    staging.write("stray")
+    staging.back_up(is_scheduled=True)
+    production.store("first")
+    assert restore_each(bucket, bucket.ask("list_stored")["doubt"]) == [["first"], ["stray"]]
+
+
+@pytest.mark.usefixtures("production")
+def test_archived_manifests_do_not_make_a_new_database_the_latest(bucket: Bucket) -> None:
+    bucket.archived.update(map(str, bucket.root.glob("backups/*")))
+    bucket.wait(60)
+    new = bucket.deploy("new")
+    new.write("health")
+    new.back_up()
+    assert "archive" in bucket.ask("list_stored")["doubt"]["text"]
+
+
+@pytest.mark.usefixtures("production")
+@pytest.mark.parametrize(("day", "running", "is_refused"), [(17, "other", True), (17, "", False), (19, "", True)])
+def test_a_local_backup_of_another_database_competes_if_it_is_newer_or_the_nodes_have_it(
+    bucket: Bucket, day: int, running: str, is_refused: bool
+) -> None:
+    time = f"202612{day}T000000Z"
+    local = collections.defaultdict(
+        lambda: None,
+        name=f"{time}-es1-db",
+        directory="/b",
+        node="es1/db",
+        time=time,
+        database="other",
+        position=9,
+        history="original",
+    )
+    places = lookup.Places(
+        {"es1": [local]}, stored=es_backup_find._parse_stored(bucket.ask("list_stored"), "latest", [])
+    )
+    latest = lookup.prefer_repository(local["name"], places, "20261220T000000Z")
+    assert bool(es_backup_find._find_doubt(latest, places, {"es1/db": {"database": running}})) == is_refused
+
+
+def test_a_rehearsal_that_was_given_up_and_left_running_keeps_no_segment(bucket: Bucket, production: Site) -> None:
+    rehearsal = production.copy("spare")
+    rehearsal.store()
+    production.claim()
+    for _day in range(4):
+        bucket.wait(DAY_S)
+        production.write("more")
+        production.upload()
+        production.back_up()
+        rehearsal.back_up()
+    first = min(bucket.root.glob("segments/*/0_*/*"))
+    assert (expire(bucket, production), first.exists()) == ([], False)
+
+
+def test_a_node_that_lags_cannot_claim(monkeypatch: pytest.MonkeyPatch) -> None:
+    source = mock.Mock(**{"stops.require_current.return_value": 500})
+    monkeypatch.setattr(node_upload.node_backup, "open_source", lambda _params: source)
+    with pytest.raises(ServiceError, match="behind the leader"):
+        node_upload.run(
+            {"claim": "orders", "cluster": {"name": "orders"}, "repository": "file", "name": "es2/db"}, check=False
+        )
