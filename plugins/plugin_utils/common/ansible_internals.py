@@ -10,25 +10,20 @@ from __future__ import annotations
 
 import contextlib
 import copy
-import importlib.util
 import multiprocessing
 import os
-import time
 import typing as t
-from pathlib import Path
 
 from ansible import constants, errors
 from ansible.executor import module_common
 from ansible.executor.process.worker import WorkerProcess
 from ansible.playbook.play_context import PlayContext
 from ansible.plugins.action import ActionBase
-from ansible.plugins.loader import connection_loader, module_utils_loader
+from ansible.plugins.loader import connection_loader
 from ansible.release import __version__
 from ansible.template import Templar
 from ansible.vars.hostvars import HostVars, HostVarsVars
 from jinja2 import Undefined
-
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.packed_modules import PackedModules
 
 Result = dict[str, t.Any]
 _Action = t.TypeVar("_Action", bound="Base")
@@ -37,7 +32,6 @@ _Action = t.TypeVar("_Action", bound="Base")
 HAS_TAGS = tuple(int(part) for part in __version__.split(".")[:2]) >= (2, 19)
 _OMITTED = vars(errors)["AnsibleValueOmittedError"] if HAS_TAGS else None
 _WINDOWS_SHELLS = ("powershell", "cmd")
-_BEGAN_NS = time.time_ns()  # the main process imports this file before any module of the collection is packed
 
 
 class Base(ActionBase):
@@ -57,9 +51,7 @@ class Base(ActionBase):
         return find_shell(self._connection).SHELL_FAMILY in _WINDOWS_SHELLS
 
     def execute_module(self, arguments: Result | None, variables: Result, **how: t.Any) -> Result:
-        name = str(how.get("module_name") or self._task.action).rpartition(".")[2]
-        with _locate_packed_modules().reuse(f"ansible_collections.eventstore.cluster.plugins.modules.{name}"):
-            return _copy_warnings(self._execute_module(module_args=arguments, task_vars=variables, **how))
+        return _copy_warnings(self._execute_module(module_args=arguments, task_vars=variables, **how))
 
     def execute_action(self, task: t.Any, variables: Result, prepare: t.Callable[..., ActionBase]) -> Result:
         """Run another task on this connection. ``prepare`` takes the arguments of an action, and returns one."""
@@ -142,17 +134,6 @@ class Base(ActionBase):
         """Read a file of the controller; a vaulted one is decrypted in memory only."""
         content, _is_shown = self._loader._get_file_contents(path)
         return bytes(content)
-
-
-def _locate_packed_modules() -> PackedModules:
-    plugins = Path(__file__).parents[2]
-    libraries = [module_common._MODULE_UTILS_PATH, *module_utils_loader._get_paths(subdirs=False)]
-    return PackedModules(
-        of_run=Path(vars(constants)["DEFAULT_LOCAL_TMP"], "ansiballz_cache"),
-        kept=Path(importlib.util.cache_from_source(__file__)).with_name(f"packed-{__version__}"),
-        sources=[plugins / "modules", plugins / "module_utils", *dict.fromkeys(map(Path, libraries))],
-        began_ns=_BEGAN_NS,
-    )
 
 
 def _copy_warnings(result: Result) -> Result:
