@@ -4,6 +4,5 @@
 - name: "{{ __restore_task.name }}"
   eventstore.cluster.es_restore_step: {step: "{{ __restore_task.steps | first }}", request: "{{ __restore_request }}"}
   loop: "{{ __restore_plan.outside }}"
-  when: __restore_task.steps != ['relay'] or services_results.relays
   delegate_to: "{{ item }}"
   run_once: true

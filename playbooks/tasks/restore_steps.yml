@@ -5,9 +5,8 @@
   eventstore.cluster.es_restore_step: {step: inspect, request: "{{ __restore_request }}", host: "{{ __restore_host }}"}
   register: preflight_look
 
-- name: List the tasks
-  ansible.builtin.include_tasks: "{{ __restore_task.file }}"
-  loop: "{{ ansible_play_batch | eventstore.cluster.es_restore_tasks(__restore_others, ansible_forks | default(1), __restore_only_plans) }}"
+- name: Go through the phases
+  ansible.builtin.include_tasks: restore_phase.yml
+  loop: "{{ ['find', 'prepare'] if __restore_only_plans else ['find', 'prepare', 'exchange'] }}"
   loop_control:
-    loop_var: __restore_task
-    label: "{{ __restore_task.name }}"
+    loop_var: __restore_phase

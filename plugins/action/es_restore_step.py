@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Runs steps of the playbook restore or clone. ``module_utils/recovery/restore/schedule.py`` has their order."""
+"""Runs a step of the playbook restore or clone. ``module_utils/recovery/restore/schedule.py`` has their order."""
 
 from __future__ import annotations
 
 import os
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
     collect_preflight_results,
@@ -22,9 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.planner import Refusal
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.request import RestoreRequest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.run import RestoreRun
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, Spec, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.lockstep import Lockstep
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.ansible_hosts import AnsibleHosts
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_steps import RestoreSteps
@@ -42,16 +40,16 @@ _REQUEST: Spec = {
     **{name: {"type": "str", "default": ""} for name in _TEXTS},
 }
 _INSPECT = "inspect"
-_SCHEDULED = sorted({step.name for phase in schedule.PHASES for step in phase.steps if not step.file})
 _ARGUMENTS: Spec = {
     "step": {"choices": (_INSPECT, *PLANNING_STEPS, *EXECUTING_STEPS)},
-    "steps": {"type": "list", "elements": "str", "choices": _SCHEDULED},
+    "steps": {"type": "list", "elements": "str", "choices": list(schedule.STEPS)},
+    "phase": {"choices": [phase.name for phase in schedule.PHASES]},
     "request": {"type": "dict", "options": _REQUEST},
     "host": {"type": "dict"},
 }
 _RULES: Result = {
-    "required_one_of": [("step", "steps")],
-    "mutually_exclusive": [("step", "steps")],
+    "required_one_of": [("step", "steps", "phase")],
+    "mutually_exclusive": [("step", "steps", "phase")],
     "required_by": {"steps": "host"},
     "required_if": [("step", _INSPECT, ["host"])],
 }
@@ -61,7 +59,7 @@ class ActionModule(Action):
     """Gives the coordinator the arguments, variables and connection of a task, and turns its errors into failures."""
 
     def act(self) -> Result:
-        """Run the steps for the host of this task."""
+        """Run a step for the host of this task, or list the tasks of a phase."""
         params = self.validate_argument_spec(_ARGUMENTS, **_RULES)[1]
         hosts = [str(host) for host in self.variables["ansible_play_hosts_all"]]
         if params["step"] == _INSPECT:
@@ -73,14 +71,23 @@ class ActionModule(Action):
                 return {"changed": False}  # the first host reports the invalid point, and so ends the run
             raise
         state, backup_directory = notes.open_run_state(), self._read_backup_directory()
+        run = RestoreRun(request, self.plan, self.target, AnsibleHosts(self), state, backup_directory)
+        try:
+            return self._dispatch(run, params)
+        except OSError as error:
+            raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
 
-        def open_run() -> RestoreRun:
-            return RestoreRun(request, self.plan, self.target, AnsibleHosts(self), state, backup_directory)
-
-        if params["step"] and params["step"] != _INSPECT:
-            return self.coordinate(open_run(), params["step"])
-        steps = RestoreSteps(self, params["host"], open_run, self.coordinate)
-        return steps.inspect() if params["step"] else self._walk(steps, params["steps"])
+    def _dispatch(self, run: RestoreRun, params: Result) -> Result:
+        if params["step"] not in (None, _INSPECT):
+            return self.coordinate(run, params["step"])
+        if params["phase"]:
+            return {"changed": False, "tasks": schedule.list_tasks(params["phase"], run)}
+        steps = RestoreSteps(self, params["host"], run, self.coordinate)
+        if params["step"]:
+            return steps.inspect()
+        if len(params["steps"]) != 1:
+            raise TaskFailure(f"steps must have one step, but has {len(params['steps'])}: each needs its own task")
+        return steps.do(params["steps"][0])
 
     def _require_no_earlier_failure(self, hosts: list[str]) -> None:
         """Raise TaskFailure if Ansible has dropped a host in an earlier play. It would miss its part of the restore."""
@@ -90,23 +97,6 @@ class ActionModule(Action):
                 "restored. Fix the error above, and run the playbook again"
             )
 
-    def _walk(self, steps: RestoreSteps, names: list[str]) -> Result:
-        """Do steps together with the other hosts. A failure keeps the changes and warnings of the steps before it."""
-        hosts = [str(host) for host in self.variables["ansible_play_batch"]]
-        lockstep = Lockstep(notes.open_run_state(), ansible_internals.identify_task(), self.host, hosts)
-        try:
-            result = steps.summarize(names) if lockstep.walk(names, steps.do) else {}
-        except ModuleFailed as failed:
-            result = failed.result
-        except OSError as error:
-            raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
-        except (EventStoreError, TaskFailure) as error:
-            if not (steps.warnings or steps.changed):
-                raise
-            result = _describe_failure(error)
-        result = {**result, "changed": steps.changed or bool(result.get("changed"))}
-        return {**result, **({"warnings": steps.warnings} if steps.warnings else {})}
-
     def coordinate(self, run: RestoreRun, step: str) -> Result:
         """Let the coordinator do one step on this host."""
         try:
@@ -115,8 +105,6 @@ class ActionModule(Action):
             return failed.result
         except Refusal as refusal:
             raise TaskFailure.of([it.facts() for it in refusal.problems], refusal.heading, refusal.remedies) from None
-        except OSError as error:
-            raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
         return {"changed": False, **result, **({"warnings": run.warnings} if run.warnings else {})}
 
     def _parse_request(self, given: Result, hosts: list[str]) -> RestoreRequest:
@@ -156,11 +144,3 @@ class ActionModule(Action):
     def read_nodes(self) -> Nodes:
         """Return what es_preflight has found in the files of each node."""
         return identity.index_seen_nodes(collect_preflight_results(self.plan["hosts"], self.variables["hostvars"]))
-
-
-def _describe_failure(error: EventStoreError | TaskFailure) -> Result:
-    """Return the result of a task that has failed with this error."""
-    if isinstance(error, EventStoreError):
-        return {"failed": True, **error.facts()}
-    known = {name: value for name, value in error.result.items() if name in ("codes", "remedies")}
-    return {**known, "failed": True, "msg": error.text}

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Filter es_restore_tasks: divide the steps of a restore among tasks."""
+"""Filter es_restore_tasks: list the tasks for a copy of the playbook restore of 2.5.0."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ name: es_restore_tasks
 version_added: 2.5.0
 short_description: Internal - List the tasks of a restore
 description:
-  - Private to the playbooks C(eventstore.cluster.restore) and C(clone). It may change in any release.
+  - Only copies of the playbooks C(restore) and C(clone) of 2.5.0 use it. It may be removed in any release.
 positional: others, forks, only_plans
 options:
   _input:
@@ -26,7 +26,7 @@ options:
     elements: str
     required: true
   forks:
-    description: On how many hosts Ansible works at the same time.
+    description: Has no effect.
     type: int
     required: true
   only_plans:
@@ -49,9 +49,11 @@ _value:
 
 def es_restore_tasks(
     hosts: t.Sequence[str], others: t.Sequence[str], forks: int, only_plans: bool
-) -> list[schedule.Task]:
-    """Return the tasks in their order."""
-    return schedule.list_tasks(only_plans=only_plans, is_limited=bool(others), has_all_forks=int(forks) >= len(hosts))
+) -> list[dict[str, object]]:
+    """Return a task for each step. One that the run does not need does nothing."""
+    del hosts, others, forks
+    phases = schedule.PHASES[:-1] if only_plans else schedule.PHASES
+    return [phase.describe_task(step) for phase in phases for step in phase.steps]
 
 
 class FilterModule:

@@ -43,12 +43,15 @@ options:
       tidy: Removes a directory of old data that is empty, and copies a backup that only the controller has to one host.
   steps:
     description:
-      - In place of O(step), the steps of a task of P(eventstore.cluster.es_restore_tasks#filter). Those that do not
-        apply to the host are passed over.
-      - The hosts wait for each other between the steps, so several steps need a fork for each host.
+      - In place of O(step), a list with the one step of a task. A host that has no part in it does nothing.
     type: list
     elements: str
     version_added: 2.5.0
+  phase:
+    description: In place of O(step), return in C(tasks) the tasks that the run needs in this phase.
+    type: str
+    choices: [find, prepare, exchange]
+    version_added: 2.6.0
   host:
     description: What the checks and the services of the host need, as in C(playbooks/vars/restore.yml).
     type: dict

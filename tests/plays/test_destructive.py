@@ -143,7 +143,7 @@ def test_a_restore_to_a_time_is_undone_by_the_command_that_it_prints(orders: Ord
         dropped.append(orders.write())  # while the files are staged
         said = run.communicate()[0]
     assert run.returncode == 0, said
-    assert said.count("stopping the services on node1, node2, node3") == 1
+    assert said.count("TASK [Stop the services]") == 1
     assert len([line for line in said.splitlines() if not VARYING.match(line)]) <= 80, said
     orders.expect(*orders.kept)
     (undo,) = re.findall(r"To undo this restore.*`ansible-playbook eventstore\.cluster\.restore (.*)`", said)

@@ -18,8 +18,6 @@ from tests.soak.invariants import Undecided
 
 HERE = Path(__file__).resolve().parent
 PATIENCE_S, PATIENCE_WITH_A_RUN_S = 300, 1800
-# With fewer forks than hosts, these playbooks have a task for each step, so that a gate can be between any two.
-STEPWISE, FEW_FORKS = ("restore", "clone"), "2"
 
 
 def wait(what: str, is_ready: t.Callable[[], object], timeout_s: float = PATIENCE_S) -> None:
@@ -76,8 +74,6 @@ class Run:
             "ANSIBLE_DISPLAY_SKIPPED_HOSTS": "0",
             "ANSIBLE_PIPELINING": "1",
         }
-        if gate.at and command.playbook in STEPWISE:
-            environment["ANSIBLE_FORKS"] = FEW_FORKS
         environment.pop("PYTHONDONTWRITEBYTECODE", None)  # compilation takes a third of a play
         arguments = ["-i", str(inventory), str(collection / f"playbooks/{command.playbook}.yml"), *command.arguments]
         with (folder / "output").open("w") as output:

@@ -7,7 +7,6 @@ python -m tests.soak.sequence FOLDER    # which has request.json
 from __future__ import annotations
 
 import json
-import os
 import sys
 import typing as t
 from pathlib import Path
@@ -16,7 +15,7 @@ from tests.doubles.hosts.machines import LabError
 from tests.soak import checks, corrupting, directories, faults, losses, nights, restores, services, sites
 from tests.soak.cluster import Cluster
 from tests.soak.invariants import Broken, Undecided
-from tests.soak.runs import FEW_FORKS, STEPWISE, Task
+from tests.soak.runs import Task
 from tests.soak.steps import MACHINES, Step, parse
 
 PERFORMERS: dict[str, t.Callable[[Cluster, Step], None]] = {
@@ -60,8 +59,6 @@ def perform(cluster: Cluster, steps: list[Step], done: list[Step], switches: t.C
         done.append(step)
         cluster.say(f"step {len(done)}: {step}")
         cluster.disturbed.clear()
-        if "each-task" in switches and step.name in STEPWISE:
-            os.environ["ANSIBLE_FORKS"] = FEW_FORKS  # or the first run has other tasks than those with a gate
         PERFORMERS[step.name](cluster, step)
         if "each-task" in switches and not step.troubles:
             tasks = [task for run in cluster.disturbed for task in run.list_tasks()]

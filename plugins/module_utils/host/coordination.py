@@ -72,15 +72,6 @@ class RunState:
             fcntl.flock(lock, fcntl.LOCK_EX)
             yield
 
-    def is_locked(self, name: str) -> bool:
-        """Tell whether a task is in the section of this name now."""
-        with self._locate(f"lock {name}").open("w") as lock:
-            try:
-                fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
-            except BlockingIOError:
-                return True
-        return False
-
     def _locate(self, name: str) -> Path:
         """Return the file for the value of this name."""
         return self._directory / f"eventstore-{quote(name, safe='')[-200:]}"

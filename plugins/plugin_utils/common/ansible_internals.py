@@ -257,12 +257,6 @@ def identify_play() -> str:
     return str(task.get_play()._uuid) if task else ""
 
 
-def identify_task() -> str:
-    """Return what tells the running task from the others of this run, on all its hosts; empty outside of a task."""
-    task = find_task()
-    return str(task._uuid) if task else ""
-
-
 def list_plugin_variables(kind: str, plugin: t.Any) -> list[str]:
     """Return the names of the variables that set the options of a plugin."""
     return list(constants.config.get_plugin_vars(kind, plugin._load_name))
@@ -305,7 +299,6 @@ __all__ = [
     "find_shell",
     "find_task",
     "identify_play",
-    "identify_task",
     "is_openssh",
     "is_unsafe",
     "is_vaulted",

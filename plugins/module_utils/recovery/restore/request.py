@@ -53,6 +53,11 @@ class RestoreRequest:
         return self.stop_cluster == self.cluster
 
     @property
+    def prepares_clone(self) -> bool:
+        """Whether this is the first half of a clone, which replaces no data."""
+        return bool(self.clone_of and not self.clone_copy)
+
+    @property
     def nothing_was_done(self) -> str:
         """The sentence with which a refusal begins."""
         return f"Nothing was {'cloned' if self.clone_of else 'restored'}."

@@ -149,6 +149,23 @@ class RestoreRun:
         self.state.store(f"restore report {host}", vars(report))
         self._reports[host] = report
 
+    @property
+    def may_search_offsite(self) -> bool:
+        """Whether a source for a point is still to be chosen, and there is off-site storage that could have it."""
+        request, plan = self.request, self.plan
+        has_storage = request.repository or request.list_command
+        return bool(has_storage and request.point and plan.reads_sources and not plan.backup)
+
+    def record_staging(self, *, waits: bool) -> None:
+        """Tell the other hosts whether this one still lacks files after the step stage."""
+        self.state.store(f"restore waits {self.host}", waits)
+
+    @property
+    def waiting_hosts(self) -> list[str]:
+        """The hosts that could not stage all their files. Raises ServiceError if one has not recorded its staging."""
+        hosts = self.request.hosts if self.plan.must_stage else ()
+        return [host for host in hosts if self.state.load(f"restore waits {host}", is_required=True)]
+
     def list_sources(self) -> dict[str, str]:
         """Return the packed blueprints by host, the nearest first. A copy of a backup without its index comes last."""
         if self.plan.stored_log:

@@ -1,112 +1,121 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The order of the steps of a restore or a clone, and the tasks of the playbook that run them.
+"""A restore on one page: its steps in order, and when each is needed.
 
-No step begins before the last has ended on all hosts. If Ansible works on all hosts at the same time, they can wait
-for each other within a task, and a phase is one task. With fewer forks than hosts, each step needs a task of its own.
+Each step is one task of the playbook, so none begins before the last has ended on all hosts. A step is the method of
+that name in coordinator.py, or, if it concerns services and not data, in plugin_utils/recovery/restore_steps.py.
 """
 
 from __future__ import annotations
 
-import itertools
 import typing as t
 
-# The files in playbooks/tasks that run the steps.
-_PLANNING, _EXECUTING = "restore_planning.yml", "restore_executing.yml"
-_OUTSIDE, _WAITING = "restore_outside.yml", "restore_wait.yml"
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.run import RestoreRun
 
 
 class Step(t.NamedTuple):
-    """``title``: of a task that does only this step. ``file``: empty if its phase's task can do it.
+    """``is_needed`` gives all hosts the same answer. ``once``: the first host does the step for all.
 
-    ``is_limited``: whether only a restore with --limit has it, or only one without; None if both do.
+    ``file``: in playbooks/tasks, for a step that the usual task of its phase cannot do.
     """
 
     name: str
     title: str
+    is_needed: t.Callable[[RestoreRun], object] = lambda _run: True
+    once: bool = False
     file: str = ""
-    is_limited: bool | None = None
 
 
 class Phase(t.NamedTuple):
-    """Steps that can share a task. Ansible prints warnings when a task ends, so planning has a task of its own."""
+    """Steps of which it is known, when the first begins, which are needed. ``file``: has the task that does one."""
 
-    title: str
+    name: str
     file: str
     steps: tuple[Step, ...]
 
-
-class Task(t.TypedDict):
-    """What the playbook includes: a file of playbooks/tasks, with the name and the steps of its task."""
-
-    file: str
-    name: str
-    steps: list[str]
+    def describe_task(self, step: Step) -> dict[str, object]:
+        """Return what the playbook needs to include the task of a step."""
+        return {"file": step.file or self.file, "name": step.title, "steps": [step.name]}
 
 
-PLAN = Phase(
-    "Plan the restore",
-    _PLANNING,
-    (
-        Step("require_hosts", "Check that all hosts answer"),
-        Step("look", "Check the nodes and list the backups"),
-        Step("check_hosts", "Check the requirements on every host"),
-        Step("look", "List the backups on the hosts outside of --limit", "restore_find_limited.yml", is_limited=True),
-        Step("decide", "Find the backup and any interrupted restore"),
-        Step("describe", "List the files of the backup on the hosts outside of --limit", _OUTSIDE, is_limited=True),
-        Step("survey", "Read the logs", is_limited=False),
-        Step("download", "Look for the point in off-site storage, if there is any", is_limited=False),
-        Step("describe", "Choose the files to restore"),
-        Step("measure", "Compare them with the data of each node"),
-        Step("warn", "Warn of subscriptions that may skip restored events", is_limited=False),
-        Step("approve", "Check and show the plan"),
-        Step("try_stop", "Check that the services could be stopped"),
-        Step("conclude", "Say what a dry run would do"),
+_FIND = (
+    Step("require_hosts", "Check that all hosts answer", once=True),
+    Step("look", "Check the nodes and list the backups"),
+    Step("check_hosts", "Check the requirements on every host", once=True),
+    Step(
+        "look",
+        "List the backups on the hosts outside of --limit",
+        lambda run: run.request.other_hosts,
+        file="restore_find_limited.yml",
+    ),
+    Step("decide", "Find the backup and any interrupted restore", once=True),
+)
+_PREPARE = (
+    Step(
+        "describe",
+        "List the files of the backup on the hosts outside of --limit",
+        lambda run: run.request.other_hosts,
+        file="restore_outside.yml",
+    ),
+    Step("survey", "Read the logs", lambda run: run.plan.reads_sources and not run.request.other_hosts),
+    Step("download", "Look for the point in off-site storage", lambda run: run.may_search_offsite, once=True),
+    Step("describe", "Choose the files to restore", lambda run: run.plan.reads_sources),
+    Step("measure", "Compare the data of each node with the new files"),
+    Step(
+        "warn",
+        "Warn of subscriptions that may skip restored events",
+        lambda run: run.plan.must_replace and not (run.request.other_hosts or run.request.clone_of),
+        once=True,
+    ),
+    Step("approve", "Check and show the plan", once=True),
+    Step("try_stop", "Check that the services could be stopped"),
+    Step("conclude", "End the dry run", lambda run: run.request.is_dry_run and not run.request.clone_of, once=True),
+    Step(
+        "stage",
+        "Stage the new files while the nodes run",
+        lambda run: run.plan.must_stage and not (run.request.is_dry_run or run.request.prepares_clone),
     ),
 )
-EXECUTE = Phase(
-    "Carry out the plan",
-    _EXECUTING,
-    (
-        Step("stage", "Stage the new files while the nodes run"),
-        Step("relay", "Copy any missing files to the controller"),
-        Step("relay", "Copy any missing files from the hosts outside of --limit", _OUTSIDE, is_limited=True),
-        Step("receive", "Copy any missing files from the controller"),
-        Step("abandon", "Check that all hosts have staged their files"),
-        # All hosts stop at the same time, so one that refuses would leave the others down. Staging can take hours.
-        Step("retry_stop", "Check again that the services could be stopped", is_limited=False),
-        Step("stop", "Stop the services, if files are left to exchange"),
-        Step("discard", "Delete the old data where the backup does not fit beside them"),
-        Step("replace", "Exchange the files that are left to exchange"),
-        Step("start", "Make sure that the services run"),
-        Step("review", "Read the end of the old logs"),
-        Step("advise", "Find the command that undoes the restore"),
+_EXCHANGE = (
+    Step("relay", "Copy missing files to the controller", lambda run: run.waiting_hosts),
+    Step(
+        "relay",
+        "Copy missing files from the hosts outside of --limit",
+        lambda run: run.waiting_hosts and run.request.other_hosts,
+        file="restore_outside.yml",
     ),
-)
-FINISH = Phase(
-    "Record the end of the restore, and tidy up",
-    _EXECUTING,
-    (
-        Step("wait", "Wait for the cluster", _WAITING),
-        Step("finish", "Record the end of the restore"),
-        Step("tidy", "Remove empty directories of old data, and keep the backup on a host"),
+    Step("receive", "Copy missing files from the controller", lambda run: run.waiting_hosts),
+    Step("abandon", "Check that all hosts have staged their files", lambda run: run.waiting_hosts),
+    # All hosts stop at the same time, so one that refuses would leave the others down. Staging can take hours.
+    Step(
+        "retry_stop",
+        "Check again that the services could be stopped",
+        lambda run: run.plan.must_replace and not run.request.other_hosts,
     ),
+    Step("stop", "Stop the services", lambda run: run.plan.must_replace),
+    Step("discard", "Delete the old data where the new files do not fit", lambda run: run.plan.delete_data_on),
+    Step("replace", "Exchange the files", lambda run: run.plan.must_replace),
+    Step("start", "Start the services"),
+    Step("review", "Read the end of the old logs", lambda run: not run.request.other_hosts),
+    Step("advise", "Find the command that undoes the restore", once=True),
+    Step("wait", "Wait for the cluster", file="restore_wait.yml"),
+    Step("finish", "Record the end of the restore"),
+    Step("tidy", "Remove empty directories of old data, and keep the backup on a host"),
 )
-PHASES = (PLAN, EXECUTE, FINISH)
+# A dry run and the first half of a clone end before the last phase.
+PHASES = (
+    Phase("find", "restore_planning.yml", _FIND),
+    Phase("prepare", "restore_planning.yml", _PREPARE),
+    Phase("exchange", "restore_executing.yml", _EXCHANGE),
+)
+STEPS = {step.name: step for phase in PHASES for step in phase.steps if not step.file}
 
 
-def list_tasks(*, only_plans: bool, is_limited: bool, has_all_forks: bool) -> list[Task]:
-    """Return the tasks of a run. ``only_plans``: it is a dry run, or the first half of a clone."""
-    tasks = []
-    for phase in (PLAN,) if only_plans else PHASES:
-        steps = [step for step in phase.steps if step.is_limited in (None, is_limited)]
-        for file, adjacent in itertools.groupby(steps, key=lambda step: step.file):
-            group = list(adjacent)
-            if has_all_forks and not file and len(group) > 1:
-                tasks.append(Task(file=phase.file, name=phase.title, steps=[step.name for step in group]))
-            else:
-                tasks += [Task(file=file or phase.file, name=step.title, steps=[step.name]) for step in group]
-    return tasks
+def list_tasks(name: str, run: RestoreRun) -> list[dict[str, object]]:
+    """Return the tasks that a run needs in the phase of this name."""
+    phase = next(each for each in PHASES if each.name == name)
+    return [phase.describe_task(step) for step in phase.steps if step.is_needed(run)]
 
 
-__all__ = ["PHASES", "Task", "list_tasks"]
+__all__ = ["PHASES", "STEPS", "list_tasks"]

@@ -30,12 +30,11 @@ def test_a_value_that_cannot_be_written_or_read_is_an_error(tmp_path: Path) -> N
         RunState(str(path)).store("refusal", "no space")
 
 
-def test_a_section_is_locked_only_while_a_task_is_in_it(tmp_path: Path) -> None:
+def test_a_lock_leaves_the_value_of_the_same_name(tmp_path: Path) -> None:
     state = RunState(str(tmp_path))
     state.store("es1", "kept")
     with state.lock("es1"):
-        assert (state.is_locked("es1"), state.is_locked("es2")) == (True, False)
-    assert (state.is_locked("es1"), state.load("es1")) == (False, "kept")
+        assert state.load("es1") == "kept"
 
 
 def test_a_failure_shows_the_message_and_not_the_whole_result() -> None:

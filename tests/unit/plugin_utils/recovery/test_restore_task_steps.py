@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Which steps of a restore run on which host, and in which order, whatever the number of forks."""
+"""Which steps of a restore run on which host, and in which order."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.filter.es_restore_tasks import es_restore_tasks
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result, RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import schedule
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.plan import RestorePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.request import RestoreRequest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.run import RestoreRun
@@ -47,10 +48,10 @@ class Cluster:
         shown: t.Any = types.SimpleNamespace(show=self.shown.append)
 
         def prepare(host: str) -> RestoreSteps:
-            return RestoreSteps(
-                action, options, lambda: RestoreRun(asked, cluster, host, shown, state, ""), self._coordinate
-            )
+            return RestoreSteps(action, options, RestoreRun(asked, cluster, host, shown, state, ""), self._coordinate)
 
+        self.results: dict[str, list[Result]] = {}  # of each task, by host
+        self._first = RestoreRun(asked, cluster, HOSTS[0], shown, state, "")
         self.hosts = [prepare(host) for host in HOSTS]
 
     def _run_step(self, name: str, arguments: Result, *, check: bool = False) -> Result:
@@ -66,11 +67,18 @@ class Cluster:
         return dict(self._answers.get(f"{step} {run.host}", self._answers.get(step, {})))
 
     def run(self, *, only_plans: bool = False) -> str:
-        for task in es_restore_tasks(HOSTS, [], 5, only_plans):
-            for step in () if task["steps"] == ["wait"] else task["steps"]:
-                for host in self.hosts:
-                    host.do(step)
+        for phase in ("find", "prepare") if only_plans else ("find", "prepare", "exchange"):
+            self.run_tasks(schedule.list_tasks(phase, self._first))
         return " ".join(self.done)
+
+    def run_tasks(self, tasks: list[Result]) -> None:
+        for task in tasks:
+            (step,) = task["steps"]
+            results = self.results.setdefault(step, [])
+            for host in self.hosts if task["file"] in ("restore_planning.yml", "restore_executing.yml") else ():
+                results.append(host.do(step))
+                if results[-1].get("failed") or results[-1].get("unreachable"):
+                    raise ModuleFailed(results[-1])
 
 
 def test_the_stop_is_tried_before_and_after_the_staging(tmp_path: Path) -> None:
@@ -80,10 +88,11 @@ def test_the_stop_is_tried_before_and_after_the_staging(tmp_path: Path) -> None:
     assert [policy["hold_arguments"] for policy in cluster.services] == [{"backup_name": "B"}] * 8
 
 
-def test_only_a_host_that_waits_receives_and_only_a_planned_one_deletes(tmp_path: Path) -> None:
+def test_only_a_host_that_waits_receives_and_data_are_deleted_only_after_the_stop(tmp_path: Path) -> None:
     plan = RestorePlan("H", delete_data_on=["es2"], is_approved=True)
     done = Cluster(tmp_path, plan, {"stage es2": {"waits": True}}).run()
-    assert "stage stage relay relay receive abandon abandon try:typed try:typed stopped stopped discard replace" in done
+    assert "stage stage relay relay receive abandon abandon try:typed try:typed stopped stopped discard" in done
+    assert "discard replace" in done
 
 
 def test_a_run_that_finds_all_files_exchanged_stops_nothing(tmp_path: Path) -> None:
@@ -94,7 +103,7 @@ def test_a_run_that_finds_all_files_exchanged_stops_nothing(tmp_path: Path) -> N
 def test_the_first_half_of_a_clone_only_plans(tmp_path: Path) -> None:
     cluster = Cluster(tmp_path, RestorePlan("H"), {"approve": {"worker": "es2"}}, clone_of="live")
     assert cluster.run(only_plans=True) == f"{PLANNED} approve"
-    assert [host.summarize(["try_stop"])["worker"] for host in cluster.hosts] == ["es2", "es2"]
+    assert [result["worker"] for result in cluster.results["try_stop"]] == ["es2", "es2"]
 
 
 def test_a_refused_trial_fails_and_keeps_the_earlier_warnings(tmp_path: Path) -> None:
@@ -103,7 +112,7 @@ def test_a_refused_trial_fails_and_keeps_the_earlier_warnings(tmp_path: Path) ->
     with pytest.raises(ModuleFailed, match="no"):
         cluster.run()
     assert "stopped" not in cluster.done
-    assert cluster.hosts[0].warnings == ["skips"]
+    assert cluster.results["warn"][0]["warnings"] == ["skips"]
 
 
 @pytest.mark.parametrize("step", ["stop", "start"])
@@ -114,18 +123,26 @@ def test_the_services_are_left_alone_without_an_approved_plan(tmp_path: Path, st
     assert not cluster.done
 
 
-@pytest.mark.parametrize("others", [[], ["es3"]])
-def test_with_fewer_forks_than_hosts_each_step_has_its_own_task(others: list[str]) -> None:
-    few, enough = (es_restore_tasks(HOSTS, others, forks, only_plans=False) for forks in (1, 2))
-    assert [(task["file"], *task["steps"]) for task in few] == [
-        (task["file"], step) for task in enough for step in task["steps"]
-    ]
-    assert len(enough) < len(few)
+def test_each_needed_step_is_a_task_and_no_other(tmp_path: Path) -> None:
+    cluster = Cluster(tmp_path, RestorePlan("H", backup="B", is_approved=True), {}, repository="/repository")
+    cluster.run()
+    tasks = " ".join(cluster.results)
+    assert "survey describe measure warn approve try_stop stage retry_stop stop replace start" in tasks
+    assert "advise wait finish" in tasks
+
+
+@pytest.mark.parametrize("asked", [{}, {"other_hosts": ["es3"]}, {"is_dry_run": True}, {"clone_of": "live"}])
+def test_a_copy_of_the_playbook_of_2_5_0_does_the_same(tmp_path: Path, asked: Result) -> None:
+    plan, only_plans = RestorePlan("H", is_approved=True), "is_dry_run" in asked or "clone_of" in asked
+    copy = Cluster(tmp_path, plan, {}, **asked)
+    copy.run_tasks(es_restore_tasks(HOSTS, asked.get("other_hosts", []), 5, only_plans))
+    assert " ".join(copy.done) == Cluster(tmp_path, plan, {}, **asked).run(only_plans=only_plans)
 
 
 @pytest.mark.parametrize("asked", [{"repository": "/repository"}, {"list_command": "list"}])
 def test_off_site_storage_is_searched_once_before_the_source_is_chosen(tmp_path: Path, asked: Result) -> None:
-    assert "survey download describe" in Cluster(tmp_path, RestorePlan("H"), {}, **asked).run(only_plans=True)
+    cluster = Cluster(tmp_path, RestorePlan("H"), {}, until="5", **asked)
+    assert "survey download describe" in cluster.run(only_plans=True)
 
 
 @pytest.mark.parametrize(
@@ -133,8 +150,8 @@ def test_off_site_storage_is_searched_once_before_the_source_is_chosen(tmp_path:
 )
 def test_only_the_trial_for_the_whole_cluster_assumes_consent(tmp_path: Path, asked: Result, override: str) -> None:
     cluster = Cluster(tmp_path, RestorePlan("H"), {f"try:{override}": {"changed": True}}, **asked)
-    assert cluster.run(only_plans=True).endswith(f"approve try:{override} try:{override}")
-    assert not any(host.changed for host in cluster.hosts)
+    assert cluster.run(only_plans=True).endswith(f"approve try:{override} try:{override} stage stage")
+    assert not any(result["changed"] for result in cluster.results["try_stop"])
 
 
 @pytest.mark.parametrize("failure", ["failed", "unreachable"])
@@ -161,14 +178,16 @@ def test_the_play_learns_what_the_steps_have_done(tmp_path: Path, diff: object) 
         "started": {"changed": True, "diff": diff, "watched": 5},
     }
     cluster = Cluster(tmp_path, RestorePlan("H", is_approved=True), answers)
-    assert cluster.hosts[0].summarize([]) == {"changed": False, "results": []}
     cluster.run()
-    usual = {"named": "B", "changed": True, "diff": [{"after": "new"}], "results": [{"item": "db", "watched": 5}]}
-    assert cluster.hosts[0].summarize(["relay"]) == {**usual, "relays": True}
-    assert cluster.hosts[0].summarize(["try_stop"]) == {**usual, "ansible_facts": {"es_gossip": "old"}}
+    first = {step: results[0] for step, results in cluster.results.items() if results}
+    assert (first["start"]["changed"], first["start"]["diff"]) == (True, [{"after": "new"}])
+    assert (first["advise"]["named"], first["advise"]["results"]) == ("B", [{"item": "db", "watched": 5}])
+    assert first["relay"]["relays"]
+    assert "secret" not in str(first)
+    assert [step for step, result in first.items() if "ansible_facts" in result] == ["check_hosts", "try_stop"]
     assert cluster.variables["ansible_facts"] == {"es_gossip": "old"}
     cluster.hosts[0].do("require_hosts")  # the second half of a clone
-    assert "named" not in cluster.hosts[0].summarize([])
+    assert "named" not in cluster.hosts[0].do("look")
 
 
 @pytest.mark.parametrize("value", ["", "given"])
@@ -180,13 +199,6 @@ def test_the_services_keep_the_account_and_version_of_their_host(tmp_path: Path,
     assert [given[name] for name in names if name in given] == ([value] * 3 if value else [])
     assert (given["version"], given["start_empty"], "files" in given) == ("2", False, False)
     assert cluster.arguments["es_backlogs"]["restore"]
-
-
-@pytest.mark.parametrize("must_replace", [False, True])
-def test_the_outage_is_announced_once(tmp_path: Path, must_replace: bool) -> None:
-    cluster = Cluster(tmp_path, RestorePlan("H", must_replace=must_replace, is_approved=True), {})
-    cluster.run()
-    assert [line.split()[1] for line in cluster.shown] == (["stopping", "starting"] if must_replace else [])
 
 
 @pytest.mark.parametrize("clone_of", ["", "live"])
