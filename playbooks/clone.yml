@@ -79,7 +79,7 @@
         password: "{{ eventstore_admin_password | default(omit) }}"
         backup_password: "{{ clone_password | default(omit) }}"
         users: "{{ eventstore_users | default(omit) }}"
-        timeout: "{{ backup_timeout | default(omit) }}"
+        timeout: "{{ lookup('eventstore.cluster.es_option', 'backup_timeout') if backup_timeout is defined else omit }}"
         cluster: "{{ preflight_plan.cluster }}"
       vars:
         clone_node: "{{ preflight_plan.hosts[inventory_hostname].nodes | first }}"

@@ -23,4 +23,4 @@
     # Without Db, this does not count as the machine's last verification.
     options: "{{ preflight_plan.hosts[inventory_hostname].nodes[0].options | dict2items | rejectattr('key', 'eq', 'Db') | items2dict }}"
     environment: "{{ preflight_plan.hosts[inventory_hostname].nodes[0].environment }}"
-    timeout: "{{ backup_timeout | default(omit) }}"
+    timeout: "{{ lookup('eventstore.cluster.es_option', 'backup_timeout') if backup_timeout is defined else omit }}"

@@ -13,7 +13,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.a
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import schedule
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
+    clone_steps,
+    schedule,
+    windows_steps,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.coordinator import (
     EXECUTING_STEPS,
     PLANNING_STEPS,
@@ -100,7 +104,7 @@ class ActionModule(Action):
     def coordinate(self, run: RestoreRun, step: str) -> Result:
         """Let the coordinator do one step on this host."""
         try:
-            result = RestoreCoordinator(run, RestoreTransfers(run, self), self).run_step(step)
+            result = choose_coordinator(run)(run, RestoreTransfers(run, self), self).run_step(step)
         except ModuleFailed as failed:
             return failed.result
         except Refusal as refusal:
@@ -144,3 +148,10 @@ class ActionModule(Action):
     def read_nodes(self) -> Nodes:
         """Return what es_preflight has found in the files of each node."""
         return identity.index_seen_nodes(collect_preflight_results(self.plan["hosts"], self.variables["hostvars"]))
+
+
+def choose_coordinator(run: RestoreRun) -> type[RestoreCoordinator]:
+    """Return the class that does the steps of this run on its host."""
+    if run.request.clone_of:  # which the playbook refuses on Windows
+        return clone_steps.FirstHalf if run.request.prepares_clone else clone_steps.SecondHalf
+    return windows_steps.WindowsCoordinator if run.is_windows else RestoreCoordinator

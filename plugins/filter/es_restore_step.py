@@ -11,12 +11,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.a
     collect_preflight_results,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import resumption
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
 
 DOCUMENTATION = r"""
 name: es_restore_step
 version_added: 2.1.0
 short_description: Internal - Decide whether a restore begins, continues or was done before
 description:
+  - Deprecated, will be removed in 4.0.0. No playbook uses it.
   - Reads what M(eventstore.cluster.es_preflight) has found on all hosts, registered as C(preflight_look).
 positional: _input, hostvars, backup
 options:
@@ -87,4 +89,4 @@ class FilterModule:
     """The collection's filter es_restore_step."""
 
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"es_restore_step": es_restore_step}
+        return {"es_restore_step": deprecate_filter(es_restore_step)}

@@ -6,13 +6,15 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import schedule
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.deprecation import deprecate_filter
 
 DOCUMENTATION = r"""
 name: es_restore_tasks
 version_added: 2.5.0
 short_description: Internal - List the tasks of a restore
 description:
-  - Only copies of the playbooks C(restore) and C(clone) of 2.5.0 use it. It may be removed in any release.
+  - Deprecated, will be removed in 4.0.0. No playbook uses it.
+  - Serves copies of the playbooks C(restore) and C(clone) of 2.5.0.
 positional: others, forks, only_plans
 options:
   _input:
@@ -60,4 +62,4 @@ class FilterModule:
     """The collection's filter es_restore_tasks."""
 
     def filters(self) -> dict[str, t.Callable[..., t.Any]]:
-        return {"es_restore_tasks": es_restore_tasks}
+        return {"es_restore_tasks": deprecate_filter(es_restore_tasks)}

@@ -41,6 +41,7 @@ options:
       advise: Adds the command that undoes the restore to its outcome. Runs once.
       finish: Records the end of the restore.
       tidy: Removes a directory of old data that is empty, and copies a backup that only the controller has to one host.
+      summarize: Prints the restored database, its last event, and where later events are. Runs once.
   steps:
     description:
       - In place of O(step), a list with the one step of a task. A host that has no part in it does nothing.

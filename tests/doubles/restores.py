@@ -42,6 +42,7 @@ class Cluster:
     def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.folder, self._monkeypatch = folder, monkeypatch
         self.said: list[str] = []
+        self.summary: list[str] = []  # the last lines, which follow that advice
         self.repository = ""  # eventstore_backup_repository
         self.explained: dict[str, list[str]] = {}  # what -v would add, by host
         self.db = {host: folder / host / "data" for host in HOSTS}
@@ -93,7 +94,7 @@ class Cluster:
         self.run("look")
         (self._steps,) = self.run("decide", HOSTS[:1])
         self.run("survey")
-        self.run("download", HOSTS[:1] if self.repository else ())
+        self.run("download", HOSTS[:1])
         for step in ("describe", "measure"):
             self.run(step)
         (self._plan,) = self.run("approve", HOSTS[:1])
@@ -117,6 +118,10 @@ class Cluster:
         command = re.search(r"\.restore -e restore_until=(\S+) -e stop_cluster=orders`", self.said[-1])
         self.run("finish")
         self.run("tidy")
+        advised = len(self.said)
+        self.run("summarize", HOSTS[:1])
+        self.summary = self.said[advised:]
+        del self.said[advised:]
         return command[1] if command else ""
 
     def run(self, step: str, hosts: t.Iterable[str] = HOSTS) -> list[Result]:

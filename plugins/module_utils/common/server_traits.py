@@ -82,6 +82,7 @@ class Traits:
     windows_service: bool = False
     url_acls: bool = True
     installer_needs_logon: bool = True  # that of the manager may do nothing in a remote session (KurrentDB issue 905)
+    secondary_indexes: bool = False  # and the schema registry, both in kurrent.ddb
     needs_vc_runtime: bool = False  # on Windows; read from the imports of DuckDB 1.2.1, 1.4.1 and 1.5.0
     config: str = "/etc/eventstore/eventstore.conf"
     db: str = "/var/lib/eventstore"
@@ -171,6 +172,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
         "25.1.0",
         {
             "windows_service": True,
+            "secondary_indexes": True,
             "needs_vc_runtime": True,
             "max_append_size": 256 * 1024**2,
             "max_event_size": 16 * 1024**2,

@@ -30,4 +30,4 @@ def is_empty(db: Path) -> bool:
         return False
 
 
-__all__ = ["is_empty"]
+__all__ = ["CANARY", "is_empty"]

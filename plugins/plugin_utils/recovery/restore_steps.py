@@ -51,7 +51,7 @@ class RestoreSteps:
 
     def do(self, name: str) -> Result:
         """Do a step if this host has a part in it. The result also has what the earlier steps have found."""
-        step, result = schedule.STEPS[name], {}
+        step, result = schedule.STEPS[name], Result()
         found = {} if name == "require_hosts" else self._read_found()  # a clone plans twice in one run
         if step.is_needed(self._run) and (self._run.is_first_host or not step.once):
             known = self._action.variables

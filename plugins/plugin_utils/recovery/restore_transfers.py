@@ -203,7 +203,7 @@ class RestoreTransfers:
 
     def require_relay_space(self, needed: int) -> None:
         """Raise ServiceError if so many bytes have to pass through the controller's disk, and do not fit there."""
-        if self._run.plan.stored_log:  # each host downloads its own files
+        if REPOSITORY in self._sources:  # each host downloads its own files
             return
         if not needed or any(host == CONTROLLER or transfer.reach(self._action, host) for host in self._sources):
             return
@@ -220,7 +220,7 @@ class RestoreTransfers:
     def relay(self) -> bool:
         """Copy to the controller those awaited files that this host has too; return whether all were intact."""
         run, reports = self._run, self._run.read_reports()
-        blueprints = {host: Blueprint.unpack(it.blueprint) for host, it in reports.items() if it.blueprint}
+        blueprints = {host: Blueprint.unpack(packed) for host, packed in self._sources.items()}
         if run.host not in blueprints:
             return True
         own, corrupt = blueprints[run.host].pieces, list[str]()
@@ -244,7 +244,7 @@ class RestoreTransfers:
 
     def _locate_relayed(self, source_host: str, pieces: t.Mapping[str, Piece]) -> dict[str, Piece]:
         """Return pieces with their paths on the controller. Each blueprint has its own directory, so runs never mix."""
-        checksum = zlib.crc32(self._run.read_report(source_host).blueprint.encode())
+        checksum = zlib.crc32(self._sources[source_host].encode())
         directory = self._relay_directory / f"{source_host}-{checksum:08x}"
         return {key: piece._replace(path=str(directory / key)) for key, piece in pieces.items()}
 

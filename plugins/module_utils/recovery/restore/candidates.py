@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import ASIDE as ASIDE_PREFIX
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import PROPOSAL
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.emptiness import CANARY
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
     LISTED_EPOCHS,
@@ -60,7 +61,15 @@ class CutFacts(LineageFacts):
     last_of_clients: EventFacts | None
 
 
-class Offer(t.TypedDict):
+class SourceLog(t.TypedDict):
+    """A log that can be restored, and what is ``kept`` of it. ``machine``: a host, the controller or the repository."""
+
+    machine: str
+    name: str
+    kept: CutFacts
+
+
+class Offer(SourceLog):
     """What one log has of a point, as es_cut returns and takes it. Times are ticks; -1 if there is no such record.
 
     ``reaches``: it has a record at or after the point. ``time_before``, ``position_before``: of the last one before.
@@ -72,9 +81,7 @@ class Offer(t.TypedDict):
     ``copied_at``: when a backup was begun, else 0. ``faults``: the corruption that was found.
     """
 
-    machine: str
     kind: str
-    name: str
     history: str
     progress: list[int]
     last_time: int
@@ -91,7 +98,6 @@ class Offer(t.TypedDict):
     copied_at: int
     faults: list[str]
     around: str
-    kept: CutFacts
 
 
 class Progress(t.NamedTuple):
@@ -227,7 +233,7 @@ def survey(sources: t.Sequence[Source], point: Point | None, named: str) -> Surv
 def describe_kept(log: Log, end: int, history: History = UNKNOWN_HISTORY) -> CutFacts:
     """Describe what is left of a log when it is cut at ``end``: its lineage and its last events."""
     last = log.find_last_event(end)
-    of_clients = find_last_client_event(log, end) if last and is_generated(last) else last
+    of_clients = find_last_client_event(log, end) if last and not _is_of_client(last) else last
     epochs = [epoch for epoch in log.epochs if epoch.position < end][-LISTED_EPOCHS:]
     starts = tuple(EpochStart(epoch.position, epoch.id, gap_start=log.find_gap_before(epoch)) for epoch in epochs)
     lineage = Lineage(end, starts, database=log.epochs[0].id, history=history, start=log.start)
@@ -259,12 +265,17 @@ def has_other_last_record(one: Offer, other: Offer) -> bool:
 
 
 def find_last_client_event(log: Log, end: int) -> Record | None:
-    """Return the last event before a position that neither the server nor a projection wrote, if it is near."""
+    """Return the last event before a position that a client wrote, if it is near."""
     try:
         recent = log.select_events(itertools.islice(log.walk_back(end), SEARCHED_RECORDS))
-        return next(itertools.filterfalse(is_generated, recent), None)
+        return next(filter(_is_of_client, recent), None)
     except FormatError:
         return None  # it is only shown
+
+
+def _is_of_client(event: Record) -> bool:
+    """Tell whether a client wrote an event. The canary that each backup writes would make an old log look recent."""
+    return not is_generated(event) and event.stream != CANARY
 
 
 def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None) -> Offer:
@@ -364,6 +375,7 @@ __all__ = [
     "CutFacts",
     "Offer",
     "Progress",
+    "SourceLog",
     "Survey",
     "describe_kept",
     "find_last_client_event",

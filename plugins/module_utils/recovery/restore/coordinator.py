@@ -1,15 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""A restore or a clone, from top to bottom: gather, plan, confirm, execute.
+"""The steps of a restore that concern data: gather, plan, confirm, execute. schedule.py has their order.
 
-schedule.py orders the steps, and none begins before the last has ended on all hosts. ``decide``,
-``download``, ``approve`` and ``advise`` run on the first host only. A dry run ends after ``approve``. The services
-are stopped before ``discard``, and started after ``replace``.
-
-The decisions themselves are elsewhere in this package:
+clone_steps.py and windows_steps.py say what differs for a clone and for Windows. The decisions are elsewhere too:
 
 - whether to begin or resume, to delete old data, or to refuse: planner.py
-- which log or backup is the source: target_choice.py and source_choice.py
+- which log or backup is the source: target_choice.py and source_choice.py, and for the repository offsite.py
 - whether a node KEEPS A CHUNK or gets a copy: file_reuse.py, which staged_files.py carries out
 """
 
@@ -22,7 +18,6 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
     Playbook,
-    Problem,
     Remedy,
     ServiceError,
     read_problem,
@@ -30,33 +25,29 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
     blueprint,
     costs,
     cut_task,
+    outcome,
     planner,
     scavenged_sources,
-    source_choice,
     target_choice,
     undo,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Candidate
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.offsite import Offsite
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.run import (
     CONTROLLER,
     Comparison,
     RestoreRun,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_files import CORRUPT
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_task import FoundPoint
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Offer, Survey
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.plan import RestorePlan
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.resumption import Nodes
@@ -74,9 +65,8 @@ EXECUTING_STEPS = (
     "advise",
     "finish",
     "tidy",
+    "summarize",
 )
-# In the state of the run, for the second half of a clone.
-_SUMMARY, _NAMED_BACKUP = "restore summary", "restore named backup"
 
 
 class Transfers(t.Protocol):
@@ -111,20 +101,16 @@ class Observations(t.Protocol):
         """Return what es_preflight has found in the files of each node."""
 
 
-class Summary(t.NamedTuple):
-    """The ``lines`` about the target and the dropped events, and the position up to which the old log is ``shared``."""
-
-    lines: list[str]
-    shared: int | None
-
-
 class RestoreCoordinator:
     """Does the steps for one host. Each step returns the result of its task."""
+
+    _staged_option: t.ClassVar[Result | None] = {"is_staged": True}  # the option delta that selects the staged files
 
     def __init__(self, run: RestoreRun, transfers: Transfers, observations: Observations) -> None:
         """Prepare for one task. All that it knows of earlier tasks comes from ``run``."""
         self._run, self._request = run, run.request
         self._transfers, self._observations = transfers, observations
+        self._offsite = Offsite(run)
 
     def run_step(self, step: str) -> Result:
         """Do one step. Those that change a node run only with an approved plan."""
@@ -138,9 +124,8 @@ class RestoreCoordinator:
         """List this host's backups and staged files, and check that its nodes would keep restored data."""
         run, request = self._run, self._request
         run.reset_state()
-        prepares_clone = request.clone_of and not request.clone_copy
         with run.update_report() as report:
-            for node in () if request.other_hosts or prepares_clone else run.nodes:
+            for node in self._recording_nodes:
                 found = run.run_es_restore(node, "checked", options=node["options"], delta=self._staged_option)
                 report.clock = found.get("clock", "")
                 if "staged" in found:
@@ -152,11 +137,7 @@ class RestoreCoordinator:
         """Find the backup, download it if it is off-site, and draft the plan of a new or resumed restore."""
         run, request = self._run, self._request
         planner.check_request(request, self._observations.read_gossip())
-        if having := list(run.read_staged_clone()):
-            backup: Result = {"name": request.clone_copy, "machines": having, "is_away": False, "problems": []}
-        else:
-            backup = self._find_backup(request.clone_copy or request.backup)
-        named = self._read_named_backup() if request.clone_copy else backup["name"]
+        backup, named = self._find_backup()
         staged, clocks = {}, []
         for report in run.read_reports().values():
             staged.update(report.staged)
@@ -169,19 +150,13 @@ class RestoreCoordinator:
         plan = dataclasses.replace(
             plan, backup=backup["name"], backup_hosts=tuple(backup["machines"]), reads_sources=plan.must_stage
         )
-        must_download, is_stored = plan.must_stage and backup["is_away"], bool(backup.get("is_stored"))
-        if must_download and is_stored and self._can_restore_directly(plan.backup):
-            plan, must_download = self._plan_with_repository(plan), False
-        elif must_download and request.is_dry_run:
-            plan = dataclasses.replace(plan, reads_sources=False)
-        elif must_download:
-            self._download_backup(plan.backup, is_stored=is_stored)
-            plan = dataclasses.replace(plan, backup_hosts=(run.host,))
         run.store_plan(plan)
-        run.state.store(_NAMED_BACKUP, named)
+        if plan.must_stage and backup["is_away"]:
+            self._offsite.provide_backup(backup)
+        plan = run.plan
         explain(plan.explain_beginning())
         return {
-            "changed": must_download,
+            "changed": bool(self._offsite.downloaded),
             "history": plan.history,
             "is_begun": plan.is_resumed,
             "stages": plan.must_stage,
@@ -193,98 +168,17 @@ class RestoreCoordinator:
             "outside": [host for host in plan.backup_hosts if host in request.other_hosts],
         }
 
-    def _can_restore_directly(self, name: str) -> bool:
-        """Tell whether the nodes can get this backup of the repository without a copy of it on one host.
-
-        A point inside a backup is searched for in such a copy.
-        """
-        return self._request.point is None or LogName.parse(name) is not None
-
-    def _plan_with_repository(self, plan: RestorePlan) -> RestorePlan:
-        """Return the plan with the repository as its source. With a point, the step download finds the source."""
-        if self._request.point is not None:
-            return dataclasses.replace(plan, backup="", backup_hosts=())
-        return self._add_stored_log(dataclasses.replace(plan, backup_hosts=()), plan.backup)
-
-    def _add_stored_log(self, plan: RestorePlan, name: str, warnings: t.Sequence[str] = ()) -> RestorePlan:
-        """Describe a backup or a log of the repository, and return the plan with it as the source of all hosts."""
-        description = self._read_repository("describe_stored", backup=name)["description"]
-        description["lines"] += warnings
-        if self._request.clone_of:
-            draft = dataclasses.replace(blueprint.Blueprint.unpack(description["blueprint"]), is_draft=True)
-            description["blueprint"] = draft.pack()
-        self._run.record_stored_log(description)
-        return dataclasses.replace(plan, stored_log=name)
-
-    def _read_repository(self, step: str, **options: object) -> Result:
-        """Run a step of es_cut that reads the repository from this host."""
-        arguments = {"cluster": self._request.source_cluster, "target": self._request.cluster, "step": step}
-        arguments |= {"repository": self._run.repository_option, "location": self._request.repository}
-        return self._run.run_module("es_cut", {**arguments, "as_of": self._request.repository_as_of, **options})
-
-    def _list_repository(self, wanted: str) -> Result | None:
-        """List the repository's backups, unless there is none or a host has a good copy of the wanted one."""
-        if not self._request.repository or (not wanted and self._request.point is not None):
-            return None
-        for report in self._run.read_reports().values():
-            if any(backup["name"] == wanted and not backup["failed"] for backup in report.backups or ()):
-                return None
-        return self._read_repository("list_stored").get("stored")  # Windows has none
-
-    def _read_named_backup(self) -> str:
-        """Return the backup of the other cluster that the first half of this clone has copied."""
-        return str(self._run.state.load(_NAMED_BACKUP, is_required=True))
-
-    def _find_backup(self, wanted: str) -> Result:
-        """Return what es_backup_find says of a name or of "latest". List the off-site backups only if needed."""
-        run, request = self._run, self._request
-        machines = {}
-        for host in (*request.hosts, *request.other_hosts):
-            backups = run.read_report(host).backups
-            machines[host] = {} if backups is None else {"backups": backups}
-        offsite = {}
-        if request.list_command and wanted not in self._list_local_backups() and (wanted or request.point is None):
-            offsite = self._list_offsite_backups()
-        arguments = {
-            "source": request.source_cluster,
-            "backup": wanted,
-            "until": request.until,
-            "machines": machines,
-            "away": offsite,
-            "fetch": request.fetch_directory,
-            "can_receive": bool(request.receive_command),
-            "stored": self._list_repository(wanted),
-        }
-        return run.run_module("es_backup_find", arguments)
-
-    def _list_local_backups(self) -> list[str]:
-        """List the names of the backups that any host had when the run began."""
-        names = []
-        for report in self._run.read_reports().values():
-            names += [backup["name"] for backup in report.backups or ()]
-        return names
-
-    def _list_offsite_backups(self) -> Result:
-        """Run eventstore_backup_list on this host. The result has the names in ``away``."""
-        arguments = {"cluster": self._request.source_cluster, "command": self._request.list_command}
-        return self._run.run_module("es_backup_info", arguments)
-
-    def _download_backup(self, name: str, *, is_stored: bool) -> None:
-        """Add an off-site backup to those of this host: from the repository, or with eventstore_backup_receive."""
-        run, request = self._run, self._request
-        stored = {"repository": run.repository_option, "as_of": request.repository_as_of}
-        source = stored if is_stored else {"command": request.receive_command}
-        arguments = {"cluster": request.source_cluster, "backup": name, **source, **run.backup_option}
-        run.run_module("es_backup_receive", arguments)
+    def _find_backup(self) -> tuple[Result, str]:
+        """Return what es_backup_find says of the backup, and the name by which a later run recognises this one."""
+        backup = self._offsite.find_backup(self._request.backup)
+        return backup, backup["name"]
 
     def survey(self) -> None:
         """Find the point, or the end of the backup, in each log of this host and of the controller."""
         run = self._run
-        if not run.plan.reads_sources or self._request.clone_copy:
+        if not run.plan.reads_sources:
             return
         found = self._run_es_cut("survey")
-        if "survey" not in found:  # on Windows
-            return
         with run.update_report() as report:
             report.logs = target_choice.HostLogs(survey=found["survey"], nodes=found["nodes"])
         if run.is_first_host:
@@ -293,120 +187,26 @@ class RestoreCoordinator:
                 report.logs = target_choice.HostLogs(survey=found["survey"], nodes=found["nodes"])
 
     def download(self) -> Result:
-        """Get backups from off-site storage until a log has the point, or none is left that may help."""
-        run, request = self._run, self._request
-        downloaded: list[str] = []
-        while request.point and not run.plan.backup and (refusal := self._explain_missing_point()):
-            found = self._find_point_in_repository(refusal)
-            if found.exact:
-                run.store_plan(self._add_stored_log(run.plan, found.exact, found.warnings))
-                break
-            name = self._pick_download(refusal, request.point, found, downloaded)
-            if not name:
-                break
-            is_stored = name == found.covering or name in found.backups
-            if not (is_stored or request.receive_command):
-                hint = f"{request.nothing_was_done} Off-site backup {name} may help: set eventstore_backup_receive"
-                raise ServiceError(refusal.problem, hint=hint, codes=refusal.codes)
-            needed = f"backup {name} is needed from off-site storage"
-            run.hosts.show(f"No local log can be restored to {request.point}, so {needed}")
-            if request.is_dry_run or not request.is_confirmed:  # a mistyped time must not fetch terabytes
-                run.store_plan(dataclasses.replace(run.plan, reads_sources=False, offsite_backup=name))
-                break
-            self._download_backup(name, is_stored=is_stored)
-            downloaded.append(name)
+        """Look in off-site storage until a source has all events before the point, or none is left that may help."""
+        point = self._request.point
+        while point and self._run.may_search_offsite and self._offsite.provide_point(point):
             self.survey()
-        if request.point and request.repository and run.plan.reads_sources and not run.plan.backup:
-            self._prefer_repository_with_more()
-        return {"changed": bool(downloaded)}
-
-    def _prefer_repository_with_more(self) -> None:
-        """Restore from the repository if it has events that the chosen log lacks, as those dropped by a restore."""
-        run = self._run
-        target = None if self._explain_missing_point() else self._choose_target()
-        if not (target and target.source):
-            return
-        if run.plan.is_resumed:
-            if self._check_same_log(target):
-                name = LogName.parse(self._find_stored_point().exact)
-                if name and name.end == RestoreName.parse(run.plan.history).fork:
-                    run.store_plan(self._add_stored_log(run.plan, str(name)))
-        elif target.may_lack_events:
-            try:
-                self._plan_with_later_events(Candidate.parse(target.source["machine"], target.source))
-            except ModuleFailed as error:
-                run.warnings.append(f"The repository may have more events up to that time, but cannot be used: {error}")
-
-    def _plan_with_later_events(self, local: Candidate) -> None:
-        """Make the repository the source if its events follow those of a local log."""
-        run, found = self._run, self._find_stored_point()
-        if not found.has_more_than(local):
-            return
-        if not found.follows(local):
-            run.warnings.append(
-                "The repository has other events before that time: dropped by a restore, or possibly of the old site "
-                f"after a promotion. To restore those instead, use backup_name={found.exact} without restore_until"
-            )
-            return
-        end = format_time(local.record_before.time + 1)
-        fallback = f"The hosts lack the last of these events. To restore only what they have, use restore_until={end}"
-        plan = self._add_stored_log(run.plan, found.exact, [*found.warnings, fallback])
-        if run.read_stored_log()["kept"]["last"] != local.offer["kept"]["last"]:  # else it has only more elections
-            run.store_plan(plan)
-
-    def _check_same_log(self, target: target_choice.TargetChoice) -> Problem | None:
-        """Return a problem if a resumed restore to a time would go on with other events."""
-        run, point = self._run, self._request.point
-        if not (run.plan.is_resumed and point and point.is_time and (target.source or run.plan.stored_log)):
-            return None
-        kept = (target.source or run.read_stored_log())["kept"]
-        surveys = {host: report.logs["survey"] for host, report in run.read_reports().items() if report.logs}
-        return target_choice.check_same_log(surveys, run.plan.history, kept, is_in_doubt=target.may_lack_events)
-
-    def _find_stored_point(self) -> FoundPoint:
-        """Look for the point in the segments of the repository."""
-        return FoundPoint(**self._read_repository("find_stored_point", until=self._request.until)["found"])
-
-    def _find_point_in_repository(self, refusal: ServiceError) -> FoundPoint:
-        """Look for the point in the repository, if there is one and it can resolve the refusal of the local logs."""
-        request = self._request
-        may_help = {source_choice.NOT_IN_LOG, source_choice.SCAVENGED}.intersection(refusal.codes)
-        if not (request.repository and may_help and request.point) or request.point.aside:
-            return FoundPoint()
-        return self._find_stored_point()
-
-    def _pick_download(self, refusal: ServiceError, point: Point, found: FoundPoint, downloaded: list[str]) -> str:
-        """Return the off-site backup to try next, or "". If none is left, raise why the repository lacks the point."""
-        local = [*self._list_local_backups(), *downloaded]
-        if found.covering and found.covering not in local:
-            return found.covering
-        offsite = [*found.backups, *(self._list_offsite_backups()["away"] if self._request.list_command else ())]
-        name = source_choice.pick_download(refusal.codes, point, offsite, local)
-        if found.problem and not name:
-            stored = read_problem(found.problem)
-            text = f"{stored.text}. On the hosts, {refusal.problem}"
-            raise ServiceError(text, hint=self._request.nothing_was_done, codes=refusal.codes, remedies=stored.remedies)
-        return name
-
-    def _explain_missing_point(self) -> ServiceError | None:
-        """Return the reason why no surveyed log has the point; None if one has it."""
-        try:
-            self._choose_target()
-        except ServiceError as refusal:
-            return refusal
-        return None
+        return {"changed": bool(self._offsite.downloaded)}
 
     # 2. Plan
 
     def describe(self) -> None:
         """Choose the source, count the events that are dropped, and list the files that this host can supply."""
-        run = self._run
-        if not run.plan.reads_sources or run.is_windows:
+        run, point = self._run, self._request.point
+        if not run.plan.reads_sources:
             return
         try:
-            target = self._choose_target()
-            if problem := self._check_same_log(target):
-                raise ServiceError.of(problem)
+            target = run.choose_target()
+            source = run.plan.source or target.source
+            if source and run.plan.is_resumed and point and point.is_time:
+                history, doubt = run.plan.history, target.may_lack_events
+                if problem := target_choice.check_same_log(run.surveys, history, source["kept"], is_in_doubt=doubt):
+                    raise ServiceError.of(problem)
         except EventStoreError:
             if run.is_first_host:
                 raise
@@ -416,44 +216,18 @@ class RestoreCoordinator:
         with run.update_report() as report:
             report.source, report.target_lines = target.source, target.lines
             if target.longest and target.longest.host == run.host:
-                offer = target.source or {"kept": run.read_stored_log()["kept"]}
-                found = self._run_es_cut("compare", data=[target.longest.directory], offer=offer)
-                report.comparison = Comparison(
-                    shared=found["shared"], dropped=found["dropped"], applied=found["applied"]
-                )
-        if run.plan.stored_log:
+                found = self._run_es_cut("compare", data=[target.longest.directory], offer=source)
+                report.comparison = t.cast("Comparison", found)
+        if run.plan.source:  # whose files are already listed
             return
         self._describe_source(run.host, target.source)
         if run.is_first_host:
             self._describe_source(CONTROLLER, target.source)
 
-    def _choose_target(self) -> target_choice.TargetChoice:
-        """Choose the source from all surveys. Each host has them in the same order, and so makes the same choice."""
-        reports, plan = self._run.read_reports(), self._run.plan
-        logs = {}
-        for host in sorted(reports, key=lambda host: (host == CONTROLLER, host)):
-            if found := reports[host].logs:
-                logs[host] = found
-        if plan.stored_log:
-            lines = self._run.read_stored_log()["lines"]
-            if not logs:  # with --limit
-                return target_choice.TargetChoice(None, lines)
-            return target_choice.add_longest_log(logs, None, lines, [])
-        if not logs:
-            return target_choice.TargetChoice(None, [])
-        return target_choice.choose_target(
-            logs,
-            self._request.point,
-            cluster=self._request.cluster,
-            backup=plan.backup,
-            history=plan.history,
-            is_resumed=plan.is_resumed,
-        )
-
     def _describe_source(self, host: str, source: Offer | None) -> None:
         """Report the blueprint of this host or the controller, if it has the backup or a log equal to the source."""
         run, offers = self._run, []
-        if self._request.point is not None and not self._request.clone_copy:
+        if self._cut_options["until"] is not None:
             logs = run.read_report(host).logs
             if source and logs:
                 offers = planner.list_equal_offers(source, logs["survey"], run.plan.history)
@@ -467,8 +241,6 @@ class RestoreCoordinator:
             return
         if host == CONTROLLER:
             found = blueprint.describe({**self._controller_options, "offers": offers})
-        elif staged := run.read_staged_clone():
-            found = {"blueprint": staged[host], "errors": []}
         else:
             found = self._run_es_cut("describe", offers=offers)
         with run.update_report(host) as report:
@@ -489,10 +261,6 @@ class RestoreCoordinator:
                 if sources and (cost := run.measure_node(node, sources)):
                     report.costs[run.name_node(node)] = cost
                     self._transfers.require_relay_space(cost["transfer"])
-                elif run.is_windows and request.is_dry_run and run.plan.reads_sources and self._is_backup_at_hand:
-                    run.run_es_restore(node, "copied", fetch=request.fetch_directory)
-            if request.clone_of:
-                run.warnings.clear()  # of the other cluster's passwords, which the clone replaces
             report.returning_deletions = self._list_returning_deletions()
         return {"changed": request.is_dry_run and run.plan.must_replace}
 
@@ -518,31 +286,18 @@ class RestoreCoordinator:
         reports = run.read_reports()
         unused_sources = self._require_usable_source()
         work = {host: report.costs for host, report in reports.items() if report.costs}
-        source = next((report.source for report in reports.values() if report.source), None)
-        if request.clone_copy:  # the first half of the clone has shown it
-            summary, preview = Summary(*run.state.load(_SUMMARY, is_required=True)), unused_sources
-        else:
-            summary = self._summarize_target()
-            preview = [*unused_sources, *summary.lines]
-            run.state.store(_SUMMARY, summary)
-
-        plan = dataclasses.replace(run.plan, preview=(*preview, *costs.format_costs(work)), facts=tuple(summary.lines))
+        plan = self._add_target(dataclasses.replace(run.plan, files=run.list_sources()))
+        plan = dataclasses.replace(plan, preview=(*unused_sources, *plan.preview, *costs.format_costs(work)))
         plan = planner.choose_data_to_delete(request, plan, work)
         planner.require_confirmation(request, plan)
         plan = planner.add_fork_to_name(plan, work)
-        to_do = planner.list_to_do(request, plan, work, source, summary.shared)
-        run.store_plan(dataclasses.replace(plan, to_do=tuple(to_do), is_approved=not request.is_dry_run))
-
+        run.store_plan(dataclasses.replace(plan, is_approved=not request.is_dry_run))
         self._show_plan()
-        worker = self._choose_clone_host(source)
         return {
             "lines": plan.format_lines(),
-            "outcome": self._build_outcome(),
-            "offer": source,
+            "outcome": outcome.build(run),
+            "offer": plan.source,
             "discards": list(plan.delete_data_on),
-            "worker": worker,
-            "stored": plan.stored_log,
-            "draft": self._outline_draft() if worker and worker not in plan.delete_data_on else "",
         }
 
     def _require_usable_source(self) -> list[str]:
@@ -558,15 +313,25 @@ class RestoreCoordinator:
             raise ServiceError(text, codes=[CORRUPT], remedies=remedies)
         return [f"Not used: {error}" for error in errors]
 
-    def _summarize_target(self) -> Summary:
-        """Combine what the hosts have found about the target, the dropped events and the deletions that return."""
-        reports = self._run.read_reports().values()
-        target = next((report.target_lines for report in reports if report.target_lines), [])
-        comparison = next((report.comparison for report in reports if report.comparison), None)
+    def _add_target(self, plan: RestorePlan) -> RestorePlan:
+        """Add what the hosts have found about the source, the dropped events and the deletions that return."""
+        reports, request = self._run.read_reports(), self._request
+        offer = next((report.source for report in reports.values() if report.source), None)
+        facts = next((report.target_lines for report in reports.values() if report.target_lines), [])
+        comparison = next((report.comparison for report in reports.values() if report.comparison), None)
         if comparison is None:
-            return Summary(target or self._explain_missing_preview(), self._find_shared_end_of_interrupted_run())
-        deletions = next((report.returning_deletions for report in reports if report.returning_deletions), [])
-        return Summary([*target, *comparison["dropped"], *(deletions or comparison["applied"])], comparison["shared"])
+            facts, shared = facts or self._explain_missing_preview(), self._find_shared_end_of_interrupted_run()
+        else:
+            deletions = next((it.returning_deletions for it in reports.values() if it.returning_deletions), [])
+            facts, shared = (
+                [*facts, *comparison["dropped"], *(deletions or comparison["applied"])],
+                comparison["shared"],
+            )
+        plan = dataclasses.replace(plan, source=plan.source or offer, shared=shared)
+        later, revival = outcome.list_later_events(plan, reports), outcome.warn_of_revival(plan, offer, comparison)
+        # A run that goes on prints these at its end.
+        ending = [*later, *revival] if request.is_dry_run or not (request.is_confirmed or request.other_hosts) else []
+        return dataclasses.replace(plan, facts=facts, preview=(*facts, *ending), later=later, revival=revival)
 
     def _explain_missing_preview(self) -> list[str]:
         """Say why the dropped events are not known."""
@@ -577,7 +342,7 @@ class RestoreCoordinator:
             return [f"Backup {plan.offsite_backup} is not downloaded yet, so the dropped events are not known"]
         if not plan.reads_sources:
             return ["A dry run downloads nothing, so the dropped events and the space needed are not known"]
-        return ["On Windows, the dropped events are not listed"] if self._run.is_windows else []
+        return []
 
     def _find_shared_end_of_interrupted_run(self) -> int | None:
         """Return the position up to which an interrupted run found the old and new logs equal; None if unknown."""
@@ -596,42 +361,7 @@ class RestoreCoordinator:
             arguments |= {"gossip": gossip, "path": self._request.report_path}
         self._run.run_module("es_report", arguments)
 
-    def _build_outcome(self, *more_to_do: str) -> Result:
-        """Return what the playbook prints at its end, and writes into the HTML report."""
-        plan, title = self._run.plan, "Clone" if self._request.clone_of else "Restore"
-        return {"title": title, "facts": list(plan.facts), "to_do": [*plan.to_do, *more_to_do]}
-
-    def _choose_clone_host(self, source: Offer | None) -> str:
-        """Choose the host on which a clone prepares its copy, near the source; empty if this run prepares none."""
-        run, has_point = self._run, self._request.point is not None
-        if not run.plan.reads_sources or ((has_point or run.plan.stored_log) and self._request.is_dry_run):
-            return ""
-        if run.plan.stored_log:  # first the hosts on which it fits beside the old data
-            return self._find_host_with_nodes(sorted(self._request.hosts, key=run.plan.delete_data_on.__contains__))
-        preferred = [source["machine"]] if has_point and source else run.plan.backup_hosts
-        return self._find_host_with_nodes([*preferred, *self._request.hosts])
-
-    def _outline_draft(self) -> str:
-        """Return the packed blueprint of a clone's draft without its files, for es_clone; empty if there is none."""
-        if not (self._run.plan.stored_log and self._request.clone_of):
-            return ""
-        draft = blueprint.Blueprint.unpack(self._run.read_stored_log()["blueprint"])
-        return dataclasses.replace(draft, pieces={}, stored=None).pack()
-
     # 4. Execute
-
-    def draft(self) -> Result:
-        """For a clone, stage the repository's log. A host that lacks the room gets it later from the chosen one.
-
-        If no host has the room, the chosen one adds the log to its backups: the users change before data are deleted.
-        """
-        run = self._run
-        if run.host not in run.plan.delete_data_on:
-            return self._stage(is_relayed=False)
-        if run.host != self._choose_clone_host(None):
-            return {}
-        self._download_backup(run.plan.stored_log, is_stored=True)
-        return {"changed": True}
 
     def stage(self) -> Result:
         """Build the new database beside the old one, while the nodes run. ``waits``: the relay tasks have to run."""
@@ -639,13 +369,8 @@ class RestoreCoordinator:
 
     def relay(self) -> None:
         """Copy to the controller what hosts without an OpenSSH stream need from this host."""
-        run = self._run
-        if not run.is_windows:
-            if self._find_refusal() or not self._transfers.relay():
-                self._find_scavenged_files()
-        elif not self._find_refusal() and run.host == run.plan.backup_hosts[0]:
-            any_node = run.cluster["hosts"][self._find_host_with_nodes(run.cluster["hosts"])]["nodes"][0]
-            run.run_es_restore(any_node, "fetched", fetch=self._request.fetch_directory)
+        if self._find_refusal() or not self._transfers.relay():
+            self._find_scavenged_files()
 
     def _find_scavenged_files(self) -> None:
         """Report the chunks that this host was to supply from a node's log, and that a scavenge has replaced since."""
@@ -668,8 +393,6 @@ class RestoreCoordinator:
     def _stage(self, *, is_relayed: bool) -> Result:
         """Stage the files of this host's nodes. Corruption or a full disk is left to ``abandon``, so all clean up."""
         run = self._run
-        if run.is_windows:
-            return self._stage_whole_backup(is_relayed=is_relayed)
         try:
             return {"changed": True, "waits": not self._transfers.stage(is_relayed=is_relayed)}
         except (ServiceError, ModuleFailed) as error:
@@ -679,14 +402,6 @@ class RestoreCoordinator:
         with run.update_report() as report:
             report.refusal = {key: failure[key] for key in ("msg", "codes", "remedies") if key in failure}
         return {"changed": True, "waits": True}
-
-    def _stage_whole_backup(self, *, is_relayed: bool) -> Result:
-        """Stage all files of the backup on a Windows host, once that host or the controller has it."""
-        if not (is_relayed or self._is_backup_at_hand):
-            return {"changed": False, "waits": True}
-        for node in self._run.nodes:
-            self._run.run_es_restore(node, "copied", fetch=self._request.fetch_directory)
-        return {"changed": True, "waits": False}
 
     def _find_refusal(self) -> Result | None:
         """Return the failure of a host that could not stage its files; None if all could. A lost report is an error."""
@@ -740,7 +455,7 @@ class RestoreCoordinator:
     def review(self) -> None:
         """Describe the logs that were set aside on this host. Only now do they have the last events."""
         run = self._run
-        if not run.nodes or self._request.other_hosts or run.is_windows:
+        if not self._recording_nodes:
             return
         with run.update_report() as report:
             try:
@@ -754,29 +469,23 @@ class RestoreCoordinator:
         run, request = self._run, self._request
         if request.other_hosts:
             line = "There is nothing to undo: the other nodes give these all later events again."
-            return {"outcome": self._build_outcome(line), "undo": ""}
-        if run.is_windows:
-            found = undo.Undo(obstacle="on Windows, no playbook reads the old data in before-restore-TIME")
-        else:
-            reviews = {}
-            for host in request.hosts:
-                if review := run.read_report(host).review:
-                    reviews[host] = review
-            found = undo.find(reviews)
+            return {"outcome": outcome.build(run, line), "undo": ""}
+        found = self._find_undo()
         lines = undo.format_undo(found, request.cluster, request.lost_hosts)
-        return {"outcome": self._build_outcome(*lines), "undo": found.name}
+        return {"outcome": outcome.build(run, *lines), "undo": found.name}
+
+    def _find_undo(self) -> undo.Undo:
+        """Find the set-aside log that undoes the restore."""
+        return undo.find(self._run.reviews)
 
     def finish(self) -> Result:
         """Record the end of the restore, and delete the derived backups and relayed files that only it has needed."""
         run, request, changed = self._run, self._request, False
-        for node in () if request.other_hosts else run.nodes:
+        for node in self._recording_nodes:
             changed |= run.run_es_restore(node, "finished")["changed"]
-        # A clone derives a backup for its point, and so did the restores of 2.3.0.
-        backups = run.read_report(run.host).backups or ()
-        has_derived_backups = any(BackupName.parse(backup["name"]).is_cut for backup in backups)
-        if request.point is not None and (request.clone_of or has_derived_backups):
+        if request.point is not None and (cluster := self._find_derived_backups()):
             with run.state.lock("restore cuts"):  # hosts may share the directory
-                self._run_es_cut("remove", cluster=request.clone_of or request.cluster, fetch=request.fetch_directory)
+                self._run_es_cut("remove", cluster=cluster, fetch=request.fetch_directory)
         if run.is_first_host:
             self._transfers.remove_relayed()
             if request.restore_again and not run.plan.must_replace:
@@ -787,18 +496,43 @@ class RestoreCoordinator:
                 )
         return {"changed": changed}
 
+    def _find_derived_backups(self) -> str:
+        """Return the cluster among whose backups this host may have derived ones, as 2.3.0 made them; else empty."""
+        backups = self._run.read_report(self._run.host).backups or ()
+        return self._request.cluster if any(BackupName.parse(each["name"]).is_cut for each in backups) else ""
+
     def tidy(self) -> Result:
         """Delete a before-restore-TIME without data, and let one host keep a backup that only the controller has."""
-        run, request, changed = self._run, self._request, False
+        run, changed = self._run, False
         review = run.read_report(run.host).review
         for node, old_log in zip(run.nodes, review["replaced"] if review else ()):
             if not old_log:
                 changed |= run.run_es_restore(node, "finished", delta={"room_for": 0})["changed"]
-        is_whole_backup = request.point is None and not (request.clone_of or run.is_windows)
-        is_only_on_controller = is_whole_backup and not run.plan.backup_hosts and run.is_backup_on_controller
-        if is_only_on_controller and run.host == self._find_host_with_nodes(request.hosts):
-            changed |= self._transfers.keep_backup(run.nodes[0])
-        return {"changed": changed}
+        return {"changed": self._keep_backup() or changed}
+
+    def _keep_backup(self) -> bool:
+        """Copy a restored backup that only the controller has to one host; return whether this one has got it."""
+        run, request = self._run, self._request
+        is_only_on_controller = request.point is None and not run.plan.backup_hosts and run.is_backup_on_controller
+        is_chosen = run.host == self._find_host_with_nodes(request.hosts)
+        return is_only_on_controller and is_chosen and self._transfers.keep_backup(run.nodes[0])
+
+    def summarize(self) -> None:
+        """Say which database the cluster now has, up to which event, and where later events are."""
+        source = self._run.plan.source or self._read_restored_log()
+        for line in outcome.format_summary(self._run, source["kept"] if source else None, move_aside.now()):
+            self._run.hosts.show(line)
+
+    def _read_restored_log(self) -> Offer | None:
+        """Describe the log of this host's node up to the end of the restore, for a run that has needed no source."""
+        history = self._run.plan.history
+        if not (fork := RestoreName.parse(history).fork):
+            return None
+        try:
+            offers = self._run_es_cut("survey", backup="", until=str(fork))["survey"]["offers"]
+        except ModuleFailed:  # the restore itself has succeeded
+            return None
+        return next((offer for offer in offers if offer["history"] == history), None)
 
     # Shared by the steps
 
@@ -807,9 +541,9 @@ class RestoreCoordinator:
         return next((host for host in hosts if host != CONTROLLER and self._run.cluster["hosts"][host]["nodes"]), "")
 
     @property
-    def _is_backup_at_hand(self) -> bool:
-        """Whether this host or the controller has the backup, so that no other host has to send it."""
-        return self._run.host in self._run.plan.backup_hosts or self._run.is_backup_on_controller
+    def _recording_nodes(self) -> list[NodePlan]:
+        """The nodes of this host that record the restore as their new history. With --limit, the history stays."""
+        return [] if self._request.other_hosts else self._run.nodes
 
     @property
     def _data_directories(self) -> list[str]:
@@ -817,19 +551,14 @@ class RestoreCoordinator:
         return [str(node["options"]["Db"]) for node in self._run.nodes]
 
     @property
-    def _staged_option(self) -> Result | None:
-        """The option delta with which es_restore uses staged files. Windows uses a whole backup instead."""
-        return None if self._run.is_windows else {"is_staged": True}
-
-    @property
     def _cut_options(self) -> Result:
-        """The options of es_cut for this host. The copy that a clone has made already ends at the point."""
+        """The options of es_cut for this host."""
         run, request = self._run, self._request
         return {
             "cluster": request.source_cluster,
             "target": request.cluster,
             "backup": run.plan.backup,
-            "until": None if request.clone_copy else request.until,
+            "until": request.until,
             "history": run.plan.history,
             "version": run.cluster["version"],
             "data": self._data_directories,

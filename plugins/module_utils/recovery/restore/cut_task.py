@@ -53,6 +53,8 @@ def choose(params: Params, results: t.Mapping[str, Result]) -> Result:
     result: Result = {"changed": False, "lines": target.lines}
     if target.source:
         result["offer"] = target.source
+        if target.source["may_revive"]:
+            result["lines"].append(losses.format_revival(target.source["base"]))
     if target.longest:
         result["longest"] = {"machine": target.longest.host, "directory": target.longest.directory}
     return result
@@ -65,7 +67,8 @@ def compare(params: Params) -> Result:
     dropped = [*losses.warn_of_rebuild(Path(params["data"][0])), *losses.format_loss(loss, kept)]
     applied = list_applied({**params, "shared": loss["shared"]})["lines"] if loss["dropped"] else []
     found = {"lines": [*dropped, *applied], "shared": loss["shared"], "dropped": dropped, "applied": applied}
-    return {"changed": False, **found}
+    is_unerased = bool(loss["shared"]) and losses.is_unerased(Path(params["data"][0]))
+    return {"changed": False, **found, "is_unerased": is_unerased}
 
 
 def list_applied(params: Params) -> Result:

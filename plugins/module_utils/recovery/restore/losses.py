@@ -25,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 if t.TYPE_CHECKING:
     from pathlib import Path
 
+GO_BACK = "To undo a mistake, set restore_until to a time before it"
 LISTED_DELETIONS = 20
 PREVIEW_BYTES = 256 * 1024 * 1024  # a preview reads this much of what it drops or brings back
 
@@ -140,6 +141,8 @@ def format_loss(loss: Loss, kept: CutFacts) -> list[str]:
     lines += _format_deletions("Deletions undone", dropped)
     if shared < kept["end"]:
         lines.append(f"Comes back: the events from position {shared} to {kept['end']}, which the nodes do not have")
+    elif not (dropped["first_of_clients"] or dropped["warnings"]):
+        lines.append(f"This restore would change no event of a client. {GO_BACK}")
     return lines
 
 
@@ -171,8 +174,25 @@ def _format_deletions(title: str, found: summary.Summary) -> list[str]:
 def format_revival(base: str) -> str:
     """Warn that the chunks of this backup can bring erased events back."""
     return (
-        f"Warning: events that a scavenge or a redaction erased after backup {base} come back. Scavenge and redact "
-        "again before you rebuild read models. With UnsafeIgnoreHardDelete, first delete those streams again"
+        f"If a scavenge or a redaction has run, the events that it erased after backup {base} come back. Scavenge and "
+        "redact again before you rebuild read models. With UnsafeIgnoreHardDelete, first delete those streams again."
+    )
+
+
+def is_unerased(directory: Path) -> bool:
+    """Tell whether it is known that no scavenge or redaction has rewritten a chunk of the log in a directory."""
+    try:
+        log = Log(directory)
+    except (FormatError, OSError):
+        return False
+    return not log.start and not any(chunk.is_rewritten for chunk in log.chunks)
+
+
+def format_early_end(last_event: int, point: int) -> str:
+    """Warn that the repository's log ends before the time of a restore. Times are in ticks."""
+    return (
+        f"Warning: the log has no record between {format_time(last_event)} and {format_time(point)}"
+        ". If events of that time were lost before their upload, they do not come back"
     )
 
 
@@ -228,23 +248,25 @@ def advise_clients(shared: int | None, *, has_old_passwords: bool = True) -> lis
         *(other if shared == 0 else []),
         "Persistent subscriptions and connectors resume at their restored checkpoints, so events can come twice. A "
         "group on filtered $all, or one that starts at the end and had no checkpoint, can skip unprocessed events.",
-        "From 25.1 on, wait for the secondary indexes to be rebuilt, and check the schema registry.",
         *([passwords] if has_old_passwords else []),
     ]
 
 
 __all__ = [
+    "GO_BACK",
     "PREVIEW_BYTES",
     "Loss",
     "advise_clients",
     "compare_with",
     "format_applied",
+    "format_early_end",
     "format_kept",
     "format_loss",
     "format_possible_gap",
     "format_possible_lag",
     "format_possible_successor",
     "format_revival",
+    "is_unerased",
     "measure",
     "warn_of_rebuild",
 ]

@@ -5,7 +5,12 @@
 from __future__ import annotations
 
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import REPOSITORY
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import SourceLog
 
 
 @dataclass(frozen=True)
@@ -17,19 +22,29 @@ class RestorePlan:
     is_resumed: bool = False  # an earlier run has begun to replace the data
     must_stage: bool = True  # some nodes lack their new files
     must_replace: bool = True  # some nodes still have their old data
-    backup: str = ""  # the source; empty if the logs of the nodes serve
+    backup: str = ""  # the named backup; empty if any log may serve
     backup_hosts: t.Sequence[str] = ()  # the hosts that have ``backup``
-    stored_log: str = ""  # the backup or the log of the repository from which each host downloads its files
     reads_sources: bool = True  # false if no source is needed, or if it is not downloaded
     offsite_backup: str = ""  # the backup that would have to be downloaded for a preview
+
+    # The log that the nodes get, and its files. One of the repository is chosen early, any other from the surveys.
+    source: SourceLog | None = None  # None if no log was read, as when all files are already staged
+    files: t.Mapping[str, str] = field(default_factory=dict)  # the packed blueprint of each place that has them
+    shared: int | None = None  # the position up to which the old log is equal; None if unknown
 
     # Decided when all hosts have measured the work.
     delete_data_on: t.Sequence[str] = ()  # hosts that DELETE all old data to make room
     delete_index_on: t.Sequence[str] = ()  # hosts that DELETE only the old index
     preview: t.Sequence[str] = ()  # the target, the dropped events, and the work of each node
     facts: t.Sequence[str] = ()  # the part of the preview that the report repeats
-    to_do: t.Sequence[str] = ()  # for the operator, afterwards
+    later: t.Sequence[str] = ()  # sentences on later events that are left out, and where they are
+    revival: t.Sequence[str] = ()  # the warning that erased events come back, if they can
     is_approved: bool = False  # it has passed all checks, and this is no dry run
+
+    @property
+    def stored_log(self) -> str:
+        """The name of the source if it is a backup or a log of the repository; else empty."""
+        return self.source["name"] if self.source and self.source["machine"] == REPOSITORY else ""
 
     def explain_beginning(self) -> str:
         """Say whether this run begins a restore or resumes one, and why."""

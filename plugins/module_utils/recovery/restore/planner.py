@@ -8,13 +8,12 @@ import re
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, format_second
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import costs, losses, resumption
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import costs, resumption
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import (
     has_other_last_record,
 )
@@ -28,7 +27,6 @@ if t.TYPE_CHECKING:
 
 _MOST_SOURCES_OF_A_HOST = 4
 _SOURCE_ORDER = (NODE, ASIDE, BACKUP)
-_OLD_DATA = "Delete before-restore-TIME before the next scavenge: its hard links keep every replaced chunk on the disk."
 
 
 class Refusal(Exception):
@@ -210,22 +208,6 @@ def require_confirmation(request: RestoreRequest, plan: RestorePlan) -> None:
     raise Refusal("\n".join([heading, *plan.format_lines()]), *remedies)
 
 
-def list_to_do(
-    request: RestoreRequest, plan: RestorePlan, work: costs.Work, source: Offer | None, shared: int | None
-) -> list[str]:
-    """List what the operator has to do after the restore. ``shared``: up to where the old and new logs are equal."""
-    lines = [] if request.other_hosts else losses.advise_clients(shared, has_old_passwords=not request.clone_of)
-    if not (request.clone_of or plan.backup or plan.stored_log):
-        lines.append(f"The chunks that the nodes kept were not read. To check them: {Playbook('verify_data')}.")
-    if len(plan.delete_data_on) < len(work):
-        lines.append(_OLD_DATA)
-    if source and source["may_revive"]:
-        lines.append(losses.format_revival(source["base"]))
-    if plan.stored_log:
-        lines.append(losses.format_revival(LogName.find_backup(plan.stored_log)))
-    return lines
-
-
 __all__ = [
     "Refusal",
     "StagedFiles",
@@ -235,6 +217,5 @@ __all__ = [
     "choose_data_to_delete",
     "is_staged_for",
     "list_equal_offers",
-    "list_to_do",
     "require_confirmation",
 ]

@@ -14,23 +14,23 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import target_choice
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.plan import RestorePlan
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import REPOSITORY
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan, Plan
     from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Hosts, Result, RunState
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Offer
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Offer, Survey
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.costs import Cost
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.planner import StagedFiles
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.request import RestoreRequest
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_task import Description
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.target_choice import HostLogs
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.undo import Review
 
 CONTROLLER = ""  # in place of the name of a host
-REPOSITORY = "the repository"  # in place of the name of a host, among the sources
-_PLAN, _STORED_LOG, _STAGED_CLONE = "restore plan", "restore stored log", "restore staged clone"
+_PLAN, _STAGED_CLONE = "restore plan", "restore staged clone"
 
 
 class Comparison(t.TypedDict):
@@ -39,11 +39,15 @@ class Comparison(t.TypedDict):
     shared: int | None  # the position up to which they are equal
     dropped: list[str]  # lines about the events that are lost
     applied: list[str]  # lines about the deletions that come back
+    is_unerased: bool  # it is of the same database, and no scavenge or redaction has rewritten it
 
 
 @dataclass
 class HostReport:
-    """What the steps of one host have found, for the later steps of all hosts. Only that host changes it."""
+    """What the steps of one host have found, for the later steps of all hosts. Only that host changes it.
+
+    The first host also writes a report for CONTROLLER and one for REPOSITORY, which supply files as a host does.
+    """
 
     # look
     clock: str = ""
@@ -54,6 +58,7 @@ class HostReport:
     # describe
     source: Offer | None = None  # the chosen log, which can be on another host
     target_lines: list[str] = field(default_factory=list)
+    later: list[str] = field(default_factory=list)  # sentences on the later events that it has
     comparison: Comparison | None = None  # only on the host with the longest log
     blueprint: str = ""  # packed; empty if this host is no source
     source_errors: list[str] = field(default_factory=list)
@@ -97,7 +102,7 @@ class RestoreRun:
 
     def reset_state(self) -> None:
         """Begin with an empty report, and on the first host with no plan: a clone plans twice in one run."""
-        for host in (self.host, CONTROLLER) if self.is_first_host else (self.host,):
+        for host in (self.host, CONTROLLER, REPOSITORY) if self.is_first_host else (self.host,):
             self._store_report(host, HostReport())
         if self.is_first_host:
             self.state.store(_PLAN, None)
@@ -124,7 +129,7 @@ class RestoreRun:
             raise _report_wrong_order("has no approved plan")
 
     def read_report(self, host: str) -> HostReport:
-        """Return the report of a host or of CONTROLLER; raise ServiceError if it is lost."""
+        """Return the report of a host, CONTROLLER or REPOSITORY; raise ServiceError if it is lost."""
         if host not in self._reports:
             is_required = host not in self.request.other_hosts  # which may be unreachable
             stored = self.state.load(f"restore report {host}", is_required=is_required)
@@ -132,13 +137,13 @@ class RestoreRun:
         return self._reports[host]
 
     def read_reports(self) -> dict[str, HostReport]:
-        """Return all reports by host: that of this host first, and that of the controller last."""
-        hosts = [self.host, *self.request.hosts, *self.request.other_hosts, CONTROLLER]
+        """Return all reports by host: that of this host first, and those of the controller and the repository last."""
+        hosts = [self.host, *self.request.hosts, *self.request.other_hosts, CONTROLLER, REPOSITORY]
         return {host: self.read_report(host) for host in hosts}
 
     @contextlib.contextmanager
     def update_report(self, host: str | None = None) -> t.Iterator[HostReport]:
-        """Yield the report of this host, or of CONTROLLER, and store it afterwards."""
+        """Yield the report of this host, or of CONTROLLER or REPOSITORY, and store it afterwards."""
         host = self.host if host is None else host
         report = self.read_report(host)
         yield report
@@ -148,6 +153,37 @@ class RestoreRun:
         """Write a report for the later tasks, or raise ServiceError."""
         self.state.store(f"restore report {host}", vars(report))
         self._reports[host] = report
+
+    @property
+    def surveys(self) -> dict[str, Survey]:
+        """Where the logs of each host and of the controller would be cut."""
+        return {host: report.logs["survey"] for host, report in self.read_reports().items() if report.logs}
+
+    @property
+    def reviews(self) -> dict[str, Review]:
+        """The set-aside logs of each host that has read them after the exchange."""
+        return {host: review for host in self.request.hosts if (review := self.read_report(host).review)}
+
+    def choose_target(self) -> target_choice.TargetChoice:
+        """Choose the source from all surveys, unless the plan has one. All hosts make the same choice."""
+        reports, plan = self.read_reports(), self.plan
+        logs = {}
+        for host in sorted(reports, key=lambda host: (host == CONTROLLER, host)):
+            if found := reports[host].logs:
+                logs[host] = found
+        lines = list(reports[plan.source["machine"]].target_lines) if plan.source else []
+        if not logs:  # with --limit
+            return target_choice.TargetChoice(None, lines)
+        if plan.source:
+            return target_choice.add_longest_log(logs, None, lines, [])
+        return target_choice.choose_target(
+            logs,
+            self.request.point,
+            cluster=self.request.cluster,
+            backup=plan.backup,
+            history=plan.history,
+            is_resumed=plan.is_resumed,
+        )
 
     @property
     def may_search_offsite(self) -> bool:
@@ -168,21 +204,13 @@ class RestoreRun:
 
     def list_sources(self) -> dict[str, str]:
         """Return the packed blueprints by host, the nearest first. A copy of a backup without its index comes last."""
-        if self.plan.stored_log:
-            return {REPOSITORY: self.read_stored_log()["blueprint"]}
-        found = {host: report.blueprint for host, report in self.read_reports().items() if report.blueprint}
+        reports = self.read_reports()
+        files = self.plan.files or {host: report.blueprint for host, report in reports.items()}
+        found = {host: files[host] for host in reports if files.get(host)}
         if self.request.point is not None:  # each node can keep its own index
             return found
         order = sorted(found, key=lambda host: not Blueprint.unpack(found[host]).indexed)
         return {host: found[host] for host in order}
-
-    def record_stored_log(self, description: Description) -> None:
-        """Keep the description of the repository's log that is restored, for the later tasks."""
-        self.state.store(_STORED_LOG, description)
-
-    def read_stored_log(self) -> Description:
-        """Return what ``record_stored_log`` was given; raise ServiceError if it is lost."""
-        return t.cast("Description", self.state.load(_STORED_LOG, is_required=True))
 
     def read_staged_clone(self) -> dict[str, str]:
         """In the second half of a clone, return the packed blueprint of the files that one host has staged, by host."""

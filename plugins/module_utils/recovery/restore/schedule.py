@@ -102,6 +102,7 @@ _EXCHANGE = (
     Step("wait", "Wait for the cluster", file="restore_wait.yml"),
     Step("finish", "Record the end of the restore"),
     Step("tidy", "Remove empty directories of old data, and keep the backup on a host"),
+    Step("summarize", "Say what was restored", lambda run: not run.request.other_hosts, once=True),
 )
 # A dry run and the first half of a clone end before the last phase.
 PHASES = (

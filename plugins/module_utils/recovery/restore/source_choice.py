@@ -29,6 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.search import AMBIGUOUS
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import (
     Candidate,
+    CutFacts,
     Offer,
     Progress,
     Survey,
@@ -438,6 +439,48 @@ def pick_download(codes: t.Collection[str], point: Point, offsite: t.Iterable[st
     return next((name for name in (*after, *before) if name not in local), "")
 
 
+def pick_longer_backup(
+    surveys: Surveys, point: Point, kept: CutFacts, backups: t.Iterable[t.Mapping[str, t.Any]], *, reaches_point: bool
+) -> str:
+    """Return the first of these off-site backups after a time that may have more events before it than are ``kept``.
+
+    ``reaches_point``: that log goes on after the time, so only a history that had begun by then can have more.
+    """
+    related = [log for log in list_candidates(surveys) if log.database == kept["database"]]
+    for backup in sorted(backups, key=lambda backup: backup["name"]):
+        history = History.parse(backup["history"])
+        end = backup["position"]  # of what it can have from before the time
+        if history.began > point.value:
+            end = 0 if reaches_point else history.fork or end
+        is_later = (BackupName.parse(backup["name"]).ticks or 0) >= point.value
+        is_known = any(log.history == history and (log.reaches_point or log.cut >= end) for log in related)
+        if backup["database"] == kept["database"] and is_later and end > kept["end"] and not is_known:
+            return str(backup["name"])
+    return ""
+
+
+def refuse_shorter_log(surveys: Surveys, point: Point, kept: CutFacts, last_time: int) -> None:
+    """Raise ServiceError if a host's log, which cannot be cut at a time, has later records before it than a stored one.
+
+    ``kept`` and the ``last_time`` of a record describe the stored log.
+    """
+    for log in _list_without_replaced(_list_without_old_site(list_candidates(surveys), point)):
+        if log.database == kept["database"] and log.record_before.time > last_time and log.cut != kept["end"]:
+            fault = f". Corruption in {log.faults[-1]}" if log.faults else ""
+            last_record = Again({"restore_until": format_time(log.record_before.time + (0 if log.faults else 1))})
+            stored = Again({"restore_until": format_time(last_time + 1)})
+            raise ServiceError(
+                f"the repository has the log only until {format_time(last_time)}. {describe_source(log.offer)} goes "
+                f"on until {format_time(log.record_before.time)}, but cannot be restored to {point}{fault}",
+                hint=REFUSED,
+                codes=[NOT_IN_LOG],
+                remedies=[
+                    Remedy("To restore up to the end of that log", last_record),
+                    Remedy("To restore only what the repository has", stored, discards="the later events"),
+                ],
+            )
+
+
 def describe_source(offer: Offer) -> str:
     """Name the log of an offer, and where it is."""
     return f"{'backup ' if offer['kind'] == BACKUP else ''}{offer['name']} on {offer['machine'] or 'the controller'}"
@@ -463,5 +506,7 @@ __all__ = [
     "find_continuation",
     "name_directory",
     "pick_download",
+    "pick_longer_backup",
+    "refuse_shorter_log",
     "refuse_time_of_name",
 ]

@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_a
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 
 BACKUP, NODE, ASIDE = "backup", "node", "aside"
+REPOSITORY = "the repository"  # in place of the name of a host
 _CLOCK_SKEW_S = 300
 
 
@@ -99,4 +100,4 @@ def list_asides(db: Path) -> list[Path]:
     return data_directory.DataDirectory(db).list_set_aside()
 
 
-__all__ = ["ASIDE", "BACKUP", "NODE", "Source", "list_asides", "list_sources", "share_cache"]
+__all__ = ["ASIDE", "BACKUP", "NODE", "REPOSITORY", "Source", "list_asides", "list_sources", "share_cache"]

@@ -171,7 +171,7 @@ def _warn_of_unread_logs(surveys: t.Mapping[str, Survey]) -> t.Iterator[str]:
 
 
 def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer) -> t.Iterator[str]:
-    """Warn of a position that may be meant as a time, of corrupt logs, and of events that may be missing or return."""
+    """Warn of a position that may be meant as a time, of corrupt logs, and of events that may be missing."""
     if point.looks_like_time:
         yield f"Warning: {point.value} was read as a position, not as a time"
     last_faults = {}
@@ -182,8 +182,6 @@ def _warn_of_doubts(surveys: t.Mapping[str, Survey], point: Point, source: Offer
         yield f"Warning: corruption on {host or 'the controller'} in {fault}"
     if point.is_time:
         yield from _warn_of_missing_events(surveys, point, Candidate.parse(source["machine"], source))
-    if source["may_revive"]:
-        yield losses.format_revival(source["base"])
 
 
 def _warn_of_missing_events(surveys: t.Mapping[str, Survey], point: Point, log: Candidate) -> t.Iterator[str]:

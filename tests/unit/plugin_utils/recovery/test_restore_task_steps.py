@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restor
 
 HOSTS = ("es1", "es2")
 PLANNED = "look look es_preflight decide survey survey describe describe measure measure"
-ENDED = "started started review review advise finish finish tidy tidy"
+ENDED = "started started review review advise finish finish tidy tidy summarize"
 
 
 class Cluster:

@@ -220,7 +220,7 @@ def test_the_controller_needs_space_only_if_it_has_to_relay(site: Site, monkeypa
         site.on().require_relay_space(11)
     site.offer(CONTROLLER)
     site.on().require_relay_space(11)
-    site.decide(stored_log="b")
+    site.decide(files={"the repository": site.open().list_sources()["es2"]})
     site.on().require_relay_space(11)
 
 

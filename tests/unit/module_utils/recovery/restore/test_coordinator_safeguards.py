@@ -10,6 +10,7 @@ from unittest import mock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.action.es_restore_step import choose_coordinator
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result, RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import coordinator
@@ -66,7 +67,7 @@ class Restore:
         self.calls.clear()
         run = self.open(host)
         self.warnings = run.warnings
-        return coordinator.RestoreCoordinator(run, RestoreTransfers(run, mock.Mock()), self).run_step(name)
+        return choose_coordinator(run)(run, RestoreTransfers(run, mock.Mock()), self).run_step(name)
 
     def report(self, host: str, **facts: object) -> None:
         with self.open(host).update_report() as report:

@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     target_choice,
     undo,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.offsite import Offsite
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.plan import RestorePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.run import CONTROLLER
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.source_choice import NOT_IN_LOG
@@ -42,7 +43,7 @@ CLONE: Result = {"clone_of": "shop"}
 SECOND_HALF: Result = {**CLONE, "clone_copy": COPY}
 OFFER: Result = {"kind": "node", "epoch": "e", "kept": {"end": 900}, "history": "original", "faults": []}
 OFFER |= {"is_whole": True, "may_revive": True, "base": "BASE", "base_end": 0, "proposal": 1, "time_before": 1}
-STORED: t.Any = {"lines": ["from the repository"], "blueprint": PACKED, "kept": {"end": 800}}
+STORED: t.Any = {"later": [], "lines": ["from the repository"], "blueprint": PACKED, "kept": {"end": 800}}
 
 
 class Sources(Restore):
@@ -67,7 +68,12 @@ class Sources(Restore):
         nodes = [[1, 2000 if host == "es2" else 1000, f"/data of {host}"]] if host else []
         usual: dict[str, Result] = {
             "survey": {"survey": {"offers": [OFFER] if host in self.having else []}, "nodes": nodes},
-            "compare": {"shared": 777, "dropped": [f"dropped from {arguments.get('data')}"], "applied": ["deletions"]},
+            "compare": {
+                "shared": 777,
+                "dropped": [f"dropped from {arguments.get('data')}"],
+                "applied": ["deletions"],
+                "is_unerased": False,
+            },
             "list_applied": {"lines": [f"deletions in the log of {host or 'the controller'}"]},
             "describe": {"blueprint": PACKED, "errors": []},
             "describe_stored": {"description": {**STORED, "lines": [*STORED["lines"]]}},
@@ -83,10 +89,10 @@ class Sources(Restore):
                 return target_choice.add_longest_log(logs, source, ["the target"], [])
         raise ServiceError("no log has the point", codes=[self.code])
 
-    def decide(self, **decided: t.Any) -> None:
+    def decide(self, stored_log: str = "", **decided: t.Any) -> None:
         self.open().store_plan(RestorePlan(HISTORY, **{"backup": self.request.backup, **decided}))
-        if decided.get("stored_log"):
-            self.open().record_stored_log(STORED)
+        if stored_log:
+            Offsite(self.open()).provide_backup({"name": stored_log, "is_stored": True})
 
     def walk(self, *steps: str) -> None:
         for step in steps:
@@ -228,7 +234,7 @@ def test_a_restore_whose_files_are_staged_needs_no_source_and_still_names_the_fo
     restore.step("decide")
     approved = restore.preview()
     assert [step for _host, step in restore.work] == ["es_backup_info", "es_backup_find", "es_report"]
-    assert (approved["lines"], approved["worker"]) == ([f"Finishing the interrupted restore {begun}"], "")
+    assert approved["lines"] == [f"Finishing the interrupted restore {begun}"]
     assert "777" in " ".join(approved["outcome"]["to_do"])
 
 
@@ -249,7 +255,7 @@ def survey_without_point(begin: Begin, asked: Result, found: Result) -> Sources:
     [
         (COMMANDS, {"exact": LOG}, [(BACKUP, "get")]),
         (REPOSITORY, {"backups": [BACKUP], "problem": GAP}, [(BACKUP, "repository")]),
-        ({**REPOSITORY, **COMMANDS}, {"covering": LOG}, [(LOG, "repository"), (BACKUP, "get")]),
+        ({**REPOSITORY, **COMMANDS}, {"problem": GAP}, [(BACKUP, "get")]),
     ],
 )
 def test_backups_are_downloaded_until_one_has_the_point(
@@ -306,9 +312,9 @@ def test_the_preview_of_a_stored_log_has_its_warnings_and_the_dropped_events(beg
     restore.step("download")
     assert {(call["cluster"], call["as_of"]) for call in restore.calls} == {("shop", "yesterday")}
     restore.step("describe", "es2")
-    assert restore.calls[0]["offer"] == {"kept": STORED["kept"]}
+    assert restore.calls[0]["offer"]["kept"] == STORED["kept"]
     approved = restore.preview()
-    assert (approved["stored"], approved["draft"]) == (LOG, "")
+    assert (restore.open().plan.stored_log, restore.open().plan.files) == (LOG, {"the repository": PACKED})
     assert approved["lines"] == ["from the repository", "may lack events", "dropped from ['/data of es2']", "deletions"]
 
 
@@ -333,7 +339,7 @@ def test_logs_that_were_not_read_are_not_reported_as_empty(begin: Begin) -> None
 def test_all_hosts_use_one_source_and_the_loss_is_counted_in_the_longest_log(
     begin: Begin, asked: Result, having: list[str], deletions: str
 ) -> None:
-    restore = begin(**asked)
+    restore = begin(**asked, **CLONE)
     restore.having = having
     restore.decide(backup_hosts=[] if asked else [host for host in having if host])
     if CONTROLLER in having:
@@ -442,7 +448,7 @@ def test_each_windows_host_has_the_backup_before_the_stop(begin: Begin) -> None:
 
 @pytest.mark.parametrize("is_complete", [False, True])
 def test_a_host_waits_for_the_files_that_it_could_not_stage(begin: Begin, is_complete: bool) -> None:
-    restore = begin()
+    restore = begin(**CLONE)
     restore.approve()
     with mock.patch.object(RestoreTransfers, "stage", return_value=is_complete) as stage:
         for step in ("draft", "stage", "receive"):
@@ -535,7 +541,7 @@ def test_a_backup_is_the_source_even_if_no_log_was_surveyed(begin: Begin) -> Non
 
 
 def test_the_preview_has_what_only_another_host_has_found(begin: Begin) -> None:
-    restore, source = begin(), {**OFFER, "machine": "es2"}
+    restore, source = begin(**CLONE), {**OFFER, "machine": "es2"}
     restore.decide(backup_hosts=HOSTS)
     restore.report("es1", comparison={"shared": 1, "dropped": [], "applied": ["some deletions"]})
     restore.report("es2", source=source, target_lines=["the target"], returning_deletions=["all deletions"])

@@ -171,31 +171,6 @@ def test_the_request_for_confirmation_says_what_is_lost(asked: t.Any, source: st
     assert lost in str(remedy)
 
 
-ADVICE = {
-    "clients": "Reset each client",
-    "passwords": "Passwords and ACLs",
-    "verify": "were not read",
-    "tidy": "Delete before-restore",
-    "revival": "come back",
-}
-
-
-@pytest.mark.parametrize(
-    ("asked", "planned", "source", "expected"),
-    [
-        ({}, {}, {"base": "b", "may_revive": False}, "clients passwords verify tidy"),
-        ({}, {}, {"base": "b", "may_revive": True}, "clients passwords verify tidy revival"),
-        ({}, {"stored_log": "b"}, None, "clients passwords tidy revival"),
-        ({}, {"backup": "b", "delete_data_on": ["es1"]}, None, "clients passwords"),
-        ({"clone_of": "shop"}, {}, None, "clients tidy"),
-        ({"other_hosts": ["es2"]}, {"backup": "b"}, None, "tidy"),
-    ],
-)
-def test_the_operator_is_told_what_is_left_to_do(asked: t.Any, planned: t.Any, source: t.Any, expected: str) -> None:
-    text = " ".join(planner.list_to_do(replace(CONFIRMED, **asked), replace(OF_LOGS, **planned), work(2), source, 900))
-    assert [topic for topic, words in ADVICE.items() if words in text] == expected.split()
-
-
 @pytest.mark.parametrize("ready", ["2", "3", "23"])
 def test_a_resumed_restore_stages_files_unless_each_remaining_node_has_them(ready: str) -> None:
     nodes: t.Any = {"1": PUT, "2": OLD, "3": OLD}

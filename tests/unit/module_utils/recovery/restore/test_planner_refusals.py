@@ -82,7 +82,9 @@ def test_only_logs_that_give_the_same_events_are_sources(difference: dict[str, t
     assert planner.list_equal_offers(CHOSEN, survey, EARLIER) == [own, CHOSEN]
 
 
-@pytest.mark.parametrize(("source", "may_delete"), [({"stored_log": "a log"}, True), ({}, False)])
+@pytest.mark.parametrize(
+    ("source", "may_delete"), [({"source": {"machine": "the repository", "name": "a log"}}, True), ({}, False)]
+)
 def test_the_repository_can_stand_in_for_deleted_data(source: dict[str, t.Any], may_delete: bool) -> None:
     disk = {"path": "/data", "device": "1", "free": GIB, "needed": GIB, "old": GIB, "abandoned": 0}
     work: t.Any = {"es1": {"database": {"disks": [disk], "rebuild": 0}}}

@@ -40,7 +40,6 @@ def test_lost_state_ends_the_run(tmp_path: Path) -> None:
     for use in (
         run.require_approved_plan,
         run.read_reports,
-        run.read_stored_log,
         lambda: run.store_plan(RestorePlan("")),
     ):
         with pytest.raises(ServiceError, match="the state of this run cannot be read"):
