@@ -7,6 +7,7 @@ import os
 import typing as t
 
 from ansible.errors import AnsibleError
+from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.action import es_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
@@ -41,6 +42,9 @@ class ActionModule(es_restore.ActionModule):
         cut_task.read_point(self._params)
         if self._params["step"] == "check_protection":
             return self._check_protection() if self.host == self._find_newest_log() else {"skipped": True}
+        if self._params["step"] in ("choose", "advise"):
+            text = f"The step {self._params['step']} of es_cut is deprecated. Use the playbook restore"
+            Display().deprecated(text, version="4.0.0", collection_name="eventstore.cluster")
         here = {"choose": self._choose, "advise": self._advise, "show_spans": self._show_spans}
         try:
             return here.get(self._params["step"], super().act)()

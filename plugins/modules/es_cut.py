@@ -23,14 +23,14 @@ options:
     required: true
     choices:
       survey: Says what each log of the host has of O(until), or describes O(backup).
-      choose: Chooses a log from the surveys in O(registered). Runs on the controller.
+      choose: Chooses a log from the surveys in O(registered). Deprecated, will be removed in 4.0.0.
       compare: Says what the restore of O(offer) drops of the log in the first directory of O(data).
       list_applied: Lists the deletions that O(offer) applies again after O(shared). Private to the playbooks.
       review: Describes the logs that the restore O(history) has put aside. Private to the playbooks.
       describe: Lists the files of O(backup), or of the first intact log in O(offers). Private to the playbooks.
       derive: Makes the backup of O(offer) in O(path).
       remove: Removes the backups that V(derive) has made for O(target).
-      advise: Prints what clients must do after the restore. Runs on the controller.
+      advise: Prints what clients must do after the restore. Deprecated, will be removed in 4.0.0.
       find_spans: Says to which times the logs of the host reach.
       show_spans: Prints the spans in O(registered). Runs on the controller.
       list_stored: Lists the backups in O(repository). Private to the playbooks.
@@ -118,15 +118,6 @@ EXAMPLES = r"""
     data: [/var/lib/eventstore]
     until: "2026-12-18T14:05:00Z"
   register: surveyed
-
-- name: Choose one of them
-  eventstore.cluster.es_cut:
-    step: choose
-    cluster: orders
-    target: orders
-    until: "2026-12-18T14:05:00Z"
-    registered: surveyed
-  run_once: true
 """
 
 RETURN = r"""
