@@ -22,10 +22,16 @@ from tests.crash.operations import Kind, Operation, intercept
 Result = dict[str, t.Any]
 HOSTS, VERSION = ("es1", "es2", "es3"), "26.1.0"
 BACKUP = "20261218T120006Z-es1-database"
+MOVED_IN_2_5 = {
+    "module_utils.backup.store": "module_utils.recovery.backup.store",
+    "module_utils.backup.listing": "module_utils.recovery.backup.catalog",
+    "module_utils.operations.restore": "module_utils.recovery.restore.node_restore",
+}
 
 
 def load(name: str) -> t.Any:
     """Import a file of the release. Most of them have other names today."""
+    name = MOVED_IN_2_5.get(name, name) if sys.argv[1] == "2.5.0" else name
     return importlib.import_module(f"ansible_collections.eventstore.cluster.plugins.{name}")
 
 
@@ -40,7 +46,8 @@ def run_module(name: str, given: Result, *, check: bool = False) -> Result:
     module = load(f"modules.{name}")
     params = {option: spec.get("default") for option, spec in module.ARGUMENTS.items()} | json.loads(json.dumps(given))
     if name == "es_restore":
-        result = module.restore.run(module.restore.open_target(params), check=check)
+        restore = load("module_utils.operations.restore")
+        result = restore.run(restore.open_target(params), check=check)
     else:
         result = module.run(params, check=check)
     return dict(json.loads(json.dumps(result)))
@@ -92,14 +99,14 @@ def restore_as_2_4(folder: Path, until: str | None) -> None:
         task.plan = {"cluster_name": "orders", "version": VERSION, "cluster": {"name": "orders"}, "hosts": hosts}
         task.variables = {"inventory_hostname": host, "ansible_play_hosts_all": HOSTS, "ansible_facts": {}}
         task.variables |= {"hostvars": looks, "eventstore_backup_dir": f"{folder}/{host}/backups"}
-        task.validate_argument_spec = lambda _spec: (None, {"step": step, "request": request})
+        task.validate_argument_spec = lambda _spec, **_rules: (None, {"step": step, "request": request})
         task.resolve, task.run_step = lambda value: value, run_module
         result = task.act()
         assert not result.get("failed"), result
         assert not result.get("waits"), result
 
-    for step in action.STEPS:
-        if step not in ("download", "relay", "receive", "abandon", "discard"):  # each host has a source, and space
+    for step in getattr(action, "STEPS", None) or (*action.PLANNING_STEPS, *action.EXECUTING_STEPS):
+        if step not in ("download", "draft", "relay", "receive", "abandon", "discard"):  # all have a source and space
             for host in HOSTS[:1] if step in ("decide", "approve", "advise") else HOSTS:
                 run_step(step, host)
 
