@@ -142,18 +142,20 @@ class ActionModule(HostAction):
     def _explain_failure(self, failure: Result) -> Result:
         """Return the problem of a look that has failed, and whether the machine ``is_silent``."""
         message = str(failure.get("msg"))
+        may_await_sudo = self.sends_sudo_password and (failure.get("is_late") or shell_look.NO_PROMPT in message)
+        if may_await_sudo and self._ask_shell(shell_look.FIND_SUDO_RS, sudoable=False):
+            return {"problems": [shell_look.report_sudo_rs(find_last_reason(message)).facts()]}
         is_hopeless = self.is_on_windows or failure.get("is_late") or _NO_LOGIN in message
-        output = None if is_hopeless else self._ask_shell()
-        may_await_sudo = self.sends_sudo_password and bool(failure.get("is_late") or shell_look.NO_PROMPT in message)
-        problem = shell_look.explain_failed_look(find_last_reason(message), output or "", may_await_sudo=may_await_sudo)
+        output = None if is_hopeless else self._ask_shell(shell_look.SCRIPT)
+        problem = shell_look.explain_failed_look(find_last_reason(message), output or "")
         problems = [each.facts() for each in (problem, *shell_look.report_full_disk(output or ""))]
         return {"problems": problems, "is_silent": output is None and failure.get("is_silent")}
 
-    def _ask_shell(self) -> str | None:
+    def _ask_shell(self, script: str, *, sudoable: bool = True) -> str | None:
         """Return what the machine's shell says, which needs neither Python nor a disk; None if it does not answer."""
         try:
             with limit_time(SHELL_S * measure_patience()):
-                answer = self.run_command(shell_look.SCRIPT)
+                answer = self.run_command(script, sudoable=sudoable)
         except (TimeIsUp, AnsibleError):  # the failure of the look itself is reported
             return None
         return None if answer["rc"] else str(answer["stdout"])

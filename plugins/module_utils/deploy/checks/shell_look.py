@@ -23,17 +23,15 @@ _FAULTS = {
 }
 # Ansible has no type for this failure. sudo-rs puts words of its own around the prompt (ansible/ansible#85837).
 NO_PROMPT = "waiting for privilege escalation prompt"
+FIND_SUDO_RS = "sudo --version 2>&1 | grep sudo-rs"
 SUDO_RS = (
     "If the host's sudo is sudo-rs, as on Ubuntu 26.04, Ansible does not recognize its password prompt: "
     "set ansible_become_exe: sudo.ws, which is the original sudo there"
 )
 
 
-def explain_failed_look(reason: str, output: str, *, may_await_sudo: bool = False) -> Problem:
-    """Report a machine that could not be inspected. ``output``: of ``SCRIPT``, empty if that has not run.
-
-    ``may_await_sudo``: the time ran out, perhaps while Ansible waited for sudo to ask for the password.
-    """
+def explain_failed_look(reason: str, output: str) -> Problem:
+    """Report a machine that could not be inspected. ``output``: of ``SCRIPT``, empty if that has not run."""
     lines = (line.strip().partition(" ") for line in output.splitlines())
     faults = group_by_statement((fault, place) for fault, _blank, place in lines if fault in _FAULTS)
     if not faults:
@@ -41,12 +39,16 @@ def explain_failed_look(reason: str, output: str, *, may_await_sudo: bool = Fals
             "Check the host, the login and the sudo password. Until then, status cannot tell why a node does not "
             "run there, or which database it has"
         )
-        hint = f"{SUDO_RS}. {hint}" if may_await_sudo else hint
         return Problem("not-looked-at", f"the host could not be inspected: {reason}", hint)
     found = "; ".join(_FAULTS[fault][0].format(", ".join(places)) for fault, places in faults.items())
     text = f"the host answers, but could not be inspected: {found} ({reason.partition('. ')[0]})"
     hint = ". ".join(_FAULTS[fault][1] for fault in faults)
     return Problem("not-looked-at", text, hint, remedies=[Remedy("Then, if its node is down", Playbook("start"))])
+
+
+def report_sudo_rs(reason: str) -> Problem:
+    """Report a machine that has timed out with a sudo password, but has answered ``FIND_SUDO_RS`` without sudo."""
+    return Problem("not-looked-at", f"the host answers, but could not be inspected: {reason.rstrip(': ')}", SUDO_RS)
 
 
 def report_full_disk(output: str) -> list[Problem]:
@@ -55,4 +57,12 @@ def report_full_disk(output: str) -> list[Problem]:
     return [Problem(FULL, f"no space is left for {', '.join(places)}", "Free space there")] if places else []
 
 
-__all__ = ["NO_PROMPT", "SCRIPT", "SUDO_RS", "explain_failed_look", "report_full_disk"]
+__all__ = [
+    "FIND_SUDO_RS",
+    "NO_PROMPT",
+    "SCRIPT",
+    "SUDO_RS",
+    "explain_failed_look",
+    "report_full_disk",
+    "report_sudo_rs",
+]

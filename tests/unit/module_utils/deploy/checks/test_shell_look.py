@@ -37,8 +37,3 @@ def test_a_read_only_disk_is_named_also_through_a_terminal() -> None:
     assert (
         ": /root, /etc cannot be written (" in explain_failed_look(REASON, "read-only /root\r\nread-only /etc\r\n").text
     )
-
-
-def test_sudo_rs_is_named_only_if_ansible_may_have_waited_for_its_prompt() -> None:
-    assert "ansible_become_exe: sudo.ws" in explain_failed_look("no answer", "", may_await_sudo=True).hint
-    assert "sudo-rs" not in explain_failed_look("no answer", "").hint
