@@ -59,6 +59,21 @@ jobs:
       - run: sudo tests/doubles/hosts/install
       - run: sudo apt-get install -qq -y rclone # else the tests of the backup repository are skipped
       - run: sudo env LAB_HOSTS_REQUIRED=1 SOAK_TESTS=full SHARD=${{ matrix.shard }}/12 make test-slow
+  ubuntu: # the slow tests do the same on Debian
+    if: github.event_name != 'pull_request'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [ubuntu-22.04, ubuntu-24.04, ubuntu-26.04]
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: scripts/venv dev
+      - run: sudo apt-get update -qq && sudo apt-get install -qq -y rclone
+      - run: sudo env LAB_HOSTS_REQUIRED=1 LAB_HOSTS_SYSTEM=${{ matrix.system }} .venv/bin/python -m pytest -m slow tests/integration/hosts/test_first_day.py
   recovery:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04

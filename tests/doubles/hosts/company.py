@@ -79,6 +79,16 @@ def on(name: str, script: str, text: str = "") -> str:
     return run(HERE / "machine", "exec", name, "sh", "-ec", script, text=text)
 
 
+def serve_storage(folder: Path) -> dict[str, str]:
+    """Serve a new folder to the machines until the box ends; return the settings of its rclone remote."""
+    folder.mkdir()
+    address = "192.168.1.1:8080"
+    serve = ["rclone", "serve", "webdav", str(folder), "--addr", address, "--config", os.devnull]
+    subprocess.Popen(serve, stderr=subprocess.DEVNULL)
+    run("curl", "--noproxy", "*", "--retry", 60, "--retry-connrefused", "--retry-delay", 1, f"http://{address}")
+    return {"type": "webdav", "url": f"http://{address}"}
+
+
 class Played(t.NamedTuple):
     """``text``: both streams of ansible-playbook."""
 
