@@ -39,6 +39,7 @@ from tests.watcher import Watcher, Writer, find_longest_pause, trusting  # noqa:
 HOSTS = ROOT / "tests/doubles/hosts"
 MACHINES = {f"n{last}": f"192.168.1.{last}" for last in (11, 12, 13)}
 BOX = Path("/run/lab-hosts")  # where the machines are, in a box of theirs
+REACHED = {"ansible_connection": "lab_machine", "ansible_python_interpreter": "/usr/bin/python3"}
 EVENTS = 100
 LINES = 100  # of each log, after a failure
 JOURNAL = ("journalctl", "--no-pager", f"-n{LINES}", "-ueventstore", "-ukurrentdb", "-ues-*")
@@ -153,20 +154,23 @@ class Lab(Run):
             print(f"\n== {path}", *path.read_text("utf-8", "replace").splitlines()[-LINES:], sep="\n")
 
 
-class Packaged(Run):
-    """Installed on machines from the vendor's package by its operator, and taken over."""
+class OnMachines(Run):
+    """On the first ``count`` machines with systemd. ``inventory``: the name of its file in the folder."""
 
     cluster = "orders"
-    nodes = tuple(f"{ip}:2113" for ip in MACHINES.values())
-    certificates = "orders-certificates/ca"
+    inventory = "hosts.yml"
 
-    def __init__(self, file: str) -> None:
+    def __init__(self, count: int = len(MACHINES)) -> None:
         super().__init__(BOX / "owner")
         self.folder.mkdir()
-        self.file = Path(file).resolve()
-        self.version = package.version(self.file)
-        self.inventory = "packaged.yml"
-        self.variables["eventstore_backup_fetch"] = str(self.folder / "backups")
+        self.hosts = {
+            name: {"ansible_host": ip, "ansible_lab_machine_directory": str(BOX / name)}
+            for name, ip in list(MACHINES.items())[:count]
+        }
+        self.nodes = tuple(f"{MACHINES[name]}:2113" for name in self.hosts)
+
+    def create_machines(self) -> None:
+        subprocess.run([HOSTS / "machine", "create", *(f"{name}={MACHINES[name]}" for name in self.hosts)], check=True)
 
     def command(self, playbook: str) -> list[str]:
         program = str(Path(sys.executable).with_name("ansible-playbook"))
@@ -174,23 +178,37 @@ class Packaged(Run):
         given = [f"{name}={value}" for name, value in settings.items()]
         return ["env", *given, program, str(ROOT / playbook), "-i", str(self.folder / self.inventory)]
 
+    def explain(self) -> None:
+        for name in self.hosts:
+            print(f"\n== journal of {name}", flush=True)
+            subprocess.run([str(HOSTS / "machine"), "exec", name, *JOURNAL], check=False)
+
+    def _write(self, name: str, **groups: object) -> None:
+        (self.folder / name).write_text(yaml.safe_dump(groups), encoding="utf-8")
+
+
+class Packaged(OnMachines):
+    """Installed on machines from the vendor's package by its operator, and taken over."""
+
+    certificates = "orders-certificates/ca"
+
+    def __init__(self, file: str) -> None:
+        super().__init__()
+        self.file = Path(file).resolve()
+        self.version = package.version(self.file)
+        self.inventory = "packaged.yml"
+        self.variables["eventstore_backup_fetch"] = str(self.folder / "backups")
+
     def start(self) -> None:
         traits = server_traits.traits(self.version)
         options = {"Db": traits.db, "Index": f"{traits.db}/index", "Log": traits.log, "EnableAtomPubOverHttp": True}
-        reached = {"ansible_connection": "lab_machine", "ansible_python_interpreter": "/usr/bin/python3"}
-        hosts = {
-            name: {"ansible_host": ip, "ansible_lab_machine_directory": str(BOX / name)}
-            for name, ip in MACHINES.items()
-        }
         packaged = {"packaged_version": self.version, "packaged_tls": True, "packaged_options": options}
         packaged["packaged_environment"] = vendor.without_telemetry(self.version)
-        self._write("packaged.yml", packaged={"vars": {**reached, **packaged}, "hosts": hosts})
-        self._write("hosts.yml", eventstore={"vars": reached, "hosts": hosts})
+        self._write("packaged.yml", packaged={"vars": {**REACHED, **packaged}, "hosts": self.hosts})
+        self._write("hosts.yml", eventstore={"vars": REACHED, "hosts": self.hosts})
         (BOX / "packages").mkdir()
         shutil.copy(self.file, BOX / "packages")
-        subprocess.run(
-            [str(HOSTS / "machine"), "create", *(f"{name}={ip}" for name, ip in MACHINES.items())], check=True
-        )
+        self.create_machines()
         self.play("molecule/shared/packaged.yml")
         first = next(iter(MACHINES))
         package.check_installed(shape(self.version), [str(HOSTS / "machine"), "exec", first])
@@ -200,21 +218,11 @@ class Packaged(Run):
         self.watched(lambda: self.play("playbooks/take_over.yml"))
         self.unchanged()
 
-    def explain(self) -> None:
-        for name in MACHINES:
-            print(f"\n== journal of {name}", flush=True)
-            subprocess.run([str(HOSTS / "machine"), "exec", name, *JOURNAL], check=False)
 
-    def _write(self, name: str, **groups: object) -> None:
-        (self.folder / name).write_text(yaml.safe_dump(groups), encoding="utf-8")
-
-
-def in_box(files: t.Sequence[str]) -> int:
-    """Run this program again where machines can be made, with what the packages depend on; gives its exit code."""
-    # .NET needs libicu, whether a package says it or not. Each chunk takes its whole 256 MiB.
-    depends = ", ".join(dict.fromkeys(["libicu72", *filter(None, (package.field(file, "Depends") for file in files))]))
-    sizes = {"LAB_HOSTS_SIZE": "12g", "LAB_HOSTS_DATA": "2g"}
-    environment = {**os.environ, **sizes, "LAB_HOSTS_DEPENDS": depends}
+def in_box(**variables: str) -> int:
+    """Run this program again where machines can be made, with these variables for them; gives its exit code."""
+    sizes = {"LAB_HOSTS_SIZE": "12g", "LAB_HOSTS_DATA": "2g"}  # each chunk takes its whole 256 MiB
+    environment = {**os.environ, **sizes, **variables}
     subprocess.run([str(HOSTS / "install")], env=environment, check=True)
     return subprocess.run([str(HOSTS / "box"), sys.executable, *sys.argv], env=environment, check=False).returncode
 
@@ -228,7 +236,8 @@ def main() -> None:
     parser.add_argument("new")
     options = parser.parse_args()
     if options.packaged and not BOX.is_dir():
-        sys.exit(in_box([options.old, options.new]))
+        depends = dict.fromkeys(package.field(file, "Depends") for file in (options.old, options.new))
+        sys.exit(in_box(LAB_HOSTS_DEPENDS=", ".join(filter(None, depends))))
     run = Packaged(options.old) if options.packaged else Lab(options.old)
     vendor.take(options.new, "", run.folder / "new")
     (inventory,) = (run.folder / "new").rglob(vendor.INVENTORY)
