@@ -11,7 +11,11 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    backup_manifest,
+    emptiness,
+    history_marker,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
@@ -113,6 +117,7 @@ class Site:
     def back_up(self, *, is_scheduled: bool = False) -> list[str]:
         """Upload a backup, and return the warnings."""
         new = backup_manifest.Backup("orders", self.node, "26.1.0", self.bucket.tell_time("-:"), history=self.history)
+        new.is_empty = emptiness.is_empty(self.db)
         local = store.Store(str(self.bucket.make_directory()), "orders")
         local.create()
         node_copy.fill(local, new, str(self.db), str(self.db / "index"), None, lambda: None)

@@ -280,11 +280,12 @@ def test_a_node_that_has_missed_an_election_reports_no_other_cluster(production:
 
 def test_a_database_whose_events_are_all_in_segments_is_not_locked_out(bucket: Bucket) -> None:
     production, staging = bucket.deploy("es1"), bucket.deploy("staging")
+    production.write("$stats")
     production.back_up()
     staging.write("stray")
     staging.back_up(is_scheduled=True)
     production.store("first")
-    assert restore_each(bucket, bucket.ask("list_stored")["doubt"]) == [["first"], ["stray"]]
+    assert restore_each(bucket, bucket.ask("list_stored")["doubt"]) == [["$stats", "first"], ["stray"]]
 
 
 @pytest.mark.usefixtures("production")
