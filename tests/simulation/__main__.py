@@ -2,7 +2,8 @@
 """Plays random histories of recovery: python -m tests.simulation --seed N --count M
 
 ``history`` draws the steps, which are in ``activity``, ``backups``, ``repairs``, ``restores`` and ``promotions``,
-and with a backup repository also in ``uploads`` and ``disasters``.
+and with a backup repository also in ``uploads`` and ``disasters``. With --shared they are in ``sharing``, and
+``audits`` checks what the product says of the repository.
 ``node`` and ``cluster`` model the servers. ``product`` runs the real code, in the order of the ``playbooks``.
 ``oracle`` compares what ``reader`` finds in the files with the ``ledger`` of acknowledged writes.
 """
@@ -31,15 +32,22 @@ def main() -> int:
     parser.add_argument(
         "--repository", action=argparse.BooleanOptionalAction, help="a backup repository (default: for odd seeds)"
     )
+    parser.add_argument("--shared", action="store_true", help="other clusters, and storage that loses files")
     parser.add_argument("--shrink", type=int, default=3, metavar="N", help="shortens the first N failures (default: 3)")
     arguments = parser.parse_args()
     if arguments.count < 1:
         parser.error(f"expected a count of at least 1, got {arguments.count}")
     gc.freeze()  # else each collection walks through all of Ansible
+
+    def draw(seed: int) -> history.History:
+        if arguments.shared:
+            return history.draw_shared(seed)
+        return history.draw(seed, has_repository=arguments.repository)
+
     if arguments.steps is None:
         seeds = range(arguments.seed, arguments.seed + arguments.count)
-        return _play_all([history.draw(seed, has_repository=arguments.repository) for seed in seeds], arguments.shrink)
-    chosen = history.draw(arguments.seed, has_repository=arguments.repository).select(arguments.steps)
+        return _play_all(list(map(draw, seeds)), arguments.shrink)
+    chosen = draw(arguments.seed).select(arguments.steps)
     result = history.play(chosen)
     print(history.format_report(chosen, result))
     return int(bool(result.error))
@@ -60,7 +68,7 @@ def _play_all(histories: list[history.History], shrunk: int) -> int:
             print(history.explain_failure(drawn) if len(failed) <= shrunk else summary, flush=True)
     for effect, count in sorted(counts.items()):
         print(f"{count:8} {effect}")
-    missing = effects.list_missing(counts, {drawn.layout.has_repository for drawn in histories})
+    missing = effects.list_missing(counts, [drawn.layout for drawn in histories])
     if missing:
         print(f"Never happened: {', '.join(missing)}")
     print(f"{len(histories)} histories, {len(failed)} failed, {time.process_time() - began:.0f} s of processor time")

@@ -7,6 +7,7 @@ import shutil
 
 from tests.simulation import restores, targets, uploads
 from tests.simulation.ledger import Moment, State
+from tests.simulation.product import CONTESTED
 from tests.simulation.reader import require
 from tests.simulation.targets import Target
 from tests.simulation.watch import End
@@ -23,7 +24,7 @@ def lose_every_host(world: World) -> None:
     latest = Target("latest state", {"backup_name": "latest"}, promised.state, others=later)
     target = _choose_target(world) or latest
     may_lack_events = storage.has_gap or world.last_scavenge > promised.time or storage.count_torn_manifests() > 0
-    _replace_hosts(world)
+    replace_hosts(world)
     if world.chance(0.5):  # the new, empty cluster must not become the latest
         uploads.upload_log(world)
         uploads.upload(world)
@@ -35,6 +36,7 @@ def lose_every_host(world: World) -> None:
         require(outcome.codes & restores.list_excuses_for_time(world, target), f"not restorable: {outcome.message}")
         target, outcome = latest, restores.insist(world, latest)
     if outcome.end is End.REFUSED:
+        require(CONTESTED not in outcome.codes, f"there is only one cluster: {outcome.message}")
         require(may_lack_events and outcome.suggested, f"the latest state cannot be restored: {outcome.message}")
         world.count("latest refused with a remedy")
         outcome = restores.insist(world, latest._replace(options=outcome.suggested))
@@ -67,7 +69,7 @@ def _choose_target(world: World) -> Target | None:
     return None
 
 
-def _replace_hosts(world: World) -> None:
+def replace_hosts(world: World) -> None:
     """Delete all that the hosts have, and start a new cluster on them, as playbook site does."""
     world.tell("every host is lost, and a new cluster is set up")
     world.machines.now += 60

@@ -6,6 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from tests.simulation.damage import Kind
+from tests.simulation.world import Layout
 
 ENOUGH_HISTORIES = 400  # fewer random ones can lack a rare effect by chance
 REQUIRED = (
@@ -29,12 +30,18 @@ REQUIRED_WITH_REPOSITORY = (
     *("doomed write beside an upload", "stored backup expired", "backup downloaded", "outage in a restore"),
     *(f"every host lost, restore to a {kind}" for kind in ("latest state", "time", "backup")),
 )
+REQUIRED_WHEN_SHARED = (
+    *("rehearsal", "backup of staging", "timers kept out", "refusal of competing logs", "claim"),
+    *("stored file deleted", "stored file emptied", "stored file archived", "repository emptied", "writes refused"),
+    *("election during a slow upload", "audit during a slow upload", "restore to an older backup", "rebuild"),
+    *("promise of status kept", "promise of the metric kept", "loss within the time at risk", "failover"),
+    *("latest restored on a spare host", "listed backup restored", "listed time restored"),
+)
 
 
-def list_missing(counts: t.Mapping[str, int], have_repository: t.Container[bool]) -> list[str]:
-    """``have_repository``: the kinds of histories that were played."""
-    required = [
-        *(REQUIRED if False in have_repository else ()),
-        *(REQUIRED_WITH_REPOSITORY * (True in have_repository)),
-    ]
-    return [effect for effect in required if not counts.get(effect)]
+def list_missing(counts: t.Mapping[str, int], played: t.Iterable[Layout]) -> list[str]:
+    required: set[str] = set()
+    for layout in played:
+        with_repository = REQUIRED_WHEN_SHARED if layout.is_shared else REQUIRED_WITH_REPOSITORY
+        required.update(with_repository if layout.has_repository else REQUIRED)
+    return sorted(effect for effect in required if not counts.get(effect))

@@ -10,13 +10,13 @@ import tempfile
 import traceback
 import typing as t
 
-from tests.simulation import activity, backups, disasters, promotions, repairs, restores, uploads
+from tests.simulation import activity, backups, disasters, promotions, repairs, restores, sharing, uploads
 from tests.simulation.node import OLD, RECENT
 from tests.simulation.reader import Violation
 from tests.simulation.world import Layout, World
 
-Action = t.Callable[[World], None]
-LENGTH = 15
+Action = t.Callable[[World], object]
+LENGTH, _SHARED_LENGTH = 15, 8
 _WEIGHTS: dict[Action, int] = {
     activity.write: 10,
     activity.delete: 8,
@@ -43,6 +43,26 @@ _REPOSITORY_WEIGHTS: dict[Action, int] = {
     uploads.upload_beside_doomed_write: 2,
     disasters.lose_every_host: 5,
 }
+_SHARED_WEIGHTS: dict[Action, int] = {
+    activity.write: 6,
+    activity.delete: 2,
+    activity.elect: 2,
+    activity.fall_behind: 1,
+    activity.crash: 1,
+    activity.scavenge: 2,
+    sharing.back_up: 3,
+    sharing.pass_night: 3,
+    sharing.go_back: 4,
+    sharing.rebuild: 2,
+    sharing.refuse_writes: 1,
+    sharing.slow_down: 1,
+    sharing.audit: 3,
+}
+# Each is left out of some histories, because it excuses refusals for the rest of one.
+_SHARED_TROUBLES: list[dict[Action, int]] = [
+    {sharing.rehearse: 5, sharing.add_staging: 3, sharing.let_neighbour_work: 4, sharing.claim: 4},
+    {sharing.lose_files: 8, sharing.empty_repository: 1},
+]
 _SWITCH_WEIGHT = 10
 _SIZES = {(1, 0): 11, (3, 0): 8, (3, 3): 1}  # voters and replicas, with their weights: each node costs time
 _MEMORY_DISK = "/dev/shm"  # noqa: S108 -- only as the parent of a private directory
@@ -79,12 +99,25 @@ def draw(seed: int, *, has_repository: bool | None = None) -> History:
     return History(seed, Layout(voters, replicas, release, has_repository), dict(enumerate(steps)))
 
 
+def draw_shared(seed: int) -> History:
+    """Draw a history in which the repository is not the cluster's alone, and its word is checked."""
+    rng = random.Random(seed)
+    voters, replicas = rng.choices(list(_SIZES), list(_SIZES.values()))[0]
+    layout = Layout(voters, replicas, OLD if rng.random() < 0.15 else RECENT, has_repository=True, is_shared=True)
+    weights = {**_SHARED_WEIGHTS, promotions.switch_sites: _SWITCH_WEIGHT if replicas else 0}
+    for trouble in _SHARED_TROUBLES:
+        weights |= trouble if rng.random() < 0.5 else {}
+    steps = rng.choices(list(weights), list(weights.values()), k=_SHARED_LENGTH)
+    layout = layout._replace(directory_segments=rng.choice((0, 2)))
+    return History(seed, layout, dict(enumerate([*steps, sharing.audit])))
+
+
 def play(history: History) -> Result:
     with tempfile.TemporaryDirectory(dir=_MEMORY_DISK if os.access(_MEMORY_DISK, os.W_OK) else None) as directory:
         root = os.path.realpath(directory)
         world, error = World(root, history.layout), ""
         try:
-            with world.machines.install(), world.product.install():
+            with world.machines.install(), world.product.install(history.layout.directory_segments):
                 _play_steps(world, history)
         except Violation as violation:
             error = str(violation)
@@ -100,18 +133,23 @@ def _play_steps(world: World, history: History) -> None:
     world.start_all()
     activity.write(world)
     activity.write(world)
+    is_shared = history.layout.is_shared
+    if is_shared:
+        sharing.back_up(world)
+        sharing.run_services(world)
     for number, step in history.steps.items():
         world.rng.seed(f"{history.seed}/{number}")
         world.story.append(f"step {number}: {step.__name__}")
         step(world)
         if history.layout.has_repository and world.chance(0.8):
-            uploads.upload_log(world)
+            (sharing.run_services if is_shared else uploads.upload_log)(world)
     world.story.append("the end")
     world.start_all()
     world.check_nodes(world.cluster.present)
     for backup in world.backups.values():
         backups.check(backup)
-    world.storage.check_complete()
+    if not world.storage.has_lost_files:
+        world.storage.check_complete()
     world.count("unacknowledged write truncated", world.cluster.truncations)
 
 
@@ -131,6 +169,7 @@ def format_report(history: History, result: Result) -> str:
     steps = ",".join(map(str, history.steps))
     heading = f"Seed {history.seed} {'fails' if result.error else 'passes'} ({history.layout})"
     kind = "--repository" if history.layout.has_repository else "--no-repository"
+    kind = "--shared" if history.layout.is_shared else kind
     replay = f"To replay it: python -m tests.simulation {kind} --seed {history.seed} --steps '{steps}'"
     return "\n".join([heading, *result.story, *filter(None, [result.error]), replay])
 

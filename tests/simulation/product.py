@@ -8,6 +8,7 @@ import functools
 import itertools
 import json
 import os
+import re
 import tempfile
 import types
 import typing as t
@@ -53,6 +54,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     host_setup,
     layout,
     node_upload,
+    segment_list,
     settings,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import node_restore
@@ -69,7 +71,12 @@ from ansible_collections.eventstore.cluster.plugins.modules.es_promotion import 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs, terminal
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import CommandLine
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import ansible_hosts, channels, transfer
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import (
+    ansible_hosts,
+    backups,
+    channels,
+    transfer,
+)
 from tests.doubles import directory_rclone
 from tests.simulation import gossip, playbooks
 from tests.simulation.cluster import Cluster
@@ -79,6 +86,7 @@ from tests.simulation.playbooks import Task, Values
 from tests.simulation.storage import KEEP_DAYS, Storage
 
 NAME = "orders"
+CONTESTED = "backup-contested"
 RESERVE_BYTES = node_copy.RESERVE_BYTES  # that must stay free on a data disk
 _OWNER = "operator@controller:1:simulation"
 _ACTIONS = {"es_backup_find": es_backup_find, "es_repair": es_repair}
@@ -99,14 +107,36 @@ _WITHOUT_DATA = ("es_backlogs", "es_fence", "set_fact", "debug", "quorum")  # ta
 playbooks.add_filter("es_restore_tasks", es_restore_tasks)
 
 
+class Again(t.NamedTuple):
+    """A remedy: the same command with more ``variables``, and ``without`` one."""
+
+    variables: t.Mapping[str, str]
+    without: str
+
+
+class Status(t.NamedTuple):
+    """What playbook status says of the repository. ``at_risk_s``: None if it promises nothing."""
+
+    code: str
+    at_risk_s: int | None
+
+
+class Listing(t.NamedTuple):
+    """What playbook backups calls restorable in the repository. ``logs``: the latest, or the competing ones."""
+
+    logs: list[str]
+    backups: list[str]
+    spans: list[Values]
+
+
 class Failure(Exception):
-    """A playbook has failed, with these problem codes. ``suggested``: the options of the first remedy that has any."""
+    """A playbook has failed, with these problem codes, and suggests these ``commands``."""
 
     def __init__(self, result: Values) -> None:
         super().__init__(result.get("msg"))
         self.codes = set(result.get("codes") or ())
         commands = (command for remedy in result.get("remedies", ()) for command in remedy["commands"])
-        self.suggested: dict[str, str] = next((it["variables"] for it in commands if it.get("again")), {})
+        self.commands = [Again(it["variables"], it.get("without", "")) for it in commands if it.get("again")]
 
 
 class Round(t.NamedTuple):
@@ -129,18 +159,18 @@ class Services(t.Protocol):
 class Product:
     """``output``: what it has shown the operator. ``has_streams``: hosts copy from each other directly.
 
-    ``planned_voters``: the hosts to which the inventory gives a vote.
+    ``planned_voters``: the hosts to which the inventory gives a vote. ``last_upload``: when it last stored a file.
     """
 
     def __init__(self, cluster: Cluster, machines: Machines, output: list[str], storage: Storage | None) -> None:
         self.cluster, self.machines, self.output, self.storage = cluster, machines, output, storage
         self._uploaders: dict[Node, continuous.Uploader] = {}
         self._backup_requests: list[Node] = []
-        self.has_streams = True
+        self.has_streams, self.last_upload = True, 0
         self.planned_voters = {node.host for node in cluster.nodes if node.is_voter}
 
     @contextlib.contextmanager
-    def install(self) -> t.Iterator[None]:
+    def install(self, directory_segments: int) -> t.Iterator[None]:
         display = types.SimpleNamespace(display=lambda text, **_how: self.output.append(f"    {text}"), verbosity=1)
         run_ids = (f"{number * 0x9E3779B97F4A7C15 % 2**64:016x}" for number in itertools.count(1))  # in no order
         replacements: list[tuple[object, str, object]] = [
@@ -148,8 +178,6 @@ class Product:
             (terminal, "Display", lambda: display),
             (terminal, "name_callback", lambda: "default"),
             (procfs, "all_pids", lambda: iter(())),
-            (procfs, "find_writers", self._find_writers),
-            (sweep.Sweeper, "sweep", lambda _self, requests, **_how: list(map(self._answer, requests))),
             (job_lock.Exclusive, "held", lambda *_given: contextlib.nullcontext(lambda: None)),
             (transfer, "Machine", lambda action: transfer.End(action.target, channels.Here)),
             (transfer, "reach", lambda _action, host: transfer.End(host, channels.Here) if self.has_streams else None),
@@ -158,6 +186,7 @@ class Product:
             (es_backup_find, "read_command_line", CommandLine),
             (messages, "describe_connection", lambda _plan: []),
             (layout, "make_run_id", lambda: next(run_ids)),
+            (segment_list, "DIRECTORY_SEGMENTS", directory_segments or segment_list.DIRECTORY_SEGMENTS),
             (continuous, "threading", types.SimpleNamespace(Thread=_InlineThread)),
             (tempfile, "tempdir", self.machines.controller),
             # Only for speed: a fifth of the time went into mount tables, and most of the memory into buffers.
@@ -168,9 +197,24 @@ class Product:
             for owner, name, replacement in replacements:
                 stack.enter_context(mock.patch.object(owner, name, replacement))
             stack.enter_context(mock.patch.dict(os.environ, TMPDIR=self.machines.controller))
-            if self.storage:
-                stack.enter_context(directory_rclone.install(self.storage.count_request))
+            stack.enter_context(self.connect())
             yield
+
+    @contextlib.contextmanager
+    def connect(self) -> t.Iterator[None]:
+        """Let the product see the servers of this cluster, and of no other."""
+        with (
+            mock.patch.object(procfs, "find_writers", self._find_writers),
+            mock.patch.object(sweep.Sweeper, "sweep", lambda _self, asked, **_how: list(map(self._answer, asked))),
+            directory_rclone.install(self._request, self.storage.archived if self.storage else ()),
+        ):
+            yield
+
+    def _request(self, kind: str, path: str) -> None:
+        assert self.storage
+        self.storage.count_request(kind, path)
+        if kind == "put":
+            self.last_upload = self.machines.now
 
     def _find_writers(self, directory: str, _pids: object) -> dict[int, list[str]]:
         return {1: ["writer.chk"]} if any(node.db == str(directory) for node in self.cluster.running) else {}
@@ -214,12 +258,38 @@ class Product:
         self.forget_uploaders()
         if self.storage:
             wanted = settings.Settings(self.storage.location, keep_days=KEEP_DAYS)
+            leave = host_setup.Leave(creates=not self.storage.root.exists())
             for node in self.cluster.present:
-                host_setup.set_up(wanted, NAME, Path(_locate_settings(node)), host_setup.Leave(True), check=False)
+                host_setup.set_up(wanted, NAME, Path(_locate_settings(node)), leave, check=False)
 
-    def upload(self, node: Node, keep: int) -> str:
+    def upload(self, node: Node, keep: int, **more: object) -> str:
         """Back up to the repository, and expire. Return the name. ``keep``: the local backups, 0 to make none."""
-        return str(self.back_up(node, keep or 1, repository=_locate_settings(node), local=bool(keep))["uploaded"])
+        made = self.back_up(node, keep or 1, repository=_locate_settings(node), local=bool(keep), **more)
+        return str(made["uploaded"])
+
+    def read_status(self, node: Node) -> Status:
+        protection = backups.read_protection([_ask_repository(node, "check_protection")])
+        facts = backups.summarize(self._describe_jobs(), [], is_scheduled=True, protection=protection)
+        promise = re.search(r"at most (\d+) s", " ".join(fact.value for fact in facts))
+        code = protection.problem.code if protection and protection.problem else ""
+        return Status(code, int(promise[1]) if promise else None)
+
+    def read_metric(self) -> float | None:
+        """Return the highest age of the last upload, on which the alert depends."""
+        hosts = [found["last"] for found in self._describe_jobs().values()]
+        return max((last["uploaded"]["age"] for last in hosts if "uploaded" in last), default=None)
+
+    def _describe_jobs(self) -> dict[str, Values]:
+        asked = {"cluster": NAME, "brief": True}
+        return {node.host: _run_module("es_backup_info", {**asked, "data": node.db}) for node in self.cluster.present}
+
+    def list_repository(self, node: Node) -> Listing:
+        stored = _ask_repository(node, "check_stored")["stored"]
+        if stored["error"]:
+            return Listing([], [], [])
+        names = [row.name for row in backups.list_rows({}, stored=stored) if row.sent == "yes"]
+        lines = [*backups.describe_stored(stored), *(problem.hint for problem in backups.find_stored_problems(stored))]
+        return Listing(sorted({*re.findall(r"backup_name=([\w-]+)", " ".join(lines))}), names, stored["spans"])
 
     def upload_log(self, node: Node) -> Round | None:
         """Let the continuous backup of a host do one round."""
@@ -229,9 +299,10 @@ class Product:
                 functools.partial(self._read_role, node),
                 functools.partial(node_upload.open_stored, _locate_settings(node), NAME),
                 functools.partial(self._backup_requests.append, node),
+                node=f"{node.host}/db",
             )
         outcome = self._uploaders[node].run_round()
-        return outcome and Round(*outcome, outcome.code in ("backup-needed", "backup-contested"))
+        return outcome and Round(*outcome, outcome.code == "backup-needed")
 
     def _read_role(self, node: Node) -> continuous.Role | None:
         cluster = self.cluster
@@ -284,6 +355,11 @@ class _InlineThread(t.NamedTuple):
 
     def start(self) -> None:
         self.target(*self.args)
+
+
+def _ask_repository(node: Node, step: str) -> Values:
+    asked = {"step": step, "cluster": NAME, "repository": _locate_settings(node), "data": [node.db]}
+    return _require_success(_run_module("es_cut", asked))
 
 
 def _locate_settings(node: Node) -> str:

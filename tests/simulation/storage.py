@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import hashlib
 import json
@@ -13,6 +14,7 @@ from pathlib import Path
 
 from tests.simulation import oracle
 from tests.simulation.ledger import Moment, State
+from tests.simulation.machines import Machines
 from tests.simulation.reader import require
 
 DAY_S = 86400
@@ -33,9 +35,10 @@ class Storage:
     backup and segments without a gap are known to reach. ``last_round``: the last upload of the log, if that succeeded.
     ``unsaved``: the states that may have no copy after the loss of every host, a failover or restore_discard.
     ``has_gap``: the service has reported that a restore would not get its segments, and not that this is over.
+    ``has_news``: it has lost files, or another cluster has written, and the service has had no time to notice.
     """
 
-    def __init__(self, location: str, cluster: str) -> None:
+    def __init__(self, location: str, cluster: str, machines: Machines) -> None:
         self.location, self.root = location, Path(location, cluster)
         self.backups: dict[str, StoredBackup] = {}
         self.promised: Moment | None = None
@@ -43,6 +46,10 @@ class Storage:
         self.restorable: list[Moment] = []
         self.unsaved: set[State] = set()
         self.has_gap = self.has_failed = False
+        self.refuses_writes = self.has_lost_files = self.has_news = False
+        self.archived: set[str] = set()
+        self.before_next_segment: t.Callable[[], None] | None = None
+        self.request_s, self._machines = 0, machines
         self._requests_left: int | None = None
         self._interruption: t.Callable[[], None] = lambda: None
 
@@ -59,7 +66,22 @@ class Storage:
 
         self.interrupt_after(requests, fail)
 
-    def count_request(self, _kind: str, _path: str) -> None:
+    @contextlib.contextmanager
+    def read_only(self) -> t.Iterator[None]:
+        before, self.refuses_writes = self.refuses_writes, True
+        yield
+        self.refuses_writes = before
+
+    def count_request(self, kind: str, path: str) -> None:
+        """Take the time of a request, and raise OSError if it fails."""
+        self._machines.now += self.request_s
+        if self.refuses_writes and kind in ("put", "delete"):
+            raise OSError(errno.EACCES, "AccessDenied")
+        if kind == "get" and path in self.archived:
+            raise OSError(errno.EIO, "Object in GLACIER, restore first")
+        if kind == "put" and "/segments/" in path and (happen := self.before_next_segment):
+            self.before_next_segment = None
+            happen()
         if self._requests_left:
             self._requests_left -= 1
         elif self._requests_left == 0:
@@ -71,7 +93,7 @@ class Storage:
         found = {}
         for path in sorted(self.root.glob("backups/*")):
             body, _end, digest = path.read_text().rpartition("end ")
-            if hashlib.sha256(body.encode()).hexdigest() == digest.strip():
+            if hashlib.sha256(body.encode()).hexdigest() == digest.strip() and str(path) not in self.archived:
                 found[path.name] = body.splitlines()
         return found
 
@@ -82,6 +104,12 @@ class Storage:
         """Return the stored contents by their true SHA-256."""
         contents = (path.read_bytes() for path in self.root.glob("objects/*"))
         return {hashlib.sha256(content).hexdigest(): content for content in contents}
+
+    def read_published(self) -> bytes:
+        """Return the bytes of all segments, and of all files that a manifest names, one after the other."""
+        named = {line[:64] for lines in self.read_manifests().values() for line in lines[1:]}
+        files = [content for digest, content in self.read_contents().items() if digest in named]
+        return b"".join([*files, *(path.read_bytes() for path in self.root.glob("segments/**/*") if path.is_file())])
 
     def check_complete(self) -> None:
         """Require that each manifest has all its files."""

@@ -188,6 +188,6 @@ def upload_beside_doomed_write(world: World) -> None:
         _run_round(world)
         cluster.stop(leader)
         cluster.settle()
-        segments = world.storage.root.glob("segments/*/*/*")
+        segments = world.storage.root.glob("segments/**/*.*")
         require(not any(b"astray" in path.read_bytes() for path in segments), "an uncommitted write was uploaded")
         world.count("doomed write beside an upload")

@@ -11,7 +11,7 @@ import typing as t
 from tests.simulation import oracle
 from tests.simulation.machines import File, Killed, list_files
 from tests.simulation.node import Node
-from tests.simulation.product import Failure
+from tests.simulation.product import Again, Failure
 from tests.simulation.reader import Violation
 from tests.simulation.world import World
 
@@ -45,7 +45,12 @@ class Outcome(t.NamedTuple):
     end: End
     codes: t.AbstractSet[str] = frozenset()
     message: str = ""
-    suggested: t.Mapping[str, str] = {}  # the options with which the refusal tells the operator to try again
+    commands: t.Sequence[Again] = ()  # with which the refusal tells the operator to try again
+
+    @property
+    def suggested(self) -> t.Mapping[str, str]:
+        """The options of the first command."""
+        return self.commands[0].variables if self.commands else {}
 
 
 class Watch:
@@ -74,7 +79,7 @@ class Watch:
             world.count("kill")
         except Failure as failure:
             end = End.FAILED if "discard" in self.steps else End.REFUSED
-            outcome = Outcome(end, failure.codes, str(failure), failure.suggested)
+            outcome = Outcome(end, failure.codes, str(failure), failure.commands)
         finally:
             world.machines.kill_after(None)
         world.tell(f"{outcome.end.value} {outcome.message}")

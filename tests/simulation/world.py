@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import collections
+import copy
 import os
 import random
 import typing as t
@@ -11,7 +12,7 @@ from dataclasses import dataclass
 
 from tests.simulation import oracle
 from tests.simulation.cluster import Cluster
-from tests.simulation.ledger import State
+from tests.simulation.ledger import Moment, State
 from tests.simulation.machines import Machines
 from tests.simulation.node import Node, Release
 from tests.simulation.product import NAME, Product
@@ -25,6 +26,8 @@ class Layout(t.NamedTuple):
     replicas: int
     release: Release
     has_repository: bool = False
+    is_shared: bool = False  # other clusters use the repository too, and its storage loses files
+    directory_segments: int = 0  # if few fill a directory, the product lists only a part of them
 
     def __str__(self) -> str:
         sizes = f"voters: {self.voters}, replicas: {self.replicas}"
@@ -51,7 +54,7 @@ class World:
         self.story: list[str] = []
         self.effects: collections.Counter[str] = collections.Counter()
         self.cluster = Cluster(nodes, self.machines, self.rng)
-        self.storage = Storage(f"{root}/storage", NAME)
+        self.storage = Storage(f"{root}/storage", NAME, self.machines)
         self.product = Product(self.cluster, self.machines, self.story, self.storage if layout.has_repository else None)
         self.backups: dict[str, Backup] = {}  # by directory
         self.rotten: set[int] = set()  # the inodes of the damaged files of backups
@@ -60,6 +63,23 @@ class World:
         self.restored: set[State] = set()  # the states to which restores have gone
         self.has_lost_logs = False
         self.has_damage = False
+        self.neighbours: list[World] = []  # the other clusters that use the repository
+        self.may_compete = False  # one of them has stored something since the last claim
+        self.restored_with: t.Mapping[str, str] = {}  # the options of the last restore
+        self._first_ledger = self.cluster.ledger
+
+    def make_neighbour(self, name: str) -> World:
+        """Return this world as a new single node sees it, which has the same cluster name and repository."""
+        other = copy.copy(self)
+        node = Node(self.machines.root, name, self.layout.release, self.rng, is_voter=True)
+        other.cluster, other.last_restore = Cluster([node], self.machines, self.rng), 0
+        other.product = Product(other.cluster, self.machines, self.story, self.storage)
+        return other
+
+    def list_all_moments(self) -> list[Moment]:
+        """List the writes of all clusters, the oldest first."""
+        ledgers = [self._first_ledger, *(other.cluster.ledger for other in self.neighbours)]
+        return sorted((moment for ledger in ledgers for moment in ledger.moments), key=lambda moment: moment.time)
 
     def chance(self, probability: float) -> bool:
         return self.rng.random() < probability
