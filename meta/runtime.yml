@@ -5,6 +5,7 @@ action_groups:
   es:
     - es_backlogs
     - es_backup
+    - es_backup_export
     - es_backup_find
     - es_backup_import
     - es_backup_info

@@ -13,6 +13,17 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
+    - name: List the backups in the repository
+      eventstore.cluster.es_cut:
+        step: check_stored
+        cluster: "{{ preflight_plan.cluster_name }}"
+        repository: "{{ preflight_plan.hosts[inventory_hostname].config_dir }}/repository.json"
+        location: "{{ eventstore_backup_repository }}"
+        as_of: "{{ repository_as_of | default('') | string }}"
+      when: eventstore_backup_repository | default('', true) | length > 0
+      register: backups_stored
+      run_once: true
+
     - name: Read the backups of each host
       eventstore.cluster.es_backup_info:
         cluster: "{{ preflight_plan.cluster_name }}"
@@ -26,17 +37,6 @@
         command: "{{ eventstore_backup_list }}"
       when: eventstore_backup_list | default('', true) | length > 0
       register: backups_away
-      run_once: true
-
-    - name: List the backups in the repository
-      eventstore.cluster.es_cut:
-        step: check_stored
-        cluster: "{{ preflight_plan.cluster_name }}"
-        repository: "{{ preflight_plan.hosts[inventory_hostname].config_dir }}/repository.json"
-        location: "{{ eventstore_backup_repository }}"
-        as_of: "{{ repository_as_of | default('') | string }}"
-      when: eventstore_backup_repository | default('', true) | length > 0
-      register: backups_stored
       run_once: true
 
     - name: Show the backups

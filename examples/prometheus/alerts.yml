@@ -151,6 +151,14 @@ groups:
             {{ if gt $value 1e9 }}No backup has ever been verified{{ else }}The last verification of a backup was {{
             $value | humanizeDuration }} ago{{ end }}
           description: Run the playbook eventstore.cluster.backup_verify.
+      # One host runs the drill, so the newest time counts. Eight days allow for a weekly schedule.
+      - alert: EventStoreDrillOld
+        expr: time() - max without (instance, name) (eventstore_machine_last_drill_timestamp_seconds) > 8 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: The last good restore drill was {{ $value | humanizeDuration }} ago
+          description: Run the playbook eventstore.cluster.backup_verify.
       - alert: EventStoreJobFailed
         expr: eventstore_machine_job_failed == 1
         for: 6h

@@ -10,6 +10,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.server import Request, Response
+from lab.node import records
 from lab.node.node import NotReady, WriteTimeout
 from lab.node.peers import unpack
 from lab.node.streams import MAX_PAGE, BadEvents, to_payload
@@ -53,6 +54,8 @@ class Appends:
     # -- clients -----------------------------------------------------------------------------------------------------
 
     async def read(self, request: Request) -> Response:
+        if at := re.fullmatch(r"/streams/\$all/[0-9A-F]{16}([0-9A-F]{16})/forward/1", request.path):
+            return self._read_at(int(at[1], 16))
         page = re.fullmatch(r"/streams/([^/]+)/(\d{1,15})/forward/(\d{1,15})", request.path)
         if page:
             return self._page(page[1], int(page[2]), int(page[3]))
@@ -70,6 +73,17 @@ class Appends:
         if number:
             return Response.of_json(events[0]) if events else Response(404)
         return Response.of_json({"stream": stream, "events": events})
+
+    def _read_at(self, position: int) -> Response:
+        """One event of $all. A node without a leader has only those before its chaser.chk (measured)."""
+        disk = self._node.disk
+        if position >= disk.chaser.position:
+            return Response.of_json({"entries": []})
+        size = int.from_bytes(disk.chunks.read(4, position), "little") + 8
+        try:
+            return Response.of_json({"entries": [{"eventId": records.unpack(disk.chunks.read(size, position)).id}]})
+        except ValueError:  # inside a record
+            return Response(500)
 
     def _page(self, stream: str, first: int, count: int) -> Response:
         """As the server's feed with ``?embed=body``, of which this has the events only, the newest first."""

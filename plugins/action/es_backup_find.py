@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
     read_problem,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
@@ -112,8 +113,7 @@ class ActionModule(ControllerAction):
         is_own = params["source"] == self.plan["cluster_name"]
         if unknown or not name:
             text = f"there is no backup of {params['source']} that has events and has not failed a check"
-            if location := (params.get("stored") or {}).get("location"):
-                text += f", neither on the hosts nor in {location}"
+            text += _describe_repository(params.get("stored") or {})
             hint = "Nothing was changed" if is_own else "Nothing was changed. Check the name in eventstore_clone_of"
             raise ServiceError.of(unknown or Problem("backup-missing", text, hint))
         if foreign := lookup.check_latest_is_own(LogName.find_backup(name), places, nodes if is_own else {}):
@@ -124,6 +124,12 @@ class ActionModule(ControllerAction):
             if repeated := resumption.check_latest_is_meant(nodes, name, yesterday):
                 raise ServiceError.of(repeated)
         return name
+
+
+def _describe_repository(listed: Result) -> str:
+    """Say where a backup was sought in vain, and which other clusters have their directories there."""
+    where = f", neither on the hosts nor in {listed['location']}" if "location" in listed else ""
+    return where + (f". Beside it are: {join_names(listed['neighbours'])}" if listed.get("neighbours") else "")
 
 
 def _list_unfinished(nodes: Result) -> list[str]:

@@ -14,7 +14,7 @@ class ActionModule(HostAction):
     shows_progress = True
 
     def describe(self, result: Result) -> t.Iterator[str]:
-        if "seconds" in result and "position" not in result:  # a repository, for which no node is started
+        if "seconds" in result and "position" not in result:  # a repository
             yield f"{result['msg']}; {result['seconds']:.1f} s"
         elif "seconds" in result:
             event = result["event"].partition(" ")[0]

@@ -3,15 +3,17 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import typing as t
 
-from ansible.errors import AnsibleError
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
 from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.action import es_restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import rclone
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
     cut_task,
     losses,
@@ -22,7 +24,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.modules.es_cut import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.limits import TimeIsUp, limit_time
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups, repository_access
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
@@ -45,7 +49,12 @@ class ActionModule(es_restore.ActionModule):
         if self._params["step"] in ("choose", "advise"):
             text = f"The step {self._params['step']} of es_cut is deprecated. Use the playbook restore"
             Display().deprecated(text, version="4.0.0", collection_name="eventstore.cluster")
-        here = {"choose": self._choose, "advise": self._advise, "show_spans": self._show_spans}
+        here = {
+            "choose": self._choose,
+            "advise": self._advise,
+            "show_spans": self._show_spans,
+            "check_stored": self._check_stored,
+        }
         try:
             return here.get(self._params["step"], super().act)()
         except OSError as error:
@@ -70,6 +79,33 @@ class ActionModule(es_restore.ActionModule):
                 hint=f"{source_choice.REFUSED}. Restore a whole backup, with backup_name alone",
             )
         return {"changed": False}
+
+    def _check_stored(self) -> Result:
+        """List the repository from the first host that can, or else from the controller."""
+        failure: Result = {}
+        for host in (
+            each for each in self.variables["ansible_play_hosts"] if self.plan["hosts"][each]["platform"] == "linux"
+        ):
+            arguments = {**self._task.args, **repository_access.build_arguments(self, host)}
+            visit = contextlib.nullcontext(self) if host == self.host else visit_host(self, host)
+            with contextlib.suppress(AnsibleConnectionFailure), visit as visitor:  # the next task reports that host
+                failure = visitor.run_module(arguments)
+                if not failure.get("stored", {}).get("lacks_rclone"):
+                    return failure
+        given = {**self._params, **repository_access.build_arguments(self, self.host), "repository": ""}
+        if not (given["settings"] and rclone.find_program()):
+            hint = "To list the repository from the controller, install rclone there, and give the vault password"
+            return {"changed": False, **failure, "warnings": [hint]}
+        result = stored_task.check_stored(given)
+        if not failure:  # no host answers, so the playbook ends at its next task
+            stored = result["stored"]
+            problems = format_problem_lines([each.facts() for each in backups.find_stored_problems(stored)])
+            table = backups.tabulate({}, None, stored) if stored["backups"] else []
+            self._show(
+                ["No host answers, so the controller has read the repository", *table, *backups.describe_stored(stored)]
+            )
+            self._show([*problems, *spans.format_spans(stored.get("spans", ()))])
+        return result
 
     def _check_protection(self) -> Result:
         """Run that step without failing, because playbook status must still show the cluster."""

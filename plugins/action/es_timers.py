@@ -56,6 +56,10 @@ class ActionModule(HostAction):
         }
         if (wanted or undefined) and is_complete and machine["nodes"]:
             arguments["settings"] = settings.build_settings(self.plan, self.host, variables, self._find_peers(), wanted)
+            if directory := variables.get(settings.SOURCES["drill_dir"]):
+                arguments["settings"] |= settings.build_drill_settings(
+                    self.plan, self.host, directory, self._find_drill_hosts()
+                )
         if (wanted or undefined) and "program" not in given and not given.get("inspect"):
             arguments["checksum"] = hashlib.sha256(Path(manager()).read_bytes()).hexdigest()
         return {**arguments, **given, "schedules": wanted}
@@ -81,6 +85,12 @@ class ActionModule(HostAction):
             if commands.has_several_steps(str(command)):
                 warnings.append(f"{name} now ends at the first step that fails. {commands.STEPS}")
         return warnings
+
+    def _find_drill_hosts(self) -> list[str]:
+        """Return the machines whose timers can run a drill. A variable of the play counts for all."""
+        hostvars, names = self.variables["hostvars"], (settings.SOURCES["drill_dir"], settings.SCHEDULES[units.PROOF])
+        own = [name for name in names if hostvars[self.host].get(name)]
+        return [host for host, it in self.plan["hosts"].items() if it["nodes"] and all(map(hostvars[host].get, own))]
 
     def _find_peers(self) -> list[str] | None:
         """Return the machines whose backup timer runs together with this one; None if the inventory does not say."""

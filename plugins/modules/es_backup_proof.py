@@ -43,10 +43,14 @@ options:
     default: {}
     version_added: 2.3.0
   repository:
-    description: The file with the settings of a backup repository. The module then verifies the repository instead,
-      and starts no node. It checks that the files of all backups, or of O(backup), exist, and reads back a share.
+    description: The file with the settings of a backup repository. The module then verifies the repository instead.
+      It checks that the files of all backups, or of O(backup), exist, and reads back a share.
     type: path
     version_added: 2.5.0
+  drill:
+    description: With O(repository), a directory in which a copy of the latest state is kept, and a node is started.
+    type: path
+    version_added: 2.6.0
 """
 
 EXAMPLES = r"""
@@ -89,6 +93,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store, trial_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof, results
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
 
@@ -97,18 +102,25 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "cluster": {"type": "str", "required": True},
     "backup": {"type": "str"},
     "options": {"type": "dict", "default": {}},
+    "drill": {"type": "path"},
     "repository": {"type": "path"},
 }
 
 
 def _verify_repository(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """Verify the repository, and return the result of the module. Check mode only names the backup."""
+    began, data, setup = time.monotonic(), params["options"].get("Db") or "", None
+    if params.get("drill"):
+        software = trial_start.Software(params["executable"], params["version"], params["options"])
+        setup = drill.Setup(Path(params["drill"], params["cluster"]), software, data, params["timeout"])
     if check:
-        listing = node_upload.open_stored(params["repository"], params["cluster"]).list_backups()
+        repository = node_upload.open_stored(params["repository"], params["cluster"])
+        if setup:
+            drill.require_possible(setup, repository.rclone.settings.location)
+        listing = repository.list_backups()
         names = [each.backup.name for each in listing.backups if params["backup"] in (None, each.backup.name)]
         return {"changed": False, "backup": names[-1] if names else ""}
-    began, data = time.monotonic(), params["options"].get("Db") or ""
-    report = repository_proof.run(params["repository"], params["cluster"], data, params["backup"] or "")
+    report = repository_proof.run(params["repository"], params["cluster"], data, params["backup"] or "", setup)
     found: dict[str, t.Any] = {"changed": False, "backup": report.backup}
     found |= {"msg": report.summarize(), "seconds": round(time.monotonic() - began, 1)} if report.backup else {}
     return {**found, "warnings": report.warnings} if report.warnings else found

@@ -71,6 +71,10 @@ options:
     description: The name of this restore. Logs that an interrupted run of it has put in place are left out.
     type: str
     default: ""
+  settings:
+    description: The settings for a host that lacks O(repository), set by the action plugin.
+    type: str
+    version_added: 2.6.0
   stored:
     description: For V(show_spans), what V(check_stored) has found.
     type: dict
@@ -181,6 +185,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "shared": {"type": "int"},
     "repository": {"type": "path"},
     "as_of": {"type": "str", "default": ""},
+    "settings": {"type": "str", "no_log": True},
     "location": {"type": "str"},
     # Read by the action plugin.
     "fetch": {"type": "str"},

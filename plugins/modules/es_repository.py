@@ -66,8 +66,9 @@ options:
       - V(recalled) only returns the ID of the repository that the host has used. The action plugin asks all hosts for
         it before one of them begins a repository.
       - V(checked) changes nothing, and fails if rclone or new settings cannot be used. It was added in 2.6.0.
+      - V(installed) only installs rclone if the host has none. It was added in 2.6.0.
     type: str
-    choices: [present, absent, recalled, checked]
+    choices: [present, absent, recalled, checked, installed]
     default: present
 """
 
@@ -118,7 +119,11 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "seen_by": {"type": "str", "default": ""},
     "database": {"type": "str"},
     "program": {"type": "dict"},
-    "state": {"type": "str", "choices": ["present", "absent", "recalled", "checked"], "default": "present"},
+    "state": {
+        "type": "str",
+        "choices": ["present", "absent", "recalled", "checked", "installed"],
+        "default": "present",
+    },
 }
 
 
@@ -135,6 +140,8 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     is_checked = params["state"] == "checked"
     if pending := rclone_setup.provide(params["program"], check=check or is_checked):
         return {"changed": False} if is_checked else pending
+    if params["state"] == "installed":
+        return {"changed": False}
     if is_checked:
         return host_setup.check_first(wanted, params["cluster"], Path(params["config"]), leave)
     result = host_setup.set_up(wanted, params["cluster"], Path(params["config"]), leave, check=check)

@@ -11,6 +11,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import node_restore, stored_task
 from tests.crash.disks import Disks, Fault
 from tests.crash.test_repository import WRITE_FAULTS, Site, new_site  # noqa: F401  # the last is a fixture
@@ -109,3 +110,16 @@ def test_a_restore_resumes_after_each_outage(host: NewHost, way: str) -> None:
         host.check_unmixed()
     assert host.site.has_failed
     host.check_finished(way)
+
+
+def test_an_export_is_whole_or_closed_to_servers(disks: Disks, host: NewHost) -> None:
+    copy = host.backups / "copy"
+    params = {"cluster": "orders", "dest": str(copy), "backup": "latest", "until": None, "owner": "", "data": []}
+    params |= {"repository": str(host.site.settings), "location": None, "path": str(host.backups)}
+    for crash in disks.cut_power(lambda: export.run(params, check=False), quick=8):
+        if (copy / "truncate.chk").is_dir() or not list(copy.glob("*")):
+            assert not crash.is_done
+            export.run(params, check=False)
+        if not (crash.is_done or (copy / "truncate.chk").exists()):
+            (copy / "truncate.chk").write_bytes(b"\xff" * 8)  # as the server does at its start
+        assert read_content(copy, copy / "index") == host.new

@@ -37,8 +37,10 @@ class Bucket:
         self.folder, self.root, self.settings = folder, folder / "bucket/orders", str(folder / "repository.json")
         self.now, self.is_continuous, self.is_retrieved = logs.NOON, True, False
         self.archived: set[str] = set()
+        self.requests: list[tuple[str, str]] = []
 
     def serve(self, kind: str, path: str) -> None:
+        self.requests.append((kind, path))
         if kind == "get" and path in self.archived and not self.is_retrieved:
             raise OSError(errno.EIO, "Object in GLACIER")
 

@@ -36,6 +36,7 @@ NODE_GROUP = "system"
 SYSTEM = User("system", "system", (NODE_GROUP, ADMINS), "", "", "")
 MASK = "********"
 JSON, TEXT = "application/json", "text/plain"
+ATOM = "application/vnd.eventstore.atom+json"
 
 Answering = t.Callable[[Request], t.Awaitable[Response]]
 
@@ -109,7 +110,7 @@ class ModernWeb:
         if named["EnableAtomPubOverHttp"]:
             groups = r"\$persistentSubscriptionConfig/head"
             yield Route("GET", f"/streams/{groups}", ADMIN, self._subscriptions.show_configuration)
-            yield Route("GET", f"/streams/(?!{groups}$).+", USER, self._appends.read, (JSON, TEXT))
+            yield Route("GET", f"/streams/(?!{groups}$).+", USER, self._appends.read, (JSON, TEXT, ATOM))
             yield Route("POST", "/streams/.+", USER, self._appends.write, (JSON, TEXT))
 
     def _administration(self) -> t.Iterator[Route]:

@@ -22,6 +22,8 @@ VARIABLES_UNTIL_5 = {
     "ExtHttpPort": "ext_http_port",
 }
 
+# With other values of these, a node rejects the index of the backup, or rewrites it.
+INDEX_OPTIONS = ("maxautomergeindexlevel", "indexbitnessversion", "useindexbloomfilters", "dblogformat")
 LOOPBACK = "127.0.0.1"
 # Sections with which a node on a copy of the data would act on the systems of the original cluster, and how.
 OUTWARD_SECTIONS = {
@@ -76,6 +78,7 @@ def build_standalone_options(version: str, free_ports: t.Iterator[int], access: 
 
 
 __all__ = [
+    "INDEX_OPTIONS",
     "LOOPBACK",
     "OUTWARD_SECTIONS",
     "VARIABLES_UNTIL_5",

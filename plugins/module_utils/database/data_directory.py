@@ -71,7 +71,7 @@ LOG_DIRECTORY = re.compile(r"kontroller(?:-retired-[\dTZ_:.-]+)?|kurrent\.ddb\.t
 # A node makes these again, so no backup or move takes them: the key of the web UI's logins, and its socket.
 _LOCAL_FILE = re.compile(r"tag\.chk|(?:eventstore|kurrent)\.sock")
 OUR_FILE = re.compile(
-    rf"{NOTES}(?:backup(?:-disk)?|scavenge|sent|uploaded|proof(?:-failed)?|run-[a-z]+)|{FORMER}|{MARK}|(?:backup|exchange)\.json"
+    rf"{NOTES}(?:backup(?:-disk)?|scavenge|sent|uploaded|drill|proof(?:-failed)?|run-[a-z]+)|{FORMER}|{MARK}|(?:backup|exchange)\.json"
     rf"|{LAST_VERIFICATION}|{VERIFIED_FILES}|{SCAVENGED_CHUNKS}"
 )
 # A node copies an index that it calls corrupt to index-backup-TIME.

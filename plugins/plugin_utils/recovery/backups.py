@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Remedy,
     read_problem,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
@@ -42,6 +43,7 @@ _KINDS = {
 }
 
 
+_OLD_DRILL_S = 8 * DAY_S  # as in the alert
 _BACKUP_JOBS = (units.BACKUP, units.SEND, units.CONTINUOUS, units.PROOF)
 
 
@@ -106,7 +108,7 @@ def summarize(
             facts.append(Fact(title, f"{format_age(ages[host])} {host}", tone))
         else:
             facts.append(Fact(title, "unknown" if unread or is_in_doubt else "never", overview.DOUBTFUL))
-    facts += _summarize_loss(found, protection)
+    facts += [*_summarize_drill(found), *_summarize_loss(found, protection)]
     return [*facts, Fact("Not read", ", ".join(unread), overview.DOUBTFUL)] if unread else facts
 
 
@@ -117,6 +119,20 @@ def _list_ages(found: Found, kind: str, protection: Protection | None) -> dict[s
     if stored_s is not None and all(stored_s + MINUTE_S < age for age in ages.values()):
         ages["in the repository"] = stored_s
     return ages
+
+
+def _summarize_drill(found: Found) -> list[Fact]:
+    """Describe the last good restore drill; nothing if there was none."""
+    drills = {host: each["last"]["drill"] for host, each in found.items() if "drill" in each["last"]}
+    if not drills:
+        return []
+    host, drill = min(drills.items(), key=lambda each: abs(each[1]["age"]))
+    tone = overview.GOOD if abs(drill["age"]) <= _OLD_DRILL_S else overview.DOUBTFUL
+    estimate = f"would take about {format_duration(drill['restore_s'])} to download the data and start a node"
+    return [
+        Fact("Last restore drill", f"{format_age(drill['age'])} on {host}; it served {drill['name']}", tone),
+        Fact("Full restore", estimate, overview.PLAIN),
+    ]
 
 
 def _summarize_loss(found: Found, protection: Protection | None) -> list[Fact]:

@@ -297,6 +297,10 @@ argument_specs:
         description: For how many days the repository keeps every backup and segment. The last intact backup of a database always stays. By default
           nothing expires. A unit is allowed, as in V(2w).
         type: raw
+      eventstore_backup_drill_dir:
+        version_added: 2.6.0
+        description: With this directory, each verification of the repository also starts an isolated node with its
+          latest state, on one host. The directory keeps a copy of the database. Needs 20.6 or later.
       eventstore_backup_verify_schedule:
         version_added: 2.5.0
         description: Schedule on which each host verifies the repository, in the C(OnCalendar) syntax of systemd.time(7).

@@ -361,7 +361,7 @@ def test_an_interrupted_download_goes_on(cluster: Cluster, original: Original, m
 def test_files_are_verified_before_the_old_data_are_deleted(cluster: Cluster, original: Original) -> None:
     name = original.back_up()
     original.ship(7, 8, 9)
-    reader, _listed = stored_task._open_log(original.repository, list_stored(cluster)["latest"])
+    reader, _listed = stored_task.open_log(original.repository, list_stored(cluster)["latest"])
     scratch, keys = cluster.db["es1"], reader.list_pieces()
     assert reader.files.verify(keys, scratch) == []
     damage(next((original.root / "objects").glob(reader.log.manifest.objects["db/chunk-000000.000000"].sha256 + "*")))
@@ -480,7 +480,7 @@ def test_a_log_that_ends_just_before_an_epoch_keeps_the_earlier_one(cluster: Clu
     original.ship()
     assert original.writer.elect() == 2 * CHUNK
     original.ship()[-1].unlink()  # the upload ended after the segment that only completes the chunk
-    reader, _listed = stored_task._open_log(original.repository, list_stored(cluster)["latest"])
+    reader, _listed = stored_task.open_log(original.repository, list_stored(cluster)["latest"])
     positions = reader.read_checkpoints(cluster.db["es1"])
     assert (positions["writer.chk"], positions["epoch.chk"]) == (2 * CHUNK, 0)
 
@@ -499,7 +499,7 @@ def test_the_preview_downloads_the_earlier_segments_only_if_the_last_have_no_eve
         paths.extend(path for path in sizes if path.startswith("segments/"))
         download_paths(repository, sizes, *where)
 
-    reader, _listed = stored_task._open_log(original.repository, list_stored(cluster)["latest"])
+    reader, _listed = stored_task.open_log(original.repository, list_stored(cluster)["latest"])
     monkeypatch.setattr(stored_files, "_TAIL_SEGMENTS", 2)
     monkeypatch.setattr(download, "download_paths", record)
     assert "event-9" in reader.describe("name", "orders")["lines"][1]
@@ -515,7 +515,7 @@ def test_the_preview_downloads_the_whole_last_chunk_only_if_its_end_has_no_event
     original.write(1, 2)
     original.writer.write(b"event-3")
     original.writer.write(b"$stats", data=bytes(later_bytes))
-    reader, _listed = stored_task._open_log(original.repository, original.back_up())
+    reader, _listed = stored_task.open_log(original.repository, original.back_up())
     keys, whole = list[str](), reader.files.downloader.download
 
     def record(wanted: list[str], directory: Path) -> list[str]:

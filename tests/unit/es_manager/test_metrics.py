@@ -260,6 +260,7 @@ HEALTHY = {
     'eventstore_machine_last_backup_timestamp_seconds{name="database"': "0",  # promtool begins at 1970
     'eventstore_machine_last_scavenge_timestamp_seconds{name="database"': "0",
     'eventstore_machine_last_sent_timestamp_seconds{name="database"': "0",
+    'eventstore_machine_last_drill_timestamp_seconds{name="database"': "0",
     'eventstore_machine_last_proof_timestamp_seconds{name="database"': "0",
     'eventstore_machine_last_verification_timestamp_seconds{name="database"': "0",
     'eventstore_machine_backup_loss_seconds{name="database"': "8",
@@ -307,6 +308,7 @@ WRONG = {
     "EventStoreBackupNotSent": {"last_sent": f"-{2 * 86400}"},
     "EventStoreContinuousBackupBehind": {"backup_loss": "61"},
     "EventStoreBackupNotProved": {"last_proof": f"-{61 * 86400}"},
+    "EventStoreDrillOld": {"last_drill": f"-{9 * 86400}"},
     "EventStoreJobFailed": {"job_failed": "1"},
     "EventStoreCertificateEnds": {"certificate_end": f"{13 * 86400}"},
     "EventStoreScavengeOld": {"last_scavenge": f"-{61 * 86400}"},

@@ -63,6 +63,14 @@ OPTIONS = {
         "Writes the events to this new file, as JSON lines. Needs ``stream`` or ``since``.",
         guesses="inspect_export",
     ),
+    "export_owner": Option(
+        STRING,
+        "The account that gets the exported files: ``USER`` or ``USER:GROUP``, by name or by number.",
+        guesses="owner|export_(user|uid)",
+    ),
+    "export_path": Option(
+        PATH, "The new or empty directory on the host to write to.", guesses="(backup_)?export_(dir|directory|to)"
+    ),
     "fence": Option(
         STRING,
         "``firewall`` or ``network``: fences the lost site if neither a new common name nor a new port can.",

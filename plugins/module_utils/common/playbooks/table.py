@@ -52,6 +52,12 @@ class Rules(t.NamedTuple):
 PLAYBOOKS = {
     "adopt": Rules("Writes an inventory for a running cluster.", NONE, ("adopt_inventory",)),
     "backup": Rules("Backs up one node while the cluster runs.", NONE, ("break_lease", "claim_repository")),
+    "backup_export": Rules(
+        "Writes a verified data directory from a backup, from which a server starts as it is.",
+        NONE,
+        ("export_path", "export_owner", *_SOURCES),
+        requires="``export_path``, ``backup_name`` or ``restore_until``, and one host in ``--limit``",
+    ),
     "backup_import": Rules(
         "Turns a snapshot or another copy of a data directory into a backup.",
         NONE,

@@ -204,7 +204,9 @@ _PORTS = ("node_port", "replication_port", "int_tcp_port", "int_http_port", "ext
 # A check returns the fault of a value of the right type, or ""; its second argument says whether the host is Windows.
 _CHECKS: dict[str, Check] = {
     **dict.fromkeys((*_PORTS, "manager_int_http_port", "manager_ext_http_port"), _check_port),
-    **dict.fromkeys(("root", "config_dir", "data_dir", "log_dir", "manager_log_dir", "backup_dir"), _check_path),
+    **dict.fromkeys(
+        ("root", "config_dir", "data_dir", "log_dir", "manager_log_dir", "backup_dir", "backup_drill_dir"), _check_path
+    ),
     **dict.fromkeys(
         ("cluster_name", "clone_of", "service_name", "executable", "user", "group"),
         _require_pattern(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", "a name of letters, digits, '.', '_' and '-'"),

@@ -64,19 +64,17 @@ STOP_S = 60.0
 OUTPUT_BYTES = 1000
 # A good backup was seen not to start at the first time, on a busy machine (3.4.0 and 4.1.4).
 ATTEMPTS = 2
-_LEADS = ("master", "leader")
+_READY = ("master", "leader", "readonlyleaderless")  # only a replica has the last state
 # Sections and options without which a node cannot open chunks that it has encrypted.
 _READS_WITH = ("transform", "encryptionatrest", "licensing")
-# With other values of these, a node rejects the index of the backup, or rewrites it.
-_INDEX_OPTIONS = ("maxautomergeindexlevel", "indexbitnessversion", "useindexbloomfilters", "dblogformat")
-_INHERITED = (*_READS_WITH, *_INDEX_OPTIONS)
+_INHERITED = (*_READS_WITH, *isolated.INDEX_OPTIONS)
 # Ends the node when its standard input closes, which also happens if this process is killed.
 # The node gets 30 s to exit: a subshell cannot wait for its parent.
 _GUARD = (
     'exec 3<&0; (read -r _ <&3; trap "" TERM; kill 0; sleep 30; kill -9 0) >/dev/null 2>&1 & exec "$@" </dev/null 3<&-'
 )
 _CANNOT_RUN = (126, 127)  # exit codes of the shell and of the dynamic loader
-_OUT_OF_RESOURCES = (b"Too many open files", b"No space left on device", b"OutOfMemoryException")
+_OUT_OF_RESOURCES = (b"Too many open files", b"No space left on device", b"OutOfMemory")
 _SEARCHED_BYTES = 64 * 1024
 _CERTIFICATES = ("Certificate", "TrustedRoot")
 # Up to 4.1 everyone may read; nodes of 20.6 and later run with Insecure here. Others know no such variable.
@@ -234,10 +232,14 @@ def run_as_leader(
     timeout_s: float,
     tls: ssl.SSLContext | None = None,
     server_name: str = "",
+    *,
+    adjust: t.Callable[[isolated.Options], isolated.Options] = dict,
+    launcher: t.Sequence[str] = (),
 ) -> t.Iterator[Target]:
     """Run a node with the files in ``scratch``, and yield it once it is leader. Raise Failed if it does not start.
 
-    ``tls``: it has the certificates of ``software.options``, and with them users from 20.6 on.
+    ``tls``: it has the certificates of ``software.options``, and with them users from 20.6 on. ``adjust`` can change
+    its options, also into those of a replica. ``launcher``: a command that runs it, and switches the account itself.
     """
     given = software.options.items()
     access = {name: value for name, value in given if tls and name.startswith(_CERTIFICATES)} or {"Insecure": True}
@@ -246,17 +248,18 @@ def run_as_leader(
         **{name: value for name, value in given if name.lower() in _INHERITED},
         **{"Db": str(scratch / node_copy.DB), "Index": str(scratch / node_copy.INDEX), "Log": str(scratch / "log")},
     }
-    if option_set("database", software.version).find("ChunkSize"):  # some do not start with chunks of another size
+    # Some do not start with chunks of another size.
+    if (scratch / node_copy.DB).exists() and option_set("database", software.version).find("ChunkSize"):
         options["ChunkSize"] = contents.list_chunks(scratch / node_copy.DB, backup.position)[0].chunk_size
     config = scratch / "node.yaml"
-    config.write_text(document.to_text(options))
+    config.write_text(document.to_text(adjust(options)))
     config.chmod(0o644)
     node = Target(Endpoint(isolated.LOOPBACK, options[addresses.list_http_ports(options)[-1]]), server_name=server_name)
-    owner, is_root = scratch.stat(), os.geteuid() == 0
+    owner, is_root = scratch.stat(), os.geteuid() == 0 and not launcher
     _raise_open_files_limit()
     with open(scratch / "output", "w+b") as output:
         process = programs.Program(
-            ["/bin/sh", "-c", _GUARD, "sh", software.executable, "--config", str(config)],
+            ["/bin/sh", "-c", _GUARD, "sh", *launcher, software.executable, "--config", str(config)],
             cwd=os.path.dirname(software.executable),
             env={
                 "PATH": os.environ.get("PATH", os.defpath),
@@ -318,7 +321,7 @@ def _build_start_error(
     said = make_printable(output[-OUTPUT_BYTES:].decode("utf-8", "replace"), OUTPUT_BYTES)
     if code is None:
         return ServiceError(
-            f"a node of {software.version} has not become leader with the backup, and has made no progress for "
+            f"a node of {software.version} has not become ready with the backup, and has made no progress for "
             f"{timeout_s / 2:g} s. Its output: {said}",
             where=backup.name,
             hint="The backup was not marked as failed",
@@ -365,10 +368,10 @@ def _send_request(request: Request, tls: ssl.SSLContext | None = None) -> Result
 
 
 def _is_leader(node: Target, tls: ssl.SSLContext | None) -> bool:
-    """Tell whether the node answers that it is the leader."""
+    """Tell whether the node answers that it is the leader, or a replica that has opened its database."""
     answer = _send_request(Request(node.address, "/info", node.server_name), tls)
     with contextlib.suppress(FormatError, KeyError, TypeError):  # a node that is starting can answer anything
-        return not answer.error and parse_json(answer.body)["state"] in _LEADS
+        return not answer.error and parse_json(answer.body)["state"] in _READY
     return False
 
 

@@ -4,37 +4,107 @@
 
 from __future__ import annotations
 
+import json
 import os
 import socket
 import time
+import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    CorruptionError,
+    GossipError,
+    read_problem,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import source_node, store, trial_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload, verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_logs import LIST_BACKUPS
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import JobSettings
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_reader import StoredReader
 
 
-def run(settings_path: str, cluster: str, data: str = "", backup: str = "") -> verification.Report:
+def run(
+    settings_path: str, cluster: str, data: str = "", backup: str = "", setup: drill.Setup | None = None
+) -> verification.Report:
     """Verify the repository, or one backup in it. Raise CorruptionError if something cannot be restored.
 
     ``data``: the directory of a node, next to which a success is recorded for status and the metrics.
+    ``setup``: also do a restore drill.
     """
     repository = node_upload.open_stored(settings_path, cluster)
     sent = state_files.read(Path(data, results.LAST_SENT), results.MAX_TEXT) if data else None
-    report = verification.verify(repository, socket.gethostname(), backup)
+    report = verification.verify(repository, socket.gethostname(), LogName.find_backup(backup))
     # A backup from before these settings can have gone to other storage.
     if sent and not (backup or report.backup or report.faults) and sent.modified_at > os.stat(settings_path).st_mtime:
         name = make_printable(sent.content.decode("utf-8", "replace").strip())
         report.faults.append(f"every backup is gone, although this host has uploaded {name}")
     report.raise_faults(repository.rclone.location)
+    notes = {results.LAST_PROOF: report.backup}
+    reader = _open_restorable(repository, backup, report) if report.backup else None
+    if setup and reader:
+        drill.require_possible(setup, repository.rclone.settings.location)
+        outcome = drill.run(reader, setup)
+        report.drill = outcome.summarize()
+        notes |= {} if backup else {results.LAST_DRILL: json.dumps(outcome._asdict())}
+    elif setup:
+        report.drill = "no node was started, because no backup has events of clients"
     if report.backup and os.path.isdir(data):
         try:
-            state_files.write_job_note(Path(data), results.LAST_PROOF, f"{report.backup}\n", time.time())
+            for note, text in notes.items():
+                state_files.write_job_note(Path(data), note, f"{text}\n", time.time())
         except OSError as error:
             report.warnings.append(store.describe_failed_note(error))
     return report
 
 
-__all__ = ["run"]
+def _open_restorable(repository: Repository, backup: str, report: verification.Report) -> StoredReader | None:
+    """Open the log that a restore would take; None if none has events. Raise CorruptionError if it would be refused."""
+    found: stored_task.Result = (
+        {"latest": backup, "doubt": None} if backup else stored_task.describe_latest(Survey(repository))
+    )
+    if found["doubt"]:
+        problem = read_problem(found["doubt"])
+        raise CorruptionError(
+            problem.text, where=repository.rclone.location, codes=[problem.code], remedies=[LIST_BACKUPS]
+        )
+    if not found.get("latest"):
+        return None
+    reader, _listed = stored_task.open_log(repository, str(found["latest"]))
+    report.faults += [
+        f"a restore would take {it.path}, which is corrupt" for it in reader.log.segments if it.path in report.damaged
+    ]
+    report.raise_faults(repository.rclone.location)
+    return reader
+
+
+def plan_drill(settings: JobSettings, gossip: ClusterFacts) -> drill.Setup | None:
+    """Return the drill of the timer; None if another host runs it."""
+    given, node = settings["drill"], settings["nodes"][0]
+    try:
+        host = source_node.choose(gossip, given["hosts"])["host"]
+    except GossipError:  # backups matter most while the cluster is down
+        host = min(given["hosts"])
+    if host != node["name"].partition("/")[0]:
+        return None
+    executable, version, mark = Path(given["executable"]), given["version"], history_marker.read_mark(node["data"])
+    if mark and mark.version != version and (home := executable.parents[1] / mark.version).is_dir():
+        # A rolling upgrade does not rewrite the settings of the jobs.
+        executable, version = home / server_traits.traits(mark.version).executable, mark.version
+    software = trial_start.Software(str(executable), version, given["options"])
+    return drill.Setup(Path(settings["drill_dir"], settings["cluster"]["name"]), software, node["data"])
+
+
+__all__ = ["plan_drill", "run"]

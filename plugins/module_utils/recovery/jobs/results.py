@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import re
@@ -35,6 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.units import JOBS
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import continuous_note
 
+LAST_DRILL = f"{NOTES}drill"
 RESULT = f"{NOTES}run-"
 MAX_TEXT = 500
 INTERRUPTED = "interrupted"
@@ -116,7 +118,28 @@ def read_last(data: str) -> dict[str, dict[str, t.Any]]:
         if stored := state_files.read(Path(data, name), MAX_TEXT):
             backup = make_printable(stored.content.decode("utf-8", "replace").strip())
             found[kind] = {"name": backup, "age": time.time() - stored.modified_at}
+    if drill := read_drill(data):
+        found["drill"] = {"name": drill.event, "age": time.time() - drill.time, "restore_s": drill.restore_s}
     return found
+
+
+class Drill(t.NamedTuple):
+    """When the last good restore drill ended, the last event that it served, and its estimate for a full restore."""
+
+    time: float
+    event: str
+    event_time: float
+    restore_s: float
+
+
+def read_drill(data: str | Path) -> Drill | None:
+    """Return the last good drill of this host; None if there was none, or its note is unreadable."""
+    with contextlib.suppress(OSError, FormatError, LookupError, TypeError, ValueError):  # the next drill replaces it
+        if stored := state_files.read(Path(data, LAST_DRILL)):
+            found = parse_json(stored.content)
+            event = make_printable(str(found["event"]), MAX_TEXT)
+            return Drill(stored.modified_at, event, float(found["event_time"]), float(found["restore_s"]))
+    return None
 
 
 def is_of_database(database_id: str, data: str) -> bool:
@@ -150,8 +173,10 @@ def describe_jobs(data: str) -> dict[str, t.Any]:
 
 __all__ = [
     "FAILED_PROOF",
+    "LAST_DRILL",
     "LAST_PROOF",
     "LAST_SENT",
+    "Drill",
     "describe_jobs",
     "find_failed_jobs",
     "forget",
@@ -161,6 +186,7 @@ __all__ = [
     "note_cancellation",
     "note_interruption",
     "note_start",
+    "read_drill",
     "read_last",
     "read_results",
     "report_failed_job",

@@ -9,6 +9,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import is_off, read_size
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.isolated import INDEX_OPTIONS
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import read_service_name
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import DIRECTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import units
@@ -48,6 +49,7 @@ SOURCES = {
     "password": "eventstore_admin_password",
     "scavenge_backup": "eventstore_scavenge_backup",
     "verify": "eventstore_scavenge_verify",
+    "drill_dir": "eventstore_backup_drill_dir",
     "verify_rate": "eventstore_verify_rate",
 }
 # The variables that are read here.
@@ -57,7 +59,7 @@ VARIABLES = (*SCHEDULES.values(), *SOURCES.values())
 KEPT = {
     units.BACKUP: ("path", "keep", "send", "list", "peers", "repository", "local"),
     units.CONTINUOUS: (),
-    units.PROOF: (),
+    units.PROOF: ("drill_dir", "drill"),
     units.VERIFY: ("verify_rate", "archive"),
     units.CERTIFICATES: (),
 }
@@ -74,6 +76,15 @@ class JobNode(t.TypedDict):
     certificate: Files | None
 
 
+class DrillSettings(t.TypedDict):
+    """The server that a restore drill starts, and the ``hosts`` of which one runs it."""
+
+    executable: str
+    version: str
+    options: Options  # those that the index depends on
+    hosts: list[str]
+
+
 class _OptionalSettings(t.TypedDict, total=False):
     """The settings that are left out at their default, or that the file of an earlier release lacks."""
 
@@ -84,6 +95,8 @@ class _OptionalSettings(t.TypedDict, total=False):
     local: bool  # whether a backup is made on the host first; true by default
     scavenge_backup: bool  # by default, a scavenge makes a backup first unless its disk is full or missing
     verify: bool  # whether a scavenge verifies the node first; true by default
+    drill_dir: str
+    drill: DrillSettings
     verify_rate: int
     archive: bool  # whether chunks may be missing because they are in an archive
     # A running job adds these two, and they are never stored.
@@ -152,6 +165,15 @@ def _build_repository_settings(machine: MachinePlan, variables: Variables) -> _O
         return {}
     is_local = bool(variables.get("eventstore_backup_dir") or variables.get("eventstore_backup_send"))
     return {"repository": repository_settings.locate(machine), "local": is_local}
+
+
+def build_drill_settings(plan: Plan, host: str, directory: str, hosts: t.Iterable[str]) -> _OptionalSettings:
+    """Return the settings of a host's restore drill. ``hosts``: all that have a directory and a schedule for one."""
+    software, options = plan["hosts"][host]["software"], plan["hosts"][host]["nodes"][0]["options"]
+    inherited = {name: value for name, value in options.items() if name.lower() in INDEX_OPTIONS}
+    executable = join(software["home"], software["executable"])
+    drill = DrillSettings(executable=executable, version=plan["version"], options=inherited, hosts=sorted(hosts))
+    return {"drill_dir": directory, "drill": drill}
 
 
 def locate_program(machine: MachinePlan) -> str:
@@ -260,6 +282,7 @@ __all__ = [
     "VARIABLES",
     "JobNode",
     "JobSettings",
+    "build_drill_settings",
     "build_settings",
     "build_unit_prefix",
     "find_certificate_files",

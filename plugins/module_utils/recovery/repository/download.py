@@ -16,7 +16,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError, blame_file
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import arrivals, layout
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
 
@@ -192,6 +192,14 @@ def remove_scratch(directory: Path, name: str = _SCRATCH) -> None:
         gate.remove_scratch(directory / name)
 
 
+def hash_file(path: Path) -> str:
+    """Return the SHA-256 of a file on this host, and count its bytes as progress."""
+    with contents.open_without_links(path) as stream:
+        digest = _hash_stream(stream)
+        meter.advance(stream.tell())
+    return digest
+
+
 def _hash_stream(stream: t.BinaryIO) -> str:
     """Return the SHA-256 of all that a stream delivers."""
     digest = hashlib.sha256()
@@ -204,6 +212,7 @@ __all__ = [
     "BATCH_BYTES",
     "Downloader",
     "download_paths",
+    "hash_file",
     "hash_stored",
     "locate_temporary_files",
     "open_scratch",

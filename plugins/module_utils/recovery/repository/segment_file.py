@@ -10,6 +10,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import parse_record, read_length
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -35,6 +36,14 @@ class Content(t.NamedTuple):
     def compute_checksum(self) -> str:
         """Return the SHA-256 of the position and of all bytes that a restore writes."""
         return hashlib.sha256(b"%d\n" % self.start + self.header + self.footer + self.records).hexdigest()
+
+    def read_last_time(self) -> int | None:
+        """Return the ticks of the last record; None if there is none that can be read."""
+        try:
+            length = read_length(self.records[-4:], 0)
+            return parse_record(self.records[-length:], 0, length).time
+        except FormatError:
+            return None
 
     def to_bytes(self) -> bytes:
         """Return the segment as it is stored."""

@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    download,
     layout,
     segment_file,
     segments,
@@ -26,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     Inventory,
     read_inventory,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import read_claims
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
@@ -49,11 +51,13 @@ class Report:
     stored_bytes: int = 0
     faults: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
+    drill: str = "no node was started"  # or what a restore drill has shown
+    damaged: set[str] = field(default_factory=set)  # the paths of the files that were read, and are corrupt
 
     def summarize(self) -> str:
         """Say what a run without faults has shown."""
         read, stored = map(format_byte_size, (self.read_bytes, self.stored_bytes))
-        return f"the repository has all files up to {self.backup}; read back {read} of {stored}"
+        return f"the repository has all files up to {self.backup}; read back {read} of {stored}; {self.drill}"
 
     def raise_faults(self, where: str) -> None:
         """Raise CorruptionError if something cannot be restored."""
@@ -73,8 +77,8 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
     ``reader``: the name of this host, which continues where its last run has ended. An outage raises StorageError.
     """
     inventory = _read_selection(repository, backup)
-    listed = [] if backup else segments.list_segments(repository)
-    files: list[Stored] = list(listed)
+    listed = [] if backup else read_claims(repository).newest.rank_segments(segments.list_segments(repository))
+    files: list[Stored] = [each for each in listed if not each.is_archived]
     for sha256 in inventory.sizes:
         files += inventory.list_intact_copies(sha256)
     place = _Place(repository, f"{reader}.one" if backup else reader)
@@ -92,7 +96,10 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
     report.faults = _list_backup_faults(inventory)
     if not backup and _has_lost_manifests(repository, inventory):
         report.faults.append(f"the repository has files of backups, but every manifest in {layout.BACKUPS} is gone")
-    report.faults += _list_log_faults(inventory, [each for each in listed if each not in damaged], listed)
+    report.faults += _list_log_faults(
+        inventory, [each for each in listed if not (each.is_archived or each in damaged)], listed
+    )
+    report.damaged = {each.path for each in damaged}
     report.warnings += [f"{each.path} is corrupt" for each in damaged if each not in damaged_copies]
     if report.read_bytes < report.stored_bytes:
         try:
@@ -220,17 +227,14 @@ def _require_deleted(repository: Repository, paths: t.Sequence[str]) -> None:
 
 
 def _is_intact(file: Stored, local: Path) -> bool:
-    """Tell whether a downloaded copy or segment has its SHA-256."""
+    """Tell whether a downloaded copy or segment has its SHA-256, and a segment is the one that its name says."""
     if isinstance(file, segments.Segment):
         try:
-            return segment_file.read(local).start == file.start
+            content = segment_file.read(local)
+            return content.start == file.start and content.read_last_time() in (None, file.ticks)
         except CorruptionError:
             return False
-    sha256 = hashlib.sha256()
-    with local.open("rb") as stream:
-        while block := stream.read(1 << 20):
-            sha256.update(block)
-    return sha256.hexdigest() == file.sha256
+    return download.hash_file(local) == file.sha256
 
 
 __all__ = ["CHECKS", "Report", "choose_share", "verify"]

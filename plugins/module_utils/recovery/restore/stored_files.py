@@ -106,6 +106,11 @@ class StoredFiles:
         after = max(first, chunk_files.parse_number(FileKey.parse(self.last_of_backup).name) + 1)
         return [self.last_of_backup, *(str(FileKey(DB, chunk_files.format_name(n))) for n in range(after, last + 1))]
 
+    def list_segments(self, key: str) -> list[Segment]:
+        """List the segments from which a chunk is rebuilt."""
+        number = chunk_files.parse_number(FileKey.parse(key).name)
+        return [each for each in self.log.segments if each.start // self._chunk_size == number]
+
     def fetch(self, keys: t.Collection[str], directories: DataDirectories) -> list[str]:
         """Put these files into directories that lack them, and return the keys of those that have no intact copy.
 
@@ -139,7 +144,7 @@ class StoredFiles:
             return None
         chunk = directory / FileKey.parse(self.rebuilt[-1]).name
         chunk.touch()
-        self._append(tail, tail[0].start, directory)
+        self._append(tail, tail[0].start, directory, is_preview=True)
         return chunk
 
     def _fetch_tail_of_backup(self, chunk: Path) -> Path | None:
@@ -177,7 +182,7 @@ class StoredFiles:
                 deliver(work / name)
         return []
 
-    def _append(self, batch: t.Sequence[Segment], position: int, work: Path) -> int:
+    def _append(self, batch: t.Sequence[Segment], position: int, work: Path, *, is_preview: bool = False) -> int:
         """Download segments, append them to the chunks in ``work``, and return the new end of the log."""
         with download.open_scratch(work) as scratch:
             download.download_paths(self._repository, {segment.path: segment.size for segment in batch}, scratch)
@@ -188,6 +193,11 @@ class StoredFiles:
                     raise self._report_segment(segment, "it is missing, or cannot be decrypted") from None
                 except (CorruptionError, FormatError) as error:
                     raise self._report_segment(segment, error.problem) from None
+                if not is_preview and segment_file.read(scratch / segment.path).read_last_time() not in (
+                    None,
+                    segment.ticks,
+                ):
+                    raise self._report_segment(segment, "it has the records of another log")
                 meter.advance(segment.size)
             self.version = segment_file.read(scratch / batch[-1].path).version or self.version
         return position

@@ -4,7 +4,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
+import json
+import os
 import time
 import typing as t
 import zlib
@@ -47,6 +50,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     competition,
+    rclone,
+    rclone_setup,
     segments,
     settings,
     shipper,
@@ -84,7 +89,7 @@ CHECK_S = 30.0
 
 
 class FoundPoint(t.NamedTuple):
-    """The names of the logs that end at the point (``exact``) and just after it (``covering``), or the ``problem``.
+    """The name of the log that ends at the point (``exact``), or the ``problem``.
 
     ``backups``: the names of the backups to try, since a later one may have a point that no segment has.
     ``warnings``: lines for the preview. ``database``, ``time_before``, ``history_began``: of the last record before the
@@ -92,7 +97,6 @@ class FoundPoint(t.NamedTuple):
     """
 
     exact: str = ""
-    covering: str = ""
     backups: t.Sequence[str] = ()
     problem: ProblemFacts | None = None
     warnings: t.Sequence[str] = ()
@@ -124,9 +128,16 @@ class _NoOriginal(Exception):
     """The storage works, and has no repository of the original of a clone, which need not have one."""
 
 
-def _open_repository(params: Params, keep_alive: t.Callable[[], None] = lambda: None) -> storage.Repository:
-    """Open the repository with this host's settings; raise StorageError if the inventory names another one."""
-    stored = settings.load(params["repository"], params.get("as_of"))
+def open_repository(params: Params, keep_alive: t.Callable[[], None] = lambda: None) -> storage.Repository:
+    """Open the repository with this host's settings; raise StorageError if the inventory names another one.
+
+    A host that has no settings uses those of the inventory, if the task has brought them.
+    """
+    if params.get("settings") and not os.path.exists(params["repository"]):
+        given = rclone_setup.adopt_login(settings.Settings.from_dict(json.loads(params["settings"])))
+        stored = dataclasses.replace(given, as_of=settings.read_as_of(params["as_of"]))
+    else:
+        stored = settings.load(params["repository"], params.get("as_of"))
     if (location := params.get("location")) and location.rstrip("/") != stored.location.rstrip("/"):
         raise StorageError(
             f"this host is set up for {stored.location}, but {settings.LOCATION} names another location",
@@ -143,7 +154,7 @@ def _open_repository(params: Params, keep_alive: t.Callable[[], None] = lambda: 
     raise _NoOriginal
 
 
-def _open_log(repository: storage.Repository, name: str) -> tuple[StoredReader, list[segments.Segment]]:
+def open_log(repository: storage.Repository, name: str) -> tuple[StoredReader, list[segments.Segment]]:
     """Return the reader of the backup or the log with this name, and the known segments of its database."""
     manifest = stored_files.require_manifest(repository, LogName.find_backup(name))
     backup, named = manifest.backup, LogName.parse(name)
@@ -170,18 +181,25 @@ def _list(params: Params, *, checks_files: bool) -> Result:
     """Return the result of ``list_stored`` or ``check_stored``."""
     found: Result = {"backups": [], "latest": "", "until": "", "error": None, "doubt": None}
     try:
-        survey = Survey(_open_repository(params), with_archived=not checks_files)
+        survey = Survey(open_repository(params), with_archived=not checks_files)
         found |= {"backups": list(map(_describe_listed, survey.backups)), "location": survey.repository.rclone.location}
+        if not survey.names:  # the name of the cluster may be wrong
+            with contextlib.suppress(StorageError):  # a key can be limited to one directory
+                found["neighbours"] = sorted(
+                    {it[:-1] for it in survey.repository.rclone.list_neighbours() if it.endswith("/")}
+                    - {params["cluster"]}
+                )
         if checks_files:
             found["lost"] = {name: len(keys) for name, keys in survey.list_lost_files(survey.names).items()}
             survey.left_out = set(found["lost"])
-        found |= _describe_latest(survey)
+        found |= describe_latest(survey)
         if checks_files:
             found["doubt"] = found["doubt"] and _suggest_restores(read_problem(found["doubt"]), params["cluster"])
             found["spans"], found["unlisted_spans"] = stored_spans.find_spans(survey)
     except _NoOriginal:
         return {"changed": False, "stored": found}
     except EventStoreError as error:
+        found["lacks_rclone"] = not rclone.find_program()
         return {"changed": False, "stored": {**found, "latest": "", "error": error.as_problem(STORAGE).facts()}}
     warnings = [f"Backup {each.name} of the repository cannot be restored: {each.reason}" for each in survey.unreadable]
     return {"changed": False, "stored": found, **({"warnings": warnings} if warnings else {})}
@@ -199,7 +217,15 @@ def _suggest_restores(problem: Problem, cluster: str) -> ProblemFacts:
     return Problem(problem.code, problem.text, "", remedies=remedies).facts()
 
 
-def _describe_latest(survey: Survey) -> Result:
+def require_latest(params: Params) -> str:
+    """Return the name of the latest log, empty if there is none. Raise ServiceError if a restore would be refused."""
+    found = describe_latest(Survey(open_repository(params)))
+    if found["doubt"]:
+        raise ServiceError.of(read_problem(found["doubt"]))
+    return str(found.get("latest", ""))
+
+
+def describe_latest(survey: Survey) -> Result:
     """Name the latest log, and say why it may not be what the operator means."""
     latest = View.of_repository(survey).find_latest()
     doubt = _report_unreadable(survey.unreadable, latest)
@@ -229,7 +255,7 @@ def check_protection(params: Params) -> Result:
 
     try:
         own = OwnLog.read(db)
-        survey = Survey(_open_repository(params, give_up_when_late), with_archived=False)
+        survey = Survey(open_repository(params, give_up_when_late), with_archived=False)
         holdings = shipper.list_holdings(survey.repository, own, survey=survey)
         base = own.find_base(holdings.backups)
         defect = holdings.defect or (None if base else Defect.NO_BACKUP)
@@ -238,7 +264,7 @@ def check_protection(params: Params) -> Result:
             defect, oldest = uploads.defect, uploads.find_oldest_at_risk()
             if uploads.is_restorable:
                 found["at_risk_s"] = time.time() - oldest if oldest else 0.0
-        if not (defect or found["is_empty"]) and (doubt := _describe_latest(survey)["doubt"]):
+        if not (defect or found["is_empty"]) and (doubt := describe_latest(survey)["doubt"]):
             found["problem"] = _suggest_restores(read_problem(doubt), params["cluster"])
     except EventStoreError as error:
         return {"changed": False, "protection": {**found, "problem": error.as_problem(STORAGE).facts()}}
@@ -271,9 +297,9 @@ def _report_unreadable(unreadable: t.Iterable[storage.Unreadable], latest: Store
 
 def describe_stored(params: Params) -> Result:
     """Return the blueprint and the preview of a backup or a log of the repository."""
-    repository = _open_repository(params)
+    repository = open_repository(params)
     try:
-        reader, listed = _open_log(repository, params["backup"])
+        reader, listed = open_log(repository, params["backup"])
         description = reader.describe(params["backup"], params["target"])
     except CorruptionError as error:
         remedy = stored_files.suggest_same_log(repository, params["backup"])
@@ -300,7 +326,7 @@ def find_stored_point(params: Params) -> Result:
     """Look for restore_until in the segments of the repository."""
     point = parse_point(params["until"], where="restore_until")
     try:
-        repository = _open_repository(params)
+        repository = open_repository(params)
     except _NoOriginal:
         return {"changed": False, "found": {}}
     survey = Survey(repository)
@@ -363,7 +389,7 @@ def _find_point(view: View, point: Point) -> FoundPoint:
             continue  # an earlier backup leads to the same point
         cut = _find_cut(reader, point, listed)
         if cut and cut.position >= backup.position:  # else the backup has later events
-            found = found._replace(exact=log.cut(cut.position).name, covering=log.name, warnings=cut.warnings)
+            found = found._replace(exact=log.cut(cut.position).name, warnings=cut.warnings)
             found = found._replace(database=backup.database, time_before=cut.time_before)
             return found._replace(history_began=log.segments[-1].history_began, epochs=logs[-1].list_epochs())
     return found._replace(problem=stored_logs.report_missing_point(point, view.find_latest()).facts())
@@ -391,8 +417,12 @@ def _find_cut(reader: StoredReader, point: Point, listed: t.Sequence[segments.Se
 
 def receive(backups: store.Store, name: str, settings_path: str, as_of: str) -> None:
     """Add a backup or a log of the repository to the backups of this host, as an ordinary backup of that name."""
-    repository = stored_files.open_repository(settings_path, backups.path.name, as_of)
-    reader, _listed = _open_log(repository, name)
+    receive_from(stored_files.open_repository(settings_path, backups.path.name, as_of), backups, name)
+
+
+def receive_from(repository: storage.Repository, backups: store.Store, name: str) -> None:
+    """Do ``receive`` with a repository that is open."""
+    reader, _listed = open_log(repository, name)
     local_download.receive_with(
         backups, name, lambda path: _write_backup(reader, name, path), repository.rclone.location
     )
@@ -428,8 +458,13 @@ __all__ = [
     "FoundPoint",
     "check_protection",
     "check_stored",
+    "describe_latest",
     "describe_stored",
     "find_stored_point",
     "list_stored",
+    "open_log",
+    "open_repository",
     "receive",
+    "receive_from",
+    "require_latest",
 ]

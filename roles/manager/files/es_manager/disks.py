@@ -24,6 +24,7 @@ class Disk(t.NamedTuple):
     times: t.Mapping[str, float]
     jobs: t.Mapping[str, str]  # of timers; why the last run failed, empty if it did not
     verification: last_verification.Record = last_verification.Record(0, {})
+    drill: results.Drill | None = None
 
 
 class Disks:
@@ -52,7 +53,9 @@ class Disks:
             usage = shutil.disk_usage(directory)
             times = {path.name: path.stat().st_mtime for path in directory.glob(f"{NOTES}*")}
             jobs = {job: result["code"] for job, result in results.read_results(directory).items()}
-            self._found[directory] = Disk(usage.free, usage.total, times, jobs, last_verification.read(directory))
+            self._found[directory] = Disk(
+                usage.free, usage.total, times, jobs, last_verification.read(directory), results.read_drill(directory)
+            )
         except OSError:  # not there before the first start
             self._found.pop(directory, None)
 

@@ -58,8 +58,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
     units,
     upload,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload, sources
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload, standing
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    node_upload,
+    sources,
+    standing,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseHeld
 
 if t.TYPE_CHECKING:
@@ -395,8 +398,11 @@ def verify_nodes(settings: JobSettings) -> str:
 
 
 def verify_repository(settings: JobSettings) -> str:
-    """Verify the backup repository. Each machine reads back a share of its own."""
-    report = repository_proof.run(settings["repository"], settings["cluster"]["name"], settings["nodes"][0]["data"])
+    """Verify the backup repository. Each machine reads back a share of its own, and one runs the drill."""
+    drill = repository_proof.plan_drill(settings, _read_cluster_state(settings)) if "drill" in settings else None
+    report = repository_proof.run(
+        settings["repository"], settings["cluster"]["name"], settings["nodes"][0]["data"], setup=drill
+    )
     for warning in report.warnings:
         _log(warning)
     return report.summarize() if report.backup else "the repository has no backup yet"

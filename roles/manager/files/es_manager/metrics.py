@@ -287,6 +287,21 @@ METRICS = (
         lambda disk: disk.times.get(results.LAST_PROOF),
     ),
     _disk(
+        "eventstore_machine_last_drill_timestamp_seconds",
+        "Unix time at which a restore drill last succeeded on this host.",
+        lambda disk: disk.drill and disk.drill.time,
+    ),
+    _disk(
+        "eventstore_machine_last_drill_event_timestamp_seconds",
+        "Unix time of the last event that the node of that drill has served.",
+        lambda disk: disk.drill and disk.drill.event_time,
+    ),
+    _disk(
+        "eventstore_machine_restore_estimate_seconds",
+        "Time to download the database and start a node, at the rates of that drill.",
+        lambda disk: disk.drill and disk.drill.restore_s,
+    ),
+    _disk(
         "eventstore_machine_last_scavenge_timestamp_seconds",
         "Unix time at which the last scavenge of the node ended. Missing if it never was scavenged.",
         lambda disk: disk.times.get(LAST_SCAVENGE),

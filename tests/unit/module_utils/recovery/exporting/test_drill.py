@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a drill downloads, and whom it blames. A check of the files stands in for the server here."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import random
+import shutil
+import sys
+import typing as t
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import trial_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill, drill_node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof, results
+
+if t.TYPE_CHECKING:
+    from pathlib import Path
+
+    from tests.doubles.shared_repository import Bucket, Site
+
+EVENTS = list("abcdefghijklmnopqr")
+
+
+@pytest.fixture
+def site(bucket: Bucket, monkeypatch: pytest.MonkeyPatch) -> Site:
+    def start(scratch: Path, *_how: object) -> t.ContextManager[None]:
+        if any(b"rot" in path.read_bytes() for path in scratch.glob("db/chunk-*")):
+            raise trial_start.Failed("it exited with code 1")
+        return contextlib.nullcontext()
+
+    monkeypatch.setattr(drill_node, "run", start)
+    monkeypatch.setattr(drill_node, "require_served", lambda _node, _sample: True)
+    monkeypatch.setattr(drill.confinement, "enter_private_network", contextlib.nullcontext)
+    monkeypatch.setattr(drill.confinement, "read_available_memory", lambda: 2**31)
+    return fill(bucket)
+
+
+def fill(bucket: Bucket) -> Site:
+    found = bucket.deploy("es1")
+    found.write(*EVENTS[:9])
+    found.back_up()
+    for event in EVENTS[9:]:
+        found.store(event)
+    return found
+
+
+def set_up(site: Site) -> drill.Setup:
+    return drill.Setup(site.bucket.folder / "drill", trial_start.Software(sys.executable, "26.1.0"), str(site.db))
+
+
+def verify(site: Site, setup: drill.Setup | None = None) -> str:
+    return repository_proof.run(site.bucket.settings, "orders", str(site.db), setup=setup or set_up(site)).summarize()
+
+
+def list_times(site: Site) -> list[int]:
+    return [path.stat().st_mtime_ns for path in sorted(site.bucket.folder.glob("drill/copy/chunk-*"))]
+
+
+def test_only_a_drill_says_that_a_node_was_started(bucket: Bucket, site: Site) -> None:
+    assert "no node was started" in repository_proof.run(bucket.settings, "orders", str(site.db)).summarize()
+    assert results.read_drill(site.db) is None
+    assert results.read_last(str(site.db)).get("drill") is None
+    said, noted = verify(site), results.read_last(str(site.db))["drill"]
+    assert f"a node was started, and served {noted['name']}" in said
+    assert sorted(os.listdir(bucket.folder / "drill")) == ["copy", "drill.json"]
+
+
+def test_complete_chunks_are_kept_across_new_segments_and_a_new_backup(site: Site) -> None:
+    verify(site)
+    *complete, active = list_times(site)
+    site.store("s")
+    verify(site)
+    site.back_up()
+    verify(site)
+    assert (list_times(site)[:4], len(complete), active in list_times(site)) == (complete, 4, False)
+
+
+@pytest.mark.parametrize("number", [0, 3])
+@pytest.mark.parametrize("is_silent", [False, True])
+def test_a_damaged_copy_is_replaced_and_not_blamed_on_the_repository(site: Site, number: int, is_silent: bool) -> None:
+    verify(site)
+    chunk = site.bucket.folder / f"drill/copy/chunk-{number:06}.000000"
+    time = chunk.stat().st_mtime_ns
+    chunk.write_bytes(chunk.read_bytes().replace(b"...", b"rot" if is_silent else b"!!!", 1))
+    os.utime(chunk, ns=(time, time + (not is_silent)))
+    verify(site)
+    assert chunk.read_bytes() == (site.db / chunk.name).read_bytes()
+
+
+def test_a_log_with_which_no_node_starts_fails_the_drill(site: Site) -> None:
+    site.store("rot")
+    with pytest.raises(CorruptionError, match="exited with code 1"):
+        verify(site)
+    assert results.read_last(str(site.db)).keys() == {"uploaded"}
+
+
+@pytest.mark.parametrize(
+    "lack", ["of memory", "MiB are free", "eventstore_archive", "no drill has written", "is inside", "20.6"]
+)
+def test_a_host_that_cannot_run_a_drill_downloads_nothing(
+    site: Site, monkeypatch: pytest.MonkeyPatch, lack: str
+) -> None:
+    setup = set_up(site)
+    if lack == "of memory":
+        monkeypatch.setattr(drill.confinement, "read_available_memory", lambda: 2**29)
+    elif lack == "MiB are free":
+        monkeypatch.setattr(drill.node_copy, "RESERVE_BYTES", 2**60)
+    changes = {
+        "eventstore_archive": {"software": trial_start.Software("/none", "26.1.0")},
+        "20.6": {"software": trial_start.Software(sys.executable, "5.0.11")},
+        "no drill has written": {"directory": site.db},
+        "is inside": {"directory": site.db / "drill"},
+    }
+    with pytest.raises(EventStoreError, match=lack) as refusal:
+        verify(site, setup._replace(**changes.get(lack, {})))
+    assert not isinstance(refusal.value, CorruptionError)
+    assert not list(site.bucket.folder.rglob("copy"))
+
+
+def test_the_timers_agree_on_one_follower_and_use_the_version_that_runs(site: Site, tmp_path: Path) -> None:
+    hosts = ["es1", "es2", "es3"]
+    members = [{"name": f"{host}/db", "host": host, "in_sync": True, "state": ""} for host in hosts]
+    (tmp_path / "26.1.0").mkdir()
+    given = {"executable": f"{tmp_path}/24.10.14/eventstored", "version": "24.10.14", "options": {}, "hosts": hosts}
+    for has_quorum, chosen in ((True, "es2"), (False, "es1")):
+        gossip: t.Any = {"master": members[0], "members": members, "has_quorum": has_quorum}
+        for host in hosts:
+            nodes = [{"name": f"{host}/db", "data": str(site.db)}]
+            setup = repository_proof.plan_drill(
+                {"drill": given, "drill_dir": "/d", "cluster": {"name": "orders"}, "nodes": nodes}, gossip
+            )
+            assert (setup and setup.software.executable) == (f"{tmp_path}/26.1.0/kurrentd" if host == chosen else None)
+
+
+def plant(rng: random.Random, site: Site, stale: t.Sequence[bytes]) -> str:
+    """Plant one fault in the repository, and return its name. ``stale``: the files of a log of the same shape."""
+    fault = rng.choice(["missing", "truncated", "flipped", "swapped", "stale", "archived", "duplicate", "foreign"])
+    one, other = rng.sample([path for path in site.bucket.list_files() if path.parent != site.bucket.root], 2)
+    content, at = one.read_bytes(), rng.randrange(one.stat().st_size)
+    if fault == "missing":
+        one.unlink()
+    elif fault == "archived":
+        site.bucket.archived.add(str(one))
+    elif fault == "foreign":
+        site.copy("spare").store("test")
+        site.store()
+    elif fault == "duplicate":
+        one.with_suffix(rng.choice([".0", ".ffffffffffffffff"])).write_bytes(bytes(len(content)))
+    elif fault == "swapped":
+        one.write_bytes(other.read_bytes())
+        other.write_bytes(content)
+    elif fault == "stale":
+        one.write_bytes(max(stale, key=lambda each: (len(each) == len(content), each[:30] == content[:30])))
+    else:
+        one.write_bytes(content[:at] + (bytes([content[at] ^ 1]) + content[at + 1 :] if fault == "flipped" else b""))
+    return f"{fault} {one}"
+
+
+@pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.slow)])
+def test_a_verification_passes_if_and_only_if_the_restore_does(bucket: Bucket, site: Site, count: int) -> None:
+    stale = [path.read_bytes() for path in bucket.list_files()]
+    for name in ("backups", "objects", "segments"):
+        shutil.rmtree(bucket.root / name)
+    site, verdicts = fill(bucket), set()
+    intact = shutil.copytree(bucket.root, bucket.folder / "intact")
+    for rng in map(random.Random, range(count)):
+        shutil.rmtree(bucket.root)
+        shutil.copytree(intact, bucket.root)
+        bucket.archived.clear()
+        shutil.rmtree(bucket.folder / "drill", ignore_errors=True)
+        if rng.random() < 0.5:  # the kept copy then hides the fault from the node
+            verify(site)
+        fault, restored, said = plant(rng, site, stale), None, ""
+        with contextlib.suppress(EventStoreError):
+            said = verify(site)
+        with contextlib.suppress(EventStoreError):
+            found = bucket.ask("list_stored")
+            restored = None if found["doubt"] or found["error"] else bucket.restore(found["latest"])
+        if "duplicate" not in fault or "/backups/" not in fault:  # which is another backup, and cannot be restored
+            assert bool(said) == bool(restored), fault
+        assert restored in (None, EVENTS, EVENTS[:-1]), fault  # only status can know that the last segment is lost
+        verdicts.add(bool(said))
+    assert False in verdicts

@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What backup_export writes, what it refuses, and how it resumes."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    CorruptionError,
+    EventStoreError,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_task
+
+if t.TYPE_CHECKING:
+    from tests.doubles.shared_repository import Bucket, Site
+
+
+@pytest.fixture
+def site(bucket: Bucket) -> Site:
+    found = bucket.deploy("es1")
+    found.write(*"abcdef")
+    found.back_up()
+    found.store(*"ghij")
+    return found
+
+
+def run(bucket: Bucket, *, check: bool = False, **given: object) -> str:
+    """Export the latest state on a bare host, and return what is printed."""
+    params = {"cluster": "orders", "dest": str(bucket.folder / "copy"), "backup": "latest", "until": None, "owner": ""}
+    params |= {"repository": str(bucket.folder / "none"), "settings": Path(bucket.settings).read_text(), "as_of": ""}
+    params |= {"location": str(bucket.root.parent), "path": str(bucket.folder / "backups"), "data": []}
+    return "\n".join(export.run({**params, **given}, check=check)["lines"])
+
+
+def read_events(bucket: Bucket) -> str:
+    return "".join(event.stream.decode() for event in Log(bucket.folder / "copy").read_events())
+
+
+def read_files(db: Path) -> dict[str, bytes]:
+    return {path.name: path.read_bytes() for pattern in ("chunk-*", "*.chk") for path in db.glob(pattern)}
+
+
+def test_a_bare_host_gets_the_files_of_the_node_and_only_reads_the_repository(bucket: Bucket, site: Site) -> None:
+    bucket.requests.clear()
+    assert "would have" in run(bucket, check=True)
+    assert not (bucket.folder / "copy").exists()
+    assert "Last event kept" in run(bucket)
+    assert read_files(bucket.folder / "copy") == read_files(site.db)
+    assert {kind for kind, _path in bucket.requests} == {"list", "get"}
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away")
+@pytest.mark.usefixtures("site")
+@pytest.mark.parametrize(("owner", "ids"), [("1001", (1001, 1001)), ("nobody:7", (65534, 7)), ("", (5, 6))])
+def test_every_file_gets_the_owner(bucket: Bucket, owner: str, ids: tuple[int, int]) -> None:
+    copy = bucket.folder / "copy"
+    copy.mkdir()
+    os.chown(copy, 5, 6)
+    run(bucket, owner=owner)
+    assert {(path.stat().st_uid, path.stat().st_gid) for path in (copy, *copy.rglob("*"))} == {ids}
+
+
+@pytest.mark.parametrize("is_continuous", [True, False])
+def test_a_time_comes_from_segments_or_from_inside_a_backup(bucket: Bucket, site: Site, is_continuous: bool) -> None:
+    bucket.is_continuous = is_continuous
+    site.write("k")
+    time = bucket.tell_time()
+    site.store("l")
+    run(bucket, backup="", until=time, check=True)
+    assert not (bucket.folder / "copy").exists()
+    run(bucket, backup="", until=time)
+    assert read_events(bucket) == "abcdefghijk"
+
+
+@pytest.mark.usefixtures("site")
+@pytest.mark.parametrize("is_corrupt", [False, True])
+def test_a_backup_of_the_host_is_verified_too(bucket: Bucket, is_corrupt: bool) -> None:
+    backups, name = store.Store(str(bucket.folder / "backups"), "orders"), os.listdir(bucket.root / "backups")[0]
+    stored_task.receive(backups, name, bucket.settings, "")
+    if is_corrupt:
+        chunk = backups.path / name / "db/chunk-000001.000000"
+        chunk.write_bytes(chunk.read_bytes().replace(b"...", b"!..", 1))
+        with pytest.raises(CorruptionError):
+            run(bucket, repository=None, location=None)
+        assert not (bucket.folder / "copy/writer.chk").exists()
+    else:
+        run(bucket, repository=None, location=None)
+        assert read_events(bucket) == "abcdef"
+
+
+def test_mistakes_are_refused_before_anything_is_written(bucket: Bucket, site: Site) -> None:
+    (bucket.folder / "link").symlink_to(site.db)
+    before = sorted(bucket.folder.rglob("*"))
+    for given, said in (
+        ({"dest": str(site.db)}, "has a database"),
+        ({"dest": str(bucket.folder)}, "new or empty"),
+        ({"dest": str(bucket.folder / "link/index")}, "is inside"),
+        ({"dest": str(bucket.root / "copy")}, "is inside"),
+        ({"dest": "copy"}, "absolute"),
+        ({"owner": "no-such-user"}, "does not exist"),
+        ({"backup": ""}, "expected backup_name"),
+        ({"backup": "typo"}, "no backup typo"),
+        ({"until": bucket.tell_time()}, "latest time that can be restored"),
+    ):
+        with pytest.raises(EventStoreError, match=said):
+            run(bucket, **given)
+    assert sorted(bucket.folder.rglob("*")) == before
+    site.copy("spare").store("test")
+    site.store("k")
+    with pytest.raises(ServiceError, match="competing"):
+        run(bucket)
+
+
+def test_an_interrupted_export_keeps_its_intact_files_only(
+    bucket: Bucket, site: Site, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    copy = bucket.folder / "copy"
+    site.write(*"klmnop")
+    site.back_up()
+    with monkeypatch.context() as patch:
+        patch.setattr(export.Destination, "finish", lambda *_given: None)
+        run(bucket)
+    assert ((copy / "truncate.chk").is_dir(), (copy / "writer.chk").exists()) == (True, False)
+    kept = (copy / "chunk-000000.000000").stat().st_mtime_ns
+    shutil.copy(copy / "chunk-000000.000000", copy / "chunk-000001.000000")
+    shutil.copy(copy / "chunk-000000.000000", copy / "chunk-000009.000000")
+    site.store("q")
+    run(bucket)
+    assert (read_files(copy), (copy / "chunk-000000.000000").stat().st_mtime_ns) == (read_files(site.db), kept)
