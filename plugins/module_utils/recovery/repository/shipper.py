@@ -120,6 +120,9 @@ class Shipper:
         self._stored = [each for each in listed if branch.find_epoch_span(each.epoch_id)]
         self._history_began = self._rank_history(branch, segments.find_tip(listed))
         self.position = self._choose_start(branch)
+        histories = {each.history_began for each in backups} | {each.history_began for each in self._stored}
+        if self._history_began not in histories:  # its first segment becomes the latest state, and must not be older
+            self.position = max(self.position, self._backup_end)
         self._skip_stored(branch)
         self._epoch_id = branch.spans[-1].epoch.id
 

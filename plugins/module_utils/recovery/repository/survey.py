@@ -107,20 +107,22 @@ class Survey:
     def list_lost_files(self, names: t.Sequence[str]) -> dict[str, list[str]]:
         """Map each of these backups that cannot be restored to its chunks and checkpoints without an intact copy.
 
-        Index files do not count, because the server rebuilds them.
+        Missing index files do not count, because the server rebuilds them. A restore waits for archived ones.
         """
         lost = {}
         for found in self.repository.read_manifests(names):
             if isinstance(found, Manifest):
-                keys = [key for key in found.objects if not self._has(found, key) and FileKey.parse(key).is_log]
+                keys = [key for key in found.objects if self._is_lost(found, key)]
                 if keys:
                     lost[found.backup.name] = keys
         return lost
 
-    def _has(self, manifest: Manifest, key: str) -> bool:
-        """Tell whether a file of a backup has an intact copy."""
-        size = manifest.backup.files[key].used
-        return any(copy.is_intact(size) for copy in self.copies.get(manifest.objects[key].sha256, ()))
+    def _is_lost(self, manifest: Manifest, key: str) -> bool:
+        """Tell whether a file of a backup has no intact copy, and a restore does not go on without it."""
+        copies = self.copies.get(manifest.objects[key].sha256, ())
+        if any(copy.is_intact(manifest.backup.files[key].used) for copy in copies):
+            return False
+        return FileKey.parse(key).is_log or any(copy.is_archived for copy in copies)
 
     def find_writers(self, stretch: Stretch) -> Writers:
         """Find out who has written a stretch: from the backups of its history, and from its last segment."""

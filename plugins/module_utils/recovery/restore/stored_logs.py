@@ -265,6 +265,9 @@ def _find_segment_of_time(point: Point, backups: t.Iterable[Manifest], listed: t
     first = min(later, key=lambda each: each.ticks, default=None)
     if first is None:
         return None
+    # A log that has gone on beside a later restore, as production does beside a rehearsal, knows that time best.
+    running = [each for each in later if each.database == first.database and 0 <= each.history_began < point.value]
+    first = min(running, key=lambda each: each.ticks, default=first)
     for each in listed:
         is_same_branch = (each.database, each.history_began) == (first.database, first.history_began)
         if is_same_branch and each.start >= first.end and each.ticks < point.value:

@@ -121,7 +121,8 @@ class StoredReader:
         """
         key, rclone = stored_files.find_last_chunk(self.log.manifest), self._repository.rclone
         headers = {}
-        for copy in self._downloader.list_copies(key):
+        copies = self._downloader.list_copies(key)
+        for copy in [each for each in copies if not each.is_archived] or copies:
             try:
                 head = rclone.read_part(copy.path, 0, HEADER_BYTES)
             except StorageError:
