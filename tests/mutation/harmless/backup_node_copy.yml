@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 After a merge, the unchanged tables are only copied a second time:
-  - "backup/node_copy.Copier._copy_index: always `f'{INDEX}/{name}' not in self._new.files`"
-The link fails and the resumed file stays, so only the space needed is overstated:
-  - "backup/node_copy.Copier._link_or_copy: without `file.name not in done`"
+  - "backup/node_copy.NodeCopy._copy_index: always `f'{INDEX}/{name}' not in self._new.files`"
 A file without a link is copied next, which replaces its entry:
   - "backup/node_copy.Copier._link_unchanged: always `name in linked`"
 The only caller returns earlier if there is no last backup:

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-The only caller has checked that there is a point:
-  - "restore/coordinator.RestoreCoordinator._find_point_in_repository: without `request.point`"
 It changes only the explanations that -v prints:
   - "restore/coordinator.RestoreCoordinator.describe: never `run.is_first_host` (2)"
   - "restore/coordinator.RestoreCoordinator.describe: always `run.is_first_host` (2)"
@@ -24,7 +22,3 @@ It changes only whether a refusal suggests the playbook repair:
   - "restore/coordinator.RestoreCoordinator._require_usable_source: never `not self._run.plan.backup`"
   - "restore/coordinator.RestoreCoordinator._require_usable_source: always `not self._run.plan.backup`"
   - "restore/coordinator.RestoreCoordinator._require_usable_source: skips `remedies.append(Remedy('To repair the nodes first', Playbook('repai...`"
-It only fetches a backup to the controller before the step abandon fails the run anyway:
-  - "restore/coordinator.RestoreCoordinator.relay: without `not self._find_refusal()`"
-The step look has listed the backups of every host that finishes:
-  - "restore/coordinator.RestoreCoordinator.finish: without `()`"
