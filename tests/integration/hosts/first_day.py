@@ -146,9 +146,9 @@ def a_resolver_and_a_firewall() -> None:
 
     rules = "type filter hook input priority 0; iifname eth0 tcp dport != 22 tcp flags == syn drop;"
     on("es2", f"{INSTALL} nftables")
-    on("es2", "nft -f -", f"table inet host {{\nchain in {{ {rules} }}\n}}\n")
+    on("es2", "nft -f -", f"table inet host {{\nchain inbound {{ {rules} }}\n}}\n")
     for port in set(re.findall(rf"{ADDRESSES['es2']}:(\d+)", operator.be_refused("- peer-unreachable: "))):
-        on("es2", f"nft insert rule inet host in tcp dport {port} accept")
+        on("es2", f"nft insert rule inet host inbound tcp dport {port} accept")
     operator.play("site", "--check")
 
 

@@ -177,7 +177,7 @@ def _explain_withheld_name(name: str) -> tuple[str, list[Remedy]]:
         return "", []
     domain, directory = name.partition(".")[2], "/etc/systemd/resolved.conf.d"
     # A domain in this file applies only to the servers in it, and not to those that an interface has from DHCP.
-    lines = shlex.join(["[Resolve]", f"DNS={' '.join(servers)}", f"Domains=~{domain}"])
+    lines = shlex.join(["[Resolve]", f"DNS={' '.join(dict.fromkeys(servers))}", f"Domains=~{domain}"])
     path = shlex.quote(f"{directory}/{domain}.conf")
     write = f'mkdir -p -m 755 {directory} && for line in {lines}; do echo "$line"; done >{path} && chmod 644 {path}'
     return (

@@ -33,7 +33,7 @@ def test_systemd_resolved_is_blamed_only_for_names_that_it_withholds(
     monkeypatch.setattr(peers, "UPSTREAM_SERVERS", tmp_path / "resolv.conf")
     monkeypatch.setattr(peers.programs, "said", lambda *_argv: f"Global:\nLink 2 (eth0): {domains}\n")
     if domains is not None:
-        peers.UPSTREAM_SERVERS.write_text("nameserver 192.0.2.1\nnameserver 192.0.2.2\nsearch .\n")
+        peers.UPSTREAM_SERVERS.write_text("nameserver 192.0.2.1\nnameserver 192.0.2.2\nnameserver 192.0.2.1\n")
     machine: t.Any = {"dns": {"name": name, "addresses": [], "nameservers": []}, "peers": {"b": [f"{name}:2113"]}}
     (of_windows,) = peers.check_cluster_dns(machine | {"platform": "windows"}, peers.resolve)
     assert not of_windows.remedies
