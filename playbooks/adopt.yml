@@ -21,6 +21,7 @@
     adopt_name: "{{ adopt_path | basename | splitext | first | regex_replace('[^A-Za-z0-9-]+', '-') if adopt_inventory is defined else 'cluster1' }}"
     adopt_authorities: "{{ ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten | map(attribute='authorities', default='')
       | select | unique | join }}"
+    __adopt_is_unmanaged: "{{ ansible_play_hosts_all | length == 1 and adopt_found.volume is defined }}"
     adopt_certificates: "{{ adopt_path | dirname }}/{{ adopt_name }}-certificates"
   tasks:
     - name: Check that no file would be overwritten
@@ -51,8 +52,10 @@
           NodeIp and ReplicationIp (before 23.10 ExtIp and IntIp) in its configuration, restart it, then run this again.
         adopt_none: No inventory was written. No server was found on {{ ansible_play_hosts | join(', ') }}. Check that the servers run on these hosts,
           and that Ansible is root there (ansible_become). A new cluster is deployed with `ansible-playbook eventstore.cluster.site`.
-      when: adopt_found.stopped + adopt_found.elsewhere != []
-        or ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten == []
+      when:
+        - not __adopt_is_unmanaged | bool
+        - adopt_found.stopped + adopt_found.elsewhere != []
+          or ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten == []
 
     # Their certificates are public, and without them no playbook can ask the nodes.
     - name: Create the directory for trusted CAs
@@ -90,7 +93,7 @@
         adopt_trust: "{{ {'eventstore_certificates': adopt_certificates} if adopt_authorities and eventstore_certificates is undefined else {} }}"
         adopt_hosts: "{{ dict(adopt_made.hosts.keys() | zip(adopt_made.hosts.values() | map('combine', adopt_made.vars, adopt_trust))) }}"
         preflight_plan: "{{ adopt_hosts | list | eventstore.cluster.es_plan(adopt_hosts) }}"
-      when: eventstore_admin_password | default('') != ''
+      when: eventstore_admin_password | default('') != '' and not __adopt_is_unmanaged | bool
       register: adopt_differing
       run_once: true
 
@@ -107,7 +110,7 @@
     - name: Show the result
       eventstore.cluster.es_report:
         outcome:
-          - "The inventory is in {{ adopt_path }}. Read its first lines, then check that nothing would change:"
+          - "The inventory is in {{ adopt_path }}. Read its first lines, then check {{ 'what' if __adopt_is_unmanaged | bool else 'that nothing' }} would change:"
           - ansible-playbook eventstore.cluster.{{ adopt_next }} -i {{ adopt_path }} --check --diff
       vars:
         adopt_next: "{{ 'take_over' if ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten | selectattr('service', 'defined')

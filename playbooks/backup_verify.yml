@@ -18,6 +18,14 @@
     __backup_verify_drills: "{{ ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, 'eventstore_backup_drill_dir') | map('default', ''))
       | selectattr('1') | map('first') }}"
   tasks:
+    - name: Keep the notes out of an unmanaged node's directory
+      ansible.builtin.include_role:
+        name: eventstore.cluster.preflight
+        tasks_from: look.yml
+      vars:
+        preflight_playbook: backup_verify
+      when: preflight_plan.is_unmanaged is defined
+
     - name: Start a node with the backup
       eventstore.cluster.es_backup_proof:
         path: "{{ eventstore_backup_dir | default(omit) }}"

@@ -14,6 +14,14 @@
   vars:
     preflight_playbook: remove
   tasks:
+    - name: Remove the jobs of an unmanaged node
+      ansible.builtin.include_tasks: tasks/remove_unmanaged.yml
+      when: preflight_plan.is_unmanaged is defined
+
+    - name: Leave that node to its owner
+      ansible.builtin.meta: end_play
+      when: preflight_plan.is_unmanaged is defined
+
     - name: Check that no other service runs this cluster's nodes
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight

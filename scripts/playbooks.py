@@ -113,6 +113,7 @@ def render_page() -> str:
             rules.summary,
             rules.requires and f"Requires {rules.requires}.",
             rules.on_windows and "Linux only.",
+            "Also for unmanaged nodes." * rules.takes_unmanaged,
         ]
         sentences += [f"Former name: ``{former}``." for former, now in table.FORMER_NAMES.items() if now == name]
         parts.append(f"{name}\n{'-' * len(name)}\n\n{textwrap.fill(' '.join(filter(None, sentences)), 160)}\n")

@@ -2292,6 +2292,21 @@ codes:
       Start these nodes, and try again. If they cannot run, name the version that they last ran with `-e
       upgrade_from=<version>`.
 
+  unmanaged:
+    severity: [alert, preflight, refusal]
+    meaning: >-
+      `eventstore_managed` is false, and the playbook or a variable would change the node, or the inventory does not
+      describe a single node of its version that somebody else runs.
+    remedy: >-
+      Correct the variable that the message names. To restore, use playbook `backup_export`. To let the collection run
+      the node, use playbook `take_over`.
+  unmanaged-mismatch:
+    severity: [unhealthy, refusal]
+    meaning: >-
+      The unmanaged node does not answer, is part of a cluster, or does not use the directories of the inventory, for
+      example because its container has a new volume. Its new events are not backed up.
+    remedy: >-
+      Start the node, or correct `eventstore_data_dir` and `eventstore_node_port` and run playbook `site`.
   unreached-seed:
     severity: [warning]
     meaning: >-

@@ -20,6 +20,7 @@ sections:
     toctree:
       - guide_backup
       - guide_repository
+      - guide_container
       - guide_import
       - guide_restore
       - guide_undo

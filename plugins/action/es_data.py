@@ -9,6 +9,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.modules.es_data import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
@@ -18,6 +19,10 @@ class ActionModule(HostAction):
     """Runs the module es_data on a POSIX host."""
 
     on_windows_hint = "Nothing was removed. Remove the directories of the nodes' data manually"
+
+    def run_on_posix(self) -> Result:
+        unmanaged.refuse(self, "the removal of data or logs")
+        return super().run_on_posix()
 
     def on_windows(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import logs

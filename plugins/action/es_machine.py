@@ -41,7 +41,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import name_callback
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.zipapp import manager
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords, unmanaged
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.fence import require_fence
 
 if t.TYPE_CHECKING:
@@ -87,6 +87,8 @@ class ActionModule(Action):
             "rejoin": lambda: self._rejoin(params["cluster"], start_empty=params["start_empty"]),
         }
         try:
+            if unmanaged.is_planned(self):
+                return {**self._attach(params["parts"]), **_combine(self._results)}
             if not {"certificates", "files", "staged"}.isdisjoint(params["parts"]):
                 self._follow_fence()
             if "certificates" in params["parts"] and not params["suffix"]:  # no node starts with staged files
@@ -106,6 +108,28 @@ class ActionModule(Action):
         if self._wants_short_diff():
             result["diff"] = new_host_diff.shorten(self.host, self._changes, shows_configuration=self._is_first_new())
         return result
+
+    def _attach(self, parts: t.Sequence[str]) -> Result:
+        """Install the jobs and the exporter beside a node that somebody else runs, and the software for a drill."""
+        if self.resolve(self.variables.get("preflight_playbook")) != "site":
+            unmanaged.refuse(self, f"es_machine with {', '.join(parts)}")
+        machine, software = self._machine, self._machine["software"]
+        for path in (machine["config_dir"], software["root"]):
+            self._call("ansible.builtin.file", {"path": path, "state": "directory"})
+        self._set_up_repository()
+        _require_success(unmanaged.inspect(self, registers=True))
+        for path, content in unmanaged.list_files(self):
+            self._call("ansible.builtin.copy", {"content": content, "dest": path, "mode": "0600"})
+        if software["archive"]:
+            self._call("es_distribution", {**self._describe_software(None), "keep_versions": software["keep_versions"]})
+        elif self.resolve(self.variables.get(settings.SOURCES["drill_dir"])):
+            self._results.append({"warnings": ["The restore drill needs the server's package in eventstore_archive"]})
+        if machine["exporter"]:
+            self._call("ansible.builtin.copy", {"src": manager(), "dest": self._find_manager_path(), "mode": "0755"})
+            self._set_up_exporter(
+                machine["exporter"], {**self._build_common_arguments(None), "version": EXPORTER_VERSION}
+            )
+        return {"next_runs": self._call("es_timers", {}).get("next_runs", {})}
 
     def _add_changes(self, failure: Result) -> Result:
         """Return the result of a failed module together with the changes that the task has made before."""
@@ -186,13 +210,12 @@ class ActionModule(Action):
             self._record(name, done)
         return result
 
-    def _install_software(self, copy_of: str | None) -> None:
-        if not build_service_entries(self._machine):  # it leaves the cluster
-            return
-        software, owner = self._machine["software"], self._machine["user"] or None
+    def _describe_software(self, copy_of: str | None) -> Result:
+        """Return the arguments of es_distribution that say where the software comes from."""
+        software = self._machine["software"]
         archive = str(software["archive"] or "")
         is_url = "://" in archive
-        wanted = {
+        return {
             "home": software["home"],
             "src": None if is_url else archive or None,
             "url": archive if is_url else None,
@@ -201,6 +224,12 @@ class ActionModule(Action):
             "checksum": software["checksum"] or None,
             "executable": software["executable"],
         }
+
+    def _install_software(self, copy_of: str | None) -> None:
+        if not build_service_entries(self._machine):  # it leaves the cluster
+            return
+        software, owner = self._machine["software"], self._machine["user"] or None
+        wanted = self._describe_software(copy_of)
         self._create_account(wanted)
         program, wrapper = self._find_manager_path(), self._machine.get("wrapper")
         self._call(

@@ -8,6 +8,7 @@ import json
 import ntpath
 import time
 import typing as t
+from dataclasses import replace
 
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
@@ -47,7 +48,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 from ansible_collections.eventstore.cluster.plugins.modules.es_preflight import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import is_other_run_here
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unplanned_variables
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged, unplanned_variables
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan
@@ -69,6 +70,8 @@ class ActionModule(HostAction):
         hostvars = self.variables["hostvars"]
         for warning in unplanned_variables.warn_of_unread_directory(self):
             Display().warning(warning)  # not in the result: it explains the error that may follow
+        if plan.get("is_unmanaged"):  # the look at its one host has refused what is wrong
+            return {"changed": False, "staging": ""}
         self._refuse_holds(given.pop("hold"), given.pop("release_hold"))
         may_stage, staging, warnings = given.pop("may_stage"), "", []
         if given.pop("certificates") and any(machine["certificates"] for machine in plan["hosts"].values()):
@@ -125,7 +128,24 @@ class ActionModule(HostAction):
                 if found.get("failed"):
                     yield Problem("no-key", f"the certificates cannot be used: {found['msg']}", "").facts()
 
+    def _check_unmanaged(self) -> Result:
+        """Refuse an inventory that does not describe the node. A verification also works while it is down."""
+        playbook = self.resolve(self.variables.get("preflight_playbook"))
+        result = unmanaged.inspect(self, registers=playbook in ("backup", "backup_verify", "verify_data"))
+        if "mismatches" not in result:
+            return result
+        problems = result["problems"]
+        if playbook not in ("backup_verify", "verify_data", "remove"):
+            problems += result["mismatches"] or ([] if playbook == "backup" else result["versions"])
+        if problems := problems or [each.facts() for each in unplanned_variables.check_host(self)]:
+            raise TaskFailure.of(
+                [replace(read_problem(each), where=self.host).facts() for each in problems], "Nothing was changed:"
+            )
+        return result
+
     def run_on_posix(self) -> Result:
+        if unmanaged.is_planned(self):
+            return self._check_unmanaged()
         params = self.read_arguments(ARGUMENTS, **RULES)
         plan = _strip_secrets(params["plan"])
         if params["certificates"] and not plan.get("certificates"):

@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.changes import list_undeployed_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_addresses
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.half_done import add_half_done_changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.summary import (
@@ -151,6 +152,8 @@ class ActionModule(ControllerAction):
             "copying": True,  # a new or emptied node can take hours
             "fail": False,  # the table comes first, then an error of one sentence
         }
+        if plan.get("is_unmanaged") and wait["enable"] == ["*"]:
+            raise TaskFailure.of([unmanaged.refuse("enable_projections").facts()])
         answer, users = self._await_cluster(asked)
         known = self.variables
         known["ansible_facts"] = {**known["ansible_facts"], **answer["ansible_facts"]}
@@ -159,15 +162,7 @@ class ActionModule(ControllerAction):
         result["changed"] = bool(result.get("changed") or users)
         gossip = result["ansible_facts"]["es_gossip"]
         if wait["status"]:
-            jobs = self.run_step("es_jobs", {"registered": "status_services", "protection": "status_repository"})
-            params["backups"] = jobs.get("backups", [])
-            params["backup_faults"] = jobs.get("backup_faults") if wait["backups"] else None
-            gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
-            gossip["problems"] = add_ways_back(gossip, plan, self.read_looks())
-            gossip["problems"] = add_half_done_changes(gossip, plan, self.read_looks())
-            gossip["healthy"] &= is_healthy_with({problem["code"] for problem in gossip["problems"]} - _OF_HOSTS)
-            # The causes come first, then their symptoms, and last what can wait.
-            gossip["problems"].sort(key=lambda each: (each["code"] in SUPPORT_CODES, each["code"] == "no-answer"))
+            self._add_status(params, gossip)
         elif wait["version"] and self._has_changes and not answer.get("not_met"):
             advice = check_vendor_support([plan["version"]], datetime.now(timezone.utc).date())
             gossip = {**gossip, "problems": [*gossip["problems"], *(problem.facts() for problem in advice)]}
@@ -188,6 +183,24 @@ class ActionModule(ControllerAction):
         params["outcome"] += run_notes.read(f"repository lines {ansible_internals.identify_play()}") or []
         params["failure"] = params["failure"] or told["failure"]
         return result
+
+    def _add_status(self, params: Result, gossip: t.Any) -> None:
+        """Add what playbook status has found on the hosts."""
+        plan, wait = self.plan, params["wait"]
+        jobs = self.run_step("es_jobs", {"registered": "status_services", "protection": "status_repository"})
+        params["backups"] = jobs.get("backups", [])
+        if wait["backups"]:
+            mismatches = {each["code"] for each in wait["problems"]} & {"job-mismatch", "unmanaged-mismatch"}
+            params["backup_faults"] = [*jobs.get("backup_faults", ()), *sorted(mismatches)]
+        if plan.get("is_unmanaged"):  # its options and its service are the owner's business
+            gossip["problems"] += [*jobs["problems"], *wait["problems"]]
+        else:
+            gossip["problems"] += [*self._find_drift(gossip, wait), *jobs["problems"], *wait["problems"]]
+            gossip["problems"] = add_ways_back(gossip, plan, self.read_looks())
+            gossip["problems"] = add_half_done_changes(gossip, plan, self.read_looks())
+        gossip["healthy"] &= is_healthy_with({problem["code"] for problem in gossip["problems"]} - _OF_HOSTS)
+        # The causes come first, then their symptoms, and last what can wait.
+        gossip["problems"].sort(key=lambda each: (each["code"] in SUPPORT_CODES, each["code"] == "no-answer"))
 
     @functools.cached_property
     def _has_changes(self) -> bool:
@@ -250,7 +263,8 @@ class ActionModule(ControllerAction):
             lines = (overview.Line(line, overview.DOUBTFUL) for line in format_problem_lines(advice))
             return [overview.Line(f"{plan['cluster_name']}: no server runs yet"), *lines]
         is_status = bool(params["wait"]) and params["wait"]["status"]
-        return overview.format_cluster_table(params["gossip"], plan, brief=is_status and params["gossip"]["healthy"])
+        is_brief = (is_status and params["gossip"]["healthy"]) or bool(plan and plan.get("is_unmanaged"))
+        return overview.format_cluster_table(params["gossip"], plan, brief=is_brief)
 
 
 def _explain_bad_health(cluster: str, gossip: t.Any) -> str:

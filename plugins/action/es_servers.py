@@ -34,6 +34,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.r
     allow_slow_login,
     find_last_reason,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
@@ -65,6 +66,8 @@ class ActionModule(HostAction):
         nodes = self._task.args.get("nodes")
         if nodes is None:
             return super().run_on_posix()
+        if unmanaged.is_planned(self):
+            return self._add_jobs(self._inspect_nodes(self._inspect_unmanaged))
         machine = self.plan["hosts"][self.host]
         manager = machine["manager"] and {
             **{key: machine["manager"][key] for key in ("service", "config")},
@@ -74,7 +77,16 @@ class ActionModule(HostAction):
         services |= {"software": {"home": machine["software"]["home"]}, "service_name": read_service_name(machine)}
         given = [{**_strip_secrets(node), **services} for node in nodes]
         replicas = self._ask_replicas() if any(node.get("role") == "voting" for node in nodes) else {}
-        found = self._inspect_nodes(lambda: self._run_with_notes(given, replicas))
+        return self._add_jobs(self._inspect_nodes(lambda: self._run_with_notes(given, replicas)))
+
+    def _inspect_unmanaged(self) -> Result:
+        found = unmanaged.inspect(self, registers=False)
+        return {
+            **found,
+            "problems": [each for key in ("problems", "mismatches", "versions") for each in found.get(key, ())],
+        }
+
+    def _add_jobs(self, found: Result) -> Result:
         if boolean(self._task.args.get("jobs", False)) and self._has_jobs(found):
             found["problems"] += (
                 name_machine({**problem, "where": self.host}, self.host) for problem in self._inspect_jobs()
@@ -83,6 +95,8 @@ class ActionModule(HostAction):
 
     def _has_jobs(self, found: Result) -> bool:
         """Tell whether a node is deployed on the machine, and jobs are planned or installed there."""
+        if unmanaged.is_planned(self):
+            return bool(found["nodes"])
         is_planned = any(self.variables.get(name) for name in settings.SCHEDULES.values())
         return bool(
             found["roles"] and (is_planned or settings.list_deployed_jobs(self.plan["hosts"][self.host], found))

@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.states 
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.corrupt_leader import list_corrupt
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.restart_progress import show_progress
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import lock_stops
@@ -38,6 +39,8 @@ class ActionModule(HostAction):
     """Runs the module es_service, or on Windows does its work from here."""
 
     def run_on_posix(self) -> Result:
+        if self._task.args.get("kind") != "manager":  # which the exporter is
+            unmanaged.refuse(self, "es_service")
         self.shows_progress = self._task.args.get("start_empty") is True  # which verifies the whole log
         return self._run_as_step(super().run_on_posix)
 

@@ -72,7 +72,9 @@ class ActionModule(HostAction):
                 nodes[f"{host}/{planned['name']}"] = {
                     "data": actual.get("db") or options["Db"],
                     "index": actual["index"] if actual.get("db") else options.get("Index"),
-                    "archive": actual.get("archive") is not False,
+                    "archive": "Archive" in options
+                    if self.plan.get("is_unmanaged")
+                    else actual.get("archive") is not False,
                 }
         return nodes
 

@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import tells_of_secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import (
     adopt,
+    adopt_volume,
     find_common_variables,
     find_unplaced_hosts,
 )
@@ -70,6 +71,8 @@ def es_adopt(
     running = {str(host): _to_plain(hostvars[host]["adopt_found"]["servers"]) for host in hosts}
     resolved = addresses.find(find_unplaced_hosts(running), hostvars)
     inventory, unknown = adopt(running, name, {host: own for host, own in resolved.items() if isinstance(own, str)})
+    if len(hosts) == 1 and (volume := hostvars[hosts[0]]["adopt_found"].get("volume")):
+        inventory, unknown = adopt_volume(str(hosts[0]), _to_plain(volume), str(name))
     group = inventory["eventstore"]
     has_ca = any(server.get("authorities") for servers in running.values() for server in servers)
     shared = _add_kept_variables(

@@ -6,6 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import support
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
 
@@ -57,6 +58,7 @@ def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str], lost: t.Seque
     refusal = support.check_playbook_support(playbook, machines)
     if playbook == "patch":
         refusal = patches.check_collection(machines)
+    refusal = unmanaged.check_playbook(plan, playbook) or refusal
     if playbook == "promote" and plan["hosts"]:  # there are none if a variable cannot be read
         plan = {**plan, "problems": [each for each in plan["problems"] if each["where"].partition("/")[0] not in lost]}
     if playbook == "site":

@@ -40,6 +40,10 @@ options:
     type: list
     elements: dict
     version_added: 2.1.0
+  unmanaged:
+    description: A node that somebody else runs, to compare with the one that answers. Set by the action plugin.
+    type: dict
+    version_added: 2.6.0
   replicas:
     description: With O(nodes), the C(epoch_id) and C(writer_checkpoint) of each read-only replica, by its name. Each
       voter in RV(nodes) then has C(replicated_until), the Unix time before which each replica has all its events.
@@ -91,6 +95,11 @@ elsewhere:
   type: list
   elements: str
   version_added: 2.1.0
+volume:
+  description: The variables of an unmanaged node, as far as they are known.
+  returned: if RV(containers) has exactly one node, which is not known to be part of a cluster
+  type: dict
+  version_added: 2.6.0
 containers:
   description: If RV(servers) is empty, a sentence for each database node that runs in a container, with the directory
     of its data.
@@ -160,6 +169,24 @@ def read_notes(nodes: list[t.Any]) -> dict[str, t.Any]:
     return noted
 
 
+def find_servers(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """Find the servers with an address, or the unmanaged node."""
+    # Imported here, after compile_once.
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import attach
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.find_servers import (
+        describe_volume,
+        report_stopped_services,
+        search_servers,
+    )
+
+    if given := params.get("unmanaged"):
+        seen = attach.inspect(given, registers=given["registers"])
+        return {"changed": False, **seen, "noted": read_notes([{"options": {"Db": given["data"]}}])}
+    found = search_servers(params["ip"], search=params["search"])
+    volume = describe_volume(params["ip"]) if found["containers"] else None
+    return {"changed": False, **found, "stopped": report_stopped_services(), **({"volume": volume} if volume else {})}
+
+
 def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Find the servers with an address, or inspect the planned nodes."""
     # Imported here, after compile_once.
@@ -177,13 +204,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
 
     nodes = params["nodes"]
     if nodes is None:
-        from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.find_servers import (
-            report_stopped_services,
-            search_servers,
-        )
-
-        found = search_servers(params["ip"], search=params["search"])
-        return {"changed": False, **found, "stopped": report_stopped_services()}
+        return find_servers(params)
     machine: t.Any = {"nodes": nodes, **nodes[0]} if nodes else {}
     record = read_record(machine, get_planned_version(machine), {}) if "software" in machine else None
     if record:
@@ -216,9 +237,10 @@ def main() -> None:
             "search": {"type": "bool", "default": False},
             "nodes": {"type": "list", "elements": "dict"},
             "replicas": {"type": "dict"},
+            "unmanaged": {"type": "dict"},
             "jobs": {"type": "bool", "default": False},
         },
-        required_one_of=[("ip", "nodes")],
+        required_one_of=[("ip", "nodes", "unmanaged")],
         supports_check_mode=True,
     )
     require_yaml(module)

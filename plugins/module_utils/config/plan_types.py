@@ -153,6 +153,7 @@ class Cluster(t.TypedDict):
 
 
 class _OfPlaybook(t.TypedDict, total=False):
+    is_unmanaged: bool  # only if eventstore_managed is false
     lost: list[str]  # the machines that the playbook leaves out
     deployed_for: str  # the playbook for which directories, addresses and roles were taken from the machines
     continuous_backup_problems: list[ProblemFacts]  # only playbook site refuses these

@@ -21,9 +21,10 @@ import uuid
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, identity, unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import MARK
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY, History
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes, state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.notes import read_if_exists, write
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
@@ -150,7 +151,7 @@ def make_mark(history: str, version: str) -> Mark:
 def read_mark(directory: str) -> Mark | None:
     """Read the history marker of the data in a directory; None if it is missing, damaged or unreadable."""
     try:
-        stored = state_files.read(Path(directory, MARK), _LONGEST_BYTES)
+        stored = state_files.read(state_files.locate_notes(directory) / MARK, _LONGEST_BYTES)
     except OSError:  # an unreadable marker counts as a damaged one
         return None
     found = _LINE.fullmatch(stored.content.decode(errors="replace")) if stored else None
@@ -183,6 +184,8 @@ def record(config: str, directory: str, mark: Mark) -> None:
 
     A crash in between keeps no node from starting. With an empty ``config``, only the data are marked.
     """
+    if config:
+        unmanaged.hand_over(Path(directory))
     noted = read_noted(config) if config else []
     present = read_mark(directory)
     if present != mark:
@@ -192,6 +195,28 @@ def record(config: str, directory: str, mark: Mark) -> None:
         _write_mark(directory, mark)
     if config and noted != [mark]:
         write(locate_marks_note(config), mark.line, 0o644)
+
+
+def record_unmanaged(db: Path, history: History, version: str) -> None:
+    """Record the history and the reported version of an unmanaged node, whose owner can change both at any time."""
+    mark, release = read_mark(str(db)), parse_release(version)
+    version = str(release or (mark.version if mark else ""))
+    with contextlib.suppress(OSError):  # a backup matters more, and the repository knows the history
+        if version and (new := Mark(_identify(str(db)), history.stored, version)) != mark:
+            state_files.write(state_files.locate_outside(db) / MARK, new.line.encode())
+
+
+def recall_unmanaged(directory: str) -> History:
+    """Return the history that this database had here as an unmanaged node. A take-over moves a container's data."""
+    marks = [read_mark(str(path)) for path in state_files.UNMANAGED_NOTES.glob("*")]
+    histories = [History.parse(mark.history) for mark in marks if mark and mark.token == _identify(directory)]
+    return max(histories, key=lambda history: history.began, default=ORIGINAL_HISTORY)
+
+
+def _identify(directory: str) -> str:
+    """Return the token of an unmanaged node's marker, which follows from the ID of its database."""
+    found = data_directory.find(directory, salvage=True)
+    return uuid.uuid5(uuid.NAMESPACE_OID, found.identity if found else "").hex
 
 
 def _write_mark(directory: str, mark: Mark) -> None:
@@ -224,5 +249,7 @@ __all__ = [
     "read_history",
     "read_mark",
     "read_noted",
+    "recall_unmanaged",
     "record",
+    "record_unmanaged",
 ]

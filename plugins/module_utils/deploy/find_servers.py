@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import is_secret_variable, split_secrets
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     addresses,
@@ -33,7 +34,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     whatif,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import RunningServer
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import attach
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     data,
     foreign_unit,
@@ -42,11 +45,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
     process_tree,
     readiness,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet
 
+_NODE_PORT = 2113
 ANSWER_S = 20.0  # a node that starts, or a machine that is busy
 # Options that name a file or a directory. LogConfig without a slash is looked for in several directories.
 PATH_OPTIONS = re.compile("Db|Index|Log|.+(File|Path|Config)")
@@ -83,6 +88,35 @@ def search_servers(ip: str, *, search: bool, list_servers: t.Callable[..., list[
         "elsewhere": [] if servers else others,
         "containers": [packaged.describe_contained_node(pid) for pid in contained],
     }
+
+
+def describe_volume(ip: str) -> dict[str, t.Any] | None:
+    """Return the variables for the one node that runs in a container here; None if it cannot be unmanaged.
+
+    The version and the port are left out unless the node answers without TLS, at a port that it or Docker has open.
+    """
+    pids = {pid: inside for pid in packaged.list_contained_nodes() if (inside := data.used_by(pid))}
+    directories = {locations.find_outside(pid, inside) for pid, inside in pids.items()}
+    if len(directories) != 1 or not (db := directories.pop()):
+        return None
+    found = {"eventstore_managed": False, "eventstore_data_dir": db}
+    for port in dict.fromkeys([*_list_published_ports(), *(at.port for _pid, at in procfs.listening(pids))]):
+        answer = Peers({"name": "", "endpoints": [f"{ip}:{port}"]}).sweep().views[0]
+        if attach.has_log(db, answer):
+            version = str(parse_release(answer.es_version) or answer.es_version)
+            return None if answer.listed[1:] else {**found, "eventstore_version": version, "eventstore_node_port": port}
+    return found
+
+
+def _list_published_ports() -> t.Iterator[int]:
+    """Yield the default port of a node, and the ports that Docker forwards to that port of a container."""
+    yield _NODE_PORT
+    for pid in procfs.all_pids():
+        found = re.search(
+            rf"docker-proxy .*-host-port (\d+) .*-container-port {_NODE_PORT}\b", " ".join(procfs.command_line(pid))
+        )
+        if found:
+            yield int(found[1])
 
 
 def list_local_servers(ip: str, elsewhere: list[str] | None = None) -> list[RunningServer]:
@@ -404,6 +438,7 @@ __all__ = [
     "Found",
     "collect_addresses",
     "convert_strings",
+    "describe_volume",
     "list_local_servers",
     "load_written_options",
     "read_printed_options",

@@ -329,7 +329,9 @@ class Admission:
         if place.config in self._empty:
             mark = history_marker.make_mark(self._inherit(place), version)
         elif last.mark is None:
-            mark = history_marker.make_mark(last.history, version)
+            mark = history_marker.make_mark(
+                last.history if last.noted else history_marker.recall_unmanaged(directory).stored, version
+            )
         else:
             mark = last.mark._replace(history=last.history, version=version)
         history_marker.record(place.config, directory, mark)

@@ -95,7 +95,7 @@ def _read_variable(action: Action, name: str) -> t.Any:
 
 
 def _may_set_passwords(action: Action) -> bool:
-    if not _read_looks(action) or not has_own_users(action.plan):
+    if not _read_looks(action) or not has_own_users(action.plan) or action.plan.get("is_unmanaged"):
         return False
     return _read_variable(action, "eventstore_admin_user") in (None, "", ADMIN) and _is_enabled(action)
 

@@ -37,6 +37,12 @@ argument_specs:
         description: With V(managers), a manager on each host supervises its nodes. With V(nodes), each node is a service. The default is V(managers) up to 5.x,
           and V(nodes) in 20.6 and later, which have no managers.
         choices: [managers, nodes]
+      eventstore_managed:
+        version_added: 2.6.0
+        description: With V(false), somebody else runs the node, for example in a container, and the collection only backs it up and verifies it.
+          This is for a single node of 24.10 or later on Linux. It is reached without TLS, unless eventstore_certificates or eventstore_tls is set.
+        type: bool
+        default: true
       eventstore_tls:
         description: Whether nodes of 20.6 and later use TLS, or run without encryption and authentication.
         choices: [certificates, insecure]

@@ -89,6 +89,7 @@ UNHEALTHY = frozenset(
         "tls-handshake",
         "two-databases",
         "unexpected-member",
+        "unmanaged-mismatch",
         "unresolved-seed",
         "user-refused",
         "wildcard-address",

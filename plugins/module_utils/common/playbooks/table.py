@@ -40,6 +40,7 @@ class Rules(t.NamedTuple):
     options: tuple[str, ...] = ()
     requires: str = ""  # for the reference page; the tasks check it against the state of the cluster
     is_read_only: bool = False  # by default it changes no host, so it needs no dry run
+    takes_unmanaged: bool = False  # it neither stops, configures nor overwrites a node that somebody else runs
     needs_all: bool = False  # every host must answer, or be declared lost
     lost_by_address: bool = False  # lost may be the address of a node that is no longer in the inventory
     # What must agree with the fence after a failover. "deployed" is for playbooks that write no configuration, and
@@ -50,30 +51,36 @@ class Rules(t.NamedTuple):
 
 
 PLAYBOOKS = {
-    "adopt": Rules("Writes an inventory for a running cluster.", NONE, ("adopt_inventory",)),
-    "backup": Rules("Backs up one node while the cluster runs.", NONE, ("break_lease", "claim_repository")),
+    "adopt": Rules("Writes an inventory for a running cluster.", NONE, ("adopt_inventory",), takes_unmanaged=True),
+    "backup": Rules(
+        "Backs up one node while the cluster runs.", NONE, ("break_lease", "claim_repository"), takes_unmanaged=True
+    ),
     "backup_export": Rules(
         "Writes a verified data directory from a backup, from which a server starts as it is.",
         NONE,
         ("export_path", "export_owner", *_SOURCES),
         requires="``export_path``, ``backup_name`` or ``restore_until``, and one host in ``--limit``",
+        takes_unmanaged=True,
     ),
     "backup_import": Rules(
         "Turns a snapshot or another copy of a data directory into a backup.",
         NONE,
         ("import_path",),
         requires="``import_path``, and one host in ``--limit``",
+        takes_unmanaged=True,
     ),
     "backup_verify": Rules(
         "Verifies the newest backup of each host by starting an isolated node on it.",
         NONE,
         ("backup_name", "backup_timeout"),
+        takes_unmanaged=True,
     ),
     "backups": Rules(
         "Lists the backups, and the scheduled jobs that have failed.",
         NONE,
         ("repository_as_of", REPORT),
         is_read_only=True,
+        takes_unmanaged=True,
     ),
     "certificates": Rules("Shows when each certificate expires, and can create a CA.", NONE, ("new_ca",)),
     "clean_logs": Rules("Removes old server log files.", NONE, ("clean_logs_days",)),
@@ -114,6 +121,7 @@ PLAYBOOKS = {
         NONE,
         ("since", "before", "stream", "show", "export", "backup_name", "aside", REPORT),
         is_read_only=True,
+        takes_unmanaged=True,
     ),
     "move_data": Rules(
         "Moves the data to another directory or disk, one host at a time.",
@@ -154,6 +162,7 @@ PLAYBOOKS = {
         ("database_remove_data", *STOPS),
         requires="``stop_cluster`` if the cluster would lose quorum",
         fence_checks="nothing",
+        takes_unmanaged=True,
     ),
     "render": Rules(
         "Writes all configuration files to a directory on the controller.",
@@ -223,6 +232,7 @@ PLAYBOOKS = {
         "Deploys the cluster and applies inventory changes. Restarts no running node.",
         frozenset({NAME}),  # other changes have their own checks: data-left-behind, changes-together, role-changes
         (*STARTS, "new_repository", "upgrade_accept", REPORT),
+        takes_unmanaged=True,
     ),
     "start": Rules(
         "Starts stopped servers and waits for quorum. After a full stop, applies the staged changes.",
@@ -235,6 +245,7 @@ PLAYBOOKS = {
         NONE,
         ("status_fail", "status_require_backups", "status_watch", "enable_projections", REPORT),
         is_read_only=True,
+        takes_unmanaged=True,
     ),
     "stop": Rules(
         "Stops all servers, or those in ``--limit``.",
@@ -264,7 +275,11 @@ PLAYBOOKS = {
         requires="``eventstore_admin_password``",
     ),
     "verify_data": Rules(
-        "Finds corruption by checksums and by comparing the nodes, while they run.", NONE, (REPORT,), is_read_only=True
+        "Finds corruption by checksums and by comparing the nodes, while they run.",
+        NONE,
+        (REPORT,),
+        is_read_only=True,
+        takes_unmanaged=True,
     ),
     "windows_live_check": Rules(
         "Tests the modules on a real Windows host, and cleans up afterwards.",

@@ -77,7 +77,7 @@ class Record(t.NamedTuple):
 def read_note(db: Path, name: str) -> bytes:
     """Read a state file in a data directory; return no bytes if it is missing, or if the disk has damaged it."""
     try:
-        stored = state_files.read(db / name)
+        stored = state_files.read(state_files.locate_notes(db) / name)
     except OSError as error:
         if not is_damage(error):
             raise
@@ -88,7 +88,8 @@ def read_note(db: Path, name: str) -> bytes:
 def write_note(db: Path, name: str, content: t.Mapping[str, t.Any], staging: Path | None = None) -> None:
     """Write a state file as JSON into a data directory, or into ``staging``, owned by the node's account."""
     text = json.dumps({"format": FORMAT, **content})
-    state_files.write((staging or db) / name, f"{text}\n".encode(), like=db)
+    notes = state_files.locate_notes(db)
+    state_files.write((staging or notes) / name, f"{text}\n".encode(), like=notes)
 
 
 def parse(content: bytes) -> Record:

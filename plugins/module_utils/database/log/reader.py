@@ -7,6 +7,7 @@ from __future__ import annotations
 import bisect
 import collections
 import contextlib
+import copy
 import functools
 import itertools
 import typing as t
@@ -184,6 +185,12 @@ class Log:
         """Return the file that holds a position; None if the log ends before that file would begin."""
         number = bisect.bisect_right(self._ends, position)
         return self.chunks[number] if number < len(self.chunks) else None
+
+    def narrow_to(self, chunk: Chunk) -> Log:
+        """Return a view of this log that has only the records of one file, which need not be in its directory."""
+        view = copy.copy(self)
+        view.chunks, view._ends = [chunk], [chunk.end]
+        return view
 
     def is_active(self, chunk: Chunk) -> bool:
         """Tell whether a node would go on writing to the file of a chunk."""

@@ -66,6 +66,16 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
     return {"eventstore": _build_group(hosts)}, unknown
 
 
+def adopt_volume(host: str, volume: Values, name: str) -> tuple[Values, list[str]]:
+    """Return the inventory of a node in a container, which stays unmanaged, and lines about what it lacks."""
+    unknown = ["eventstore_backup_repository and the schedules: see the guide 'Backing up a container'"]
+    if "eventstore_version" not in volume:
+        unknown.append("eventstore_version and eventstore_node_port: the node did not answer without TLS")
+        unknown.append("eventstore_certificates: a directory with the node's CA as ca/ca.crt, if it uses TLS")
+    values = {**volume, "eventstore_cluster_name": name or _DEFAULTS["cluster_name"]}
+    return {"eventstore": _build_group({host: values})}, unknown
+
+
 def _add_free_options(hosts: t.Mapping[str, Values], machines: Found) -> list[str]:
     """Add to the variables of each host the options that only its files have. Return lines about what still differs."""
     planned = plan({host: on_windows.add_platform(values, machines[host]) for host, values in hosts.items()})
@@ -280,4 +290,4 @@ def _read_nodes(nodes: t.Sequence[RunningServer]) -> Values:
     return {**values, "nodes": [{"name": node["name"], **variables} for node, variables in zip(nodes, own)]}
 
 
-__all__ = ["adopt", "find_common_variables", "find_unplaced_hosts"]
+__all__ = ["adopt", "adopt_volume", "find_common_variables", "find_unplaced_hosts"]

@@ -37,6 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan imp
     names,
     requested_version,
     starts,
+    unmanaged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import check_single_cluster
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.membership import locate_endpoint
@@ -105,8 +106,12 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
         _fill(made, inventory, problems, with_leaving)
         for host, machine in made["hosts"].items():
             machine["is_address_found"] = bool(machines[host].get(names.FOUND))
-        problems += lint.check(made, inventory)
-        problems += starts.check(made, problems, inventory)
+        if cluster["managed"]:
+            problems += lint.check(made, inventory)
+            problems += starts.check(made, problems, inventory)
+        else:
+            problems += [*unmanaged.check(made, inventory)] or lint.check(made, inventory)
+            unmanaged.reduce(made)
         if obstacles := [problem.facts() for problem in continuous_backup.check(made, inventory)]:
             made["continuous_backup_problems"] = obstacles
     made["problems"] = [problem.facts() for problem in problems]

@@ -186,7 +186,7 @@ def _check_hooks(value: dict[str, t.Any], _windows: bool) -> str:
 # They also apply to the items of eventstore_nodes. First the variables that have to be equal on all machines.
 _CLUSTER_WIDE = (
     *("version", "cluster_name", "cluster_mode", "inventory_group", "clone_of", "service_provider"),
-    *("tls", "certificates", "discovery", "cluster_dns", "nameservers"),
+    *("tls", "certificates", "discovery", "cluster_dns", "nameservers", "managed"),
 )
 # Only for versions that have managers, up to 5.x; or, if False, only for later ones.
 _MANAGERS = {
@@ -341,6 +341,10 @@ def _derive(given: t.Container[str], values: dict[str, t.Any], *, windows: bool)
         "eventstore_user": "eventstore" if has_account else None,
     }
     values |= {name: value for name, value in derived.items() if values[name] is None}
+    if not values["eventstore_managed"]:
+        values |= {"eventstore_discovery": "seeds", "eventstore_user": None, "eventstore_group": None}
+        if "eventstore_tls" not in given and "eventstore_certificates" not in given:
+            values["eventstore_tls"] = "insecure"
     if values["eventstore_cluster_mode"] == "managers" and not traits.managers:
         values["eventstore_cluster_mode"] = "nodes"
         text = f"eventstore_cluster_mode is managers, but {version} has none: they were removed after 5.x"

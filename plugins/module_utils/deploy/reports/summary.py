@@ -140,6 +140,7 @@ def format_play_outcome(
     name, machines = plan["cluster_name"], [host for host in plan["hosts"] if not plan["hosts"][host]["leaving"]]
     missing = [host for host in machines if host in hosts and host not in left]
     excluded = [host for host in machines if host not in hosts and host not in list_lost(plan)]
+    done = "set up for backups" if plan.get("is_unmanaged") else done
     reached = ", ".join(host for host in machines if host in left)
     lines = [
         f"{name}: would be {done} on {reached} (check mode)" if check else f"{name}: {done} on {reached or 'none'}"

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, blame_file
 
+OWN_DESCRIPTORS = "/proc/self/fd"
 MAX_LINKS = 40
 
 
@@ -39,7 +40,8 @@ def refuse_planted_links(path: str) -> None:
 @contextlib.contextmanager
 def open_file(path: Path | str) -> t.Iterator[int]:
     """Open a file of a node, whose account could have put a link or a pipe in its place."""
-    descriptor = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC)
+    no_link = 0 if os.path.dirname(path) == OWN_DESCRIPTORS else os.O_NOFOLLOW
+    descriptor = os.open(path, os.O_RDONLY | no_link | os.O_NONBLOCK | os.O_CLOEXEC)
     try:
         with blame_file(path):
             yield descriptor
@@ -52,4 +54,4 @@ def split_steps(path: str) -> list[str]:
     return [name for name in reversed(path.split("/")) if name not in ("", ".")]
 
 
-__all__ = ["MAX_LINKS", "open_file", "refuse_planted_links", "split_steps"]
+__all__ = ["MAX_LINKS", "OWN_DESCRIPTORS", "open_file", "refuse_planted_links", "split_steps"]

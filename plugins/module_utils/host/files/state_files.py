@@ -9,6 +9,7 @@ an OSError means. ``notes.py`` does both for the text files next to the configur
 from __future__ import annotations
 
 import contextlib
+import hashlib
 import os
 import typing as t
 from pathlib import Path
@@ -17,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 
 MAX_BYTES = 16 * 1024 * 1024
+UNMANAGED_NOTES = Path("/var/lib/eventstore-jobs")
 
 
 class StateFile(t.NamedTuple):
@@ -79,9 +81,31 @@ def write(
         atomic.write(path, content, mode=mode, owner=owner, modified_at=modified_at)
 
 
+def locate_outside(db: Path | str) -> Path:
+    """Return the directory that has the notes on a node's data if the collection does not run that node."""
+    return UNMANAGED_NOTES / hashlib.sha256(os.fsencode(os.path.abspath(db))).hexdigest()[:16]
+
+
+def locate_notes(db: Path | str) -> Path:
+    """Return the directory of the notes on a node's data: the data directory itself, unless the node is unmanaged."""
+    outside = locate_outside(db)
+    return outside if os.path.isdir(outside) else Path(db)
+
+
 def write_job_note(db: Path, name: str, text: str, modified_at: float) -> None:
-    """Record in a node's directory that a job, such as a backup, has run. The time of the file says when."""
-    write(db / name, text.encode(), like=db, modified_at=modified_at, removes_leftovers=True)
+    """Record among a node's notes that a job, such as a backup, has run. The time of the file says when."""
+    notes = locate_notes(db)
+    write(notes / name, text.encode(), like=notes, modified_at=modified_at, removes_leftovers=True)
 
 
-__all__ = ["MAX_BYTES", "Owner", "StateFile", "read", "read_owner", "write", "write_job_note"]
+__all__ = [
+    "MAX_BYTES",
+    "Owner",
+    "StateFile",
+    "locate_notes",
+    "locate_outside",
+    "read",
+    "read_owner",
+    "write",
+    "write_job_note",
+]

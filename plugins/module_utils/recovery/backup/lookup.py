@@ -261,12 +261,8 @@ def prefer_repository(latest: str, places: Places, now: str) -> str:
     """Return the latest log of the repository, unless the ``latest`` backup elsewhere is newer and not uploaded."""
     if not (places.stored and places.stored.latest):
         return latest
-    if BackupName.parse(latest).is_imported:  # it must continue the newest other backup, wherever that is
-        others = [backup.name for backup in places.backups if backup.is_usable_copy and not backup.is_imported]
-        has_newer_base = any(prefer_repository(name, places, now) != places.stored.latest for name in others)
-        imported, newest = places.find(latest), places.stored.newest
-        if not (has_newer_base or (imported and newest and imported.continues(newest))):
-            return places.stored.latest
+    if BackupName.parse(latest).is_imported and not _continues_newest(latest, places, now):
+        return places.stored.latest
     local, stored = places.find(latest), places.stored.newest
     if local and stored and local.is_behind(stored):
         return places.stored.latest
@@ -275,6 +271,16 @@ def prefer_repository(latest: str, places: Places, now: str) -> str:
     # The repository orders its own backups. Its last segment can be seconds old, and so ahead of this clock.
     is_newer = BackupName.parse(places.stored.latest).time < BackupName.parse(latest).time <= now
     return latest if is_newer and not places.is_stored(latest) else places.stored.latest
+
+
+def _continues_newest(name: str, places: Places, now: str) -> bool:
+    """Tell whether an imported backup continues the newest other backup, wherever that is."""
+    latest, newest = (places.stored.latest, places.stored.newest) if places.stored else ("", None)
+    others = [backup.name for backup in places.backups if backup.is_usable_copy and not backup.is_imported]
+    if any(prefer_repository(other, places, now) != latest for other in others):
+        return True
+    imported = places.find(name)
+    return bool(imported and newest and imported.continues(newest))
 
 
 def check_repository(latest: str, places: Places) -> Problem | None:

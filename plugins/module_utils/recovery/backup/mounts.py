@@ -38,7 +38,7 @@ def require_mounted(path: str, data: str = "") -> None:
     """Raise StorageError if the disk of ``path`` is not mounted."""
     for point in find_missing(path, data):
         source = (
-            Path(data, LAST_DISK)
+            Path(state_files.locate_notes(data), LAST_DISK)
             if point in _read_last_mount_point(path, data)
             else "its entry in /etc/fstab, or its unit"
         )
@@ -79,7 +79,7 @@ def _read_last_mount_point(path: str, data: str) -> list[str]:
     if not data:
         return []
     try:
-        note = state_files.read(Path(data, LAST_DISK), _NOTE_BYTES)
+        note = state_files.read(Path(state_files.locate_notes(data), LAST_DISK), _NOTE_BYTES)
         if note is None:
             return []
         directory, point = note.content.decode().splitlines()

@@ -31,6 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     contents,
     history_marker,
     move_aside,
+    unmanaged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
     CHUNK,
@@ -58,6 +59,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
 
 ATTEMPTS = 5
+OWNER_WAIT_S = 60.0  # for the end of a restart or a scavenge of an unmanaged node
 REFUSED = "no backup was made"
 STORAGE = "backup-storage"
 _Made = t.TypeVar("_Made")
@@ -478,6 +480,8 @@ def copy_with_retries(
     explanations.explain_files("leaving out", filters, "corrupt by the last verification, and a node needs no filter")
     for attempt in range(1, ATTEMPTS + 1):
         require_running_without_scavenge(new.node, source)
+        if unmanaged.is_unmanaged(source.data_dirs[DB]):  # the restart can have been an upgrade
+            new.version = source.stops.version(source.stops.target(new.node), OWNER_WAIT_S)
         new.keys = _find_master_keys(source, new.version)
         try:
             return copy_once([f"{DB}/{name}" for name in suspects] + filters)
@@ -516,7 +520,11 @@ def _build_archive_error(name: str, finding: str) -> ServiceError:
 
 def require_running_without_scavenge(name: str, source: Source) -> None:
     """Raise ServiceError unless the node runs with these data, and no scavenge is replacing its files."""
-    is_open, is_scavenged = source.machine.find_activity(source.data_dirs)
+    is_open, is_scavenged = wait_until(
+        lambda: source.machine.find_activity(source.data_dirs),
+        lambda found: found == Activity(is_open=True, is_scavenging=False),
+        timeout_s=OWNER_WAIT_S if unmanaged.is_unmanaged(source.data_dirs[DB]) else 0,
+    ).last
     if not is_open:
         raise ServiceError(
             f"no process has the database in {source.data_dirs[DB]} open",

@@ -22,7 +22,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     is_damage,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, emptiness, move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    contents,
+    emptiness,
+    move_aside,
+    unmanaged,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
@@ -108,7 +113,17 @@ class NodeCopy(abc.ABC):
         """Note what the manifest says about the stored log. The node's own may be read: a truncation is noticed."""
 
     def _copy_index_and_log(self) -> None:
-        """Copy the index, the checkpoints and the log. Raise Moved if the copy has to start over.
+        """Make the copy. Raise Moved if it has to start over. No lock keeps the owner of an unmanaged node away."""
+        db = self._data_dirs[DB]
+        before = unmanaged.Run.read(db) if unmanaged.is_unmanaged(db) else None
+        try:
+            self._copy_in_order()
+        finally:  # also after an error: a file that is overwritten while it is read looks corrupt
+            if before and not (before.writer and before == unmanaged.Run.read(db)):
+                raise Moved("the node was restarted or scavenged")
+
+    def _copy_in_order(self) -> None:
+        """Copy the index, the checkpoints and the log. Raise Moved if they do not fit together.
 
         In any other order, one of them could refer to events that the backup lacks.
         """
@@ -293,7 +308,9 @@ class Copier(NodeCopy):
 def plan_chunk_copy(chunk: Chunk, writer: int) -> Wanted:
     """Say how much of a chunk a copy of the log up to ``writer`` needs, and whether the node can still change it."""
     is_final = chunk.end <= writer
-    return Wanted(chunk.name, contents.count_bytes_to_copy(chunk, writer), is_final, size=0 if is_final else chunk.size)
+    # The node can have completed and shortened the file since the checkpoint was read. In the copy it is still active.
+    size = chunk.active_bytes if chunk.size < chunk.chunk_size + 2 * ENDS_BYTES else chunk.size
+    return Wanted(chunk.name, contents.count_bytes_to_copy(chunk, writer), is_final, size=0 if is_final else size)
 
 
 def list_large_files(data_dirs: move_aside.DataDirectories) -> list[tuple[str, Wanted]]:

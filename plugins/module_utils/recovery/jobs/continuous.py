@@ -3,7 +3,7 @@
 """The service for continuous backup: asks a machine's nodes what is committed, and uploads that from the leader.
 
 It opens a node's log only just after the node has answered, and never during an upload. The checks of a restore or a
-removal for processes that use the data therefore do not find it.
+removal for processes that use the data therefore do not find it. Only chunks of an unmanaged node stay open.
 """
 
 from __future__ import annotations
@@ -34,6 +34,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     chunk_files,
     data_directory,
     emptiness,
+    history_marker,
+    unmanaged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import refuse_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
@@ -45,6 +47,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     standing,
     storage,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.held_chunks import HeldChunks
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.sender import Sender
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.shipper import Shipper
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect, OwnLog
@@ -84,6 +87,7 @@ class Role(t.NamedTuple):
     is_leader: bool
     term: Term
     last_commit: int | None
+    version: str = ""
 
 
 class Outcome(t.NamedTuple):
@@ -117,7 +121,8 @@ def read_role(gossip: members.ClusterInfo, cluster_size: int) -> Role | None:
     if own is None or not own.is_alive or not (own.is_in_sync or own.state == members.REPLICA):
         return None
     is_alone = cluster_size == 1 and len(gossip.members) == 1
-    return Role(own.is_master, Term(own.instance_id, own.epoch_id), None if is_alone else own.last_commit_position)
+    last_commit = None if is_alone else own.last_commit_position
+    return Role(own.is_master, Term(own.instance_id, own.epoch_id), last_commit, own.es_version)
 
 
 class RoleReader:
@@ -172,7 +177,7 @@ class Uploader:
         self._backup_due_at, self._round_at = 0.0, -math.inf
         self._was_unreadable, self._has_led, self._is_behind = False, False, is_behind
         self._debt: _Debt | None = None
-        self._node = node
+        self._node, self._held = node, HeldChunks(db)
         self._is_time_proven = False  # a follower's time of the last upload is only an assumption
 
     def compute_pause(self, interval_s: float) -> float:
@@ -180,7 +185,7 @@ class Uploader:
         if self._has_completed_chunk():
             interval_s = LOOK_S
         elif not self._has_led or (self._session and (self._session.review or not self._session.review_at)):
-            interval_s = min(interval_s, STANDBY_S)
+            interval_s = min(interval_s, LOOK_S if unmanaged.is_unmanaged(self._db) else STANDBY_S)
         elif self._session:  # a long interval must not delay the news that the repository is empty
             interval_s = min(interval_s, SHORTEST_REVIEW_S)
         return max(0.0, self._round_at + interval_s - time.monotonic())
@@ -213,6 +218,7 @@ class Uploader:
         try:
             role = self._ask()
             self._has_led = bool(role and role.is_leader)
+            self._follow_owner(role)
             if role and role.is_leader:
                 outcome = self._lead(role)
             else:
@@ -231,6 +237,26 @@ class Uploader:
             return Outcome("failed", f"{error.filename}: {error.strerror}")
         self._was_unreadable = False
         return outcome
+
+    def _follow_owner(self, role: Role | None) -> None:
+        """Check that an unmanaged node still is a single one with these data, and open its active chunk."""
+        if not (role and unmanaged.is_unmanaged(self._db)):
+            self._held.release()
+        elif role.last_commit is not None:
+            hint = "Only a single node can be unmanaged. For a cluster, use the playbook take_over"
+            raise ServiceError("the node has become part of a cluster", hint=hint, codes=[unmanaged.OTHER_DIRECTORY])
+        elif self._session and self._session.term == role.term:
+            self._hold_chunks(self._session)
+        else:
+            log = Log(self._db)
+            if [epoch.id for epoch in log.epochs[-1:]] != [role.term.epoch_id]:
+                raise refuse_log("is not the log of the node that answers", self._db, _OTHER_DIRECTORY)
+            self._held.hold(max(0, log.chunks[-1].last - 2), role.term.epoch_id)
+
+    def _hold_chunks(self, session: _Session) -> None:
+        """Keep the next chunks of an unmanaged node open."""
+        if unmanaged.is_unmanaged(self._db):
+            self._held.hold(session.shipper.position // session.shipper.chunk_size, session.term.epoch_id)
 
     def _follow(self, role: Role) -> Outcome | None:
         """Leave the uploads to the leader. After a failure or a backlog, return None until the repository has it.
@@ -276,6 +302,7 @@ class Uploader:
             self._is_behind = True
             session.sender.send(upload.segment.path, upload.content)
             session.shipper.confirm(upload)
+            self._hold_chunks(session)
             if session.review:
                 session.review.sent_meanwhile.append(upload.segment)
         if session.shipper.position <= last_commit and role.last_commit is not None:
@@ -299,7 +326,9 @@ class Uploader:
         if not self._is_still_leading(role):
             return None
         found.holdings.segments.extend(review.sent_meanwhile)
-        self._session = _Session(found, Shipper(self._db, found.holdings, self._node), self._db, role.term)
+        if found.holdings.history:
+            history_marker.record_unmanaged(self._db, found.holdings.history, role.version)
+        self._session = _Session(found, Shipper(self._db, found.holdings, self._node, self._held), self._db, role.term)
         self._note_risk(self._session)
         return self._session
 

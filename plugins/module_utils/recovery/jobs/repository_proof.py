@@ -45,7 +45,7 @@ def run(
     ``setup``: also do a restore drill.
     """
     repository = node_upload.open_stored(settings_path, cluster)
-    sent = state_files.read(Path(data, results.LAST_SENT), results.MAX_TEXT) if data else None
+    sent = state_files.read(Path(state_files.locate_notes(data), results.LAST_SENT), results.MAX_TEXT) if data else None
     report = verification.verify(repository, socket.gethostname(), LogName.find_backup(backup))
     # A backup from before these settings can have gone to other storage.
     if sent and not (backup or report.backup or report.faults) and sent.modified_at > os.stat(settings_path).st_mtime:

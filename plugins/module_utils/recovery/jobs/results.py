@@ -73,7 +73,7 @@ def note_cancellation(data: str, job: str) -> None:
 
 def forget(data: str, job: str) -> None:
     """Delete the result of a job that has no timer any more: no later run would end the alert of its failure."""
-    path = Path(data, RESULT + job)
+    path = Path(state_files.locate_notes(data), RESULT + job)
     if os.path.lexists(path):
         atomic.remove(path)
 
@@ -98,7 +98,7 @@ def read_results(data: str | Path) -> dict[str, dict[str, t.Any]]:
     by_job = {}
     for job in JOBS:
         try:
-            stored = state_files.read(Path(data, RESULT + job))
+            stored = state_files.read(Path(state_files.locate_notes(data), RESULT + job))
             result = parse_json(stored.content) if stored else None
         except (OSError, FormatError):  # the job must still be able to run, and then replaces the file
             continue
@@ -115,7 +115,7 @@ def read_last(data: str) -> dict[str, dict[str, t.Any]]:
     notes = {"backup": LAST_BACKUP, "sent": LAST_SENT, "verified": LAST_PROOF, "failed": FAILED_PROOF}
     notes["uploaded"] = continuous_note.NAME  # it names no backup
     for kind, name in notes.items():
-        if stored := state_files.read(Path(data, name), MAX_TEXT):
+        if stored := state_files.read(Path(state_files.locate_notes(data), name), MAX_TEXT):
             backup = make_printable(stored.content.decode("utf-8", "replace").strip())
             found[kind] = {"name": backup, "age": time.time() - stored.modified_at}
     if drill := read_drill(data):
@@ -135,7 +135,7 @@ class Drill(t.NamedTuple):
 def read_drill(data: str | Path) -> Drill | None:
     """Return the last good drill of this host; None if there was none, or its note is unreadable."""
     with contextlib.suppress(OSError, FormatError, LookupError, TypeError, ValueError):  # the next drill replaces it
-        if stored := state_files.read(Path(data, LAST_DRILL)):
+        if stored := state_files.read(Path(state_files.locate_notes(data), LAST_DRILL)):
             found = parse_json(stored.content)
             event = make_printable(str(found["event"]), MAX_TEXT)
             return Drill(stored.modified_at, event, float(found["event_time"]), float(found["restore_s"]))

@@ -75,7 +75,7 @@ class Outbox:
 
     def _read_last_sent(self) -> str:
         """Return the name of the backup that was sent last from this machine; empty if there is none."""
-        stored = state_files.read(Path(self._data, LAST_SENT), _NAME_BYTES)
+        stored = state_files.read(Path(state_files.locate_notes(self._data), LAST_SENT), _NAME_BYTES)
         return stored.content.decode("utf-8", "replace").strip() if stored else ""
 
     def send(self, show: t.Callable[[str], object]) -> str:

@@ -8,6 +8,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import expiry, standing
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
 
@@ -15,15 +16,19 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
 
 
-def run(repository: Repository, db: Path) -> list[str]:
+def run(repository: Repository, db: Path, version: str = "") -> list[str]:
     """Delete what has expired, if there is a limit of age. Return the warnings, such as for unreadable manifests.
 
     ``db``: the data of a node. While another cluster competes with it, nothing expires: its limit can be another one.
+    ``version``: the node's.
     """
     try:
-        survey, own = Survey(repository), standing.OwnLog.read(db)
+        survey = Survey(repository)
+        own = standing.OwnLog.read(db).settle(survey)
     except StorageError as error:  # the backup has succeeded
         return [f"The repository could not be listed after the backup, so old backups have not expired: {error}"]
+    if own.is_unmanaged:
+        history_marker.record_unmanaged(db, own.history, version)
     keep_days = repository.rclone.settings.keep_days
     if conflict := standing.find_conflict(survey, own):
         standing.object_to_successor(survey, own)

@@ -20,7 +20,7 @@ NAME = f"{NOTES}uploaded"
 def read_time(data: str | Path) -> float | None:
     """Return the time before which all of the node's events are uploaded; None without a continuous backup."""
     try:
-        return Path(data, NAME).lstat().st_mtime
+        return Path(state_files.locate_notes(data), NAME).lstat().st_mtime
     except (FileNotFoundError, NotADirectoryError):
         return None
 
@@ -33,12 +33,12 @@ def create_if_missing(data: Path) -> None:
 
 def renew(data: Path, when: float) -> None:
     """Record that the repository has all events that were committed before this time."""
-    os.utime(data / NAME, (when, when), follow_symlinks=False)
+    os.utime(state_files.locate_notes(data) / NAME, (when, when), follow_symlinks=False)
 
 
 def remove(data: str) -> None:
     """Delete the time of the last upload when a node has no continuous backup any more, which ends its metric."""
-    Path(data, NAME).unlink(missing_ok=True)
+    Path(state_files.locate_notes(data), NAME).unlink(missing_ok=True)
 
 
 __all__ = ["NAME", "create_if_missing", "read_time", "remove", "renew"]

@@ -106,13 +106,17 @@ def _delete_expired(repository: Repository, keep_days: int, claim: Claim, outcom
         # After a power cut, no deleted manifest may come back without its copies.
         atomic.sync(Path(repository.rclone.location, layout.BACKUPS))
     repository.rclone.delete([*expiry_plan.list_abandoned(unfinished, listed, plan), *plan.segments])
-    outcome.segments, deleted = len(plan.segments), set(plan.segments)
-    for directory in sorted(
-        {it.directory for it in listed} - {it.directory for it in listed if it.path not in deleted}
-    ):
-        repository.rclone.remove_if_empty(directory)
+    outcome.segments = len(plan.segments)
+    _remove_emptied(repository, listed, set(plan.segments))
     if not _spare_uploads(repository, inventory):
         outcome.copies = _delete_copies(repository, inventory, with_unnamed=spans_period)
+
+
+def _remove_emptied(repository: Repository, listed: t.Sequence[segments.Segment], deleted: t.Container[str]) -> None:
+    """Remove the directories of which all listed segments were deleted."""
+    kept = {each.directory for each in listed if each.path not in deleted}
+    for directory in sorted({each.directory for each in listed} - kept):
+        repository.rclone.remove_if_empty(directory)
 
 
 def _is_listed_again(

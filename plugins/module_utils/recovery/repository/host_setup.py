@@ -84,9 +84,7 @@ def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: b
         if not check:
             return {"changed": False, "needs": "repository"}
         return {"changed": True, "id": None, **({"warnings": warnings} if warnings else {})}
-    if stored and stored.location != wanted.location and stored.ids.get(cluster) != found.get("id"):
-        left = f"The backups at {stored.location} are no longer listed or expired: {wanted.location} does not have them"
-        warnings.append(left)
+    warnings += _warn_of_move(stored, wanted, cluster, found.get("id"))
     if "id" in found:
         wanted = replace(wanted, ids={cluster: found["id"] or wanted.ids.get(cluster, "")})
     elif stored:  # an environment that could not be tested must not replace the one that the jobs have
@@ -96,9 +94,15 @@ def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: b
         warnings.append(f"Backups use {names} from this login, also in jobs. To choose the values, set {ENVIRONMENT}")
     if warnings:
         found["warnings"] = [*found.get("warnings", ()), *warnings]
-    if stored and stored.to_text() == wanted.to_text() and path.stat().st_mode & 0o777 == _MODE:
+    if stored and (stored.to_text(), path.stat().st_mode & 0o777) == (wanted.to_text(), _MODE):
         return {"changed": False, **found}
     return {"changed": True, "diff": _store(wanted, path, check=check), **found}
+
+
+def _warn_of_move(stored: Settings | None, wanted: Settings, cluster: str, found_id: str | None) -> t.Iterator[str]:
+    """Yield a warning if the new location has another repository than the former one."""
+    if stored and stored.location != wanted.location and stored.ids.get(cluster) != found_id:
+        yield f"The backups at {stored.location} are no longer listed or expired: {wanted.location} does not have them"
 
 
 def _try_repository(

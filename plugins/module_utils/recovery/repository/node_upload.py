@@ -26,6 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     history_marker,
     identity,
     move_aside,
+    unmanaged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK, LAST_BACKUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY
@@ -42,6 +43,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     upload,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
 
 Result = dict[str, t.Any]
 
@@ -145,10 +147,13 @@ def upload_local(settings_path: str, directory: Path, data: str = "", *, is_sche
         is_imported = backup_manifest.BackupName.parse(backup.name).is_imported
         if is_scheduled and not is_imported:
             standing.require_own(repository, backup.database)
+        if data and unmanaged.is_unmanaged(data) and not is_imported:
+            own = standing.OwnLog.read(directory / DB)._replace(is_unmanaged=True)
+            backup.history = own.settle(Survey(repository)).history.name or backup.history
         warnings: list[str] = []
         with _await_turn(settings_path, lambda: None), node_copy.condemn_if_unreadable(backup):
             upload.upload_backup(repository, backup, warnings.extend)
-    return warnings + ([] if is_imported else aftercare.run(repository, Path(data or directory / DB)))
+    return warnings + ([] if is_imported else aftercare.run(repository, Path(data or directory / DB), backup.version))
 
 
 def back_up_directly(
@@ -204,7 +209,7 @@ def back_up_directly(
         "copied": running.sent_bytes,
         "seconds": round(time.time() - started, 1),
         "removed": [],
-        "warnings": [*warnings, *running.list_warnings(), *aftercare.run(repository, db)],
+        "warnings": [*warnings, *running.list_warnings(), *aftercare.run(repository, db, new.version)],
     }
 
 
@@ -259,7 +264,11 @@ def _send_complete_chunks(running: upload.Upload, chunks: t.Iterable[Path]) -> N
         for chunk in chunks:
             running.add(chunk, is_final=True)
             running.flush_if_full()
-    except (FileNotFoundError, FormatError) as error:  # the pass under the lock sends the rest, or reports the fault
+    except (
+        FileNotFoundError,
+        FormatError,
+        disk.Corrupt,
+    ) as error:  # the pass under the lock sends the rest, or reports the fault
         explanations.explain(f"ending the first pass over the chunks early: {error}")
     running.flush()
 
@@ -301,6 +310,8 @@ class _RepositoryCopy(node_copy.NodeCopy):
             new.database = identity.read_database_id(stream.read(HEAD_BYTES), new.position)
         new.is_empty = emptiness.is_empty(db)
         new.history = history_marker.read_history(db, if_unmarked=ORIGINAL_HISTORY).name
+        if unmanaged.is_unmanaged(db):
+            new.history = standing.OwnLog.read(db).settle(Survey(self._upload.repository)).history.name or new.history
         tables = set(contents.read_index_tables(new.path / INDEX))  # a merge can have replaced some that were queued
         files = {name: each for name, each in self._contents.items() if tables >= set(contents.find_table_names(name))}
         self._made = upload.begin_manifest(new, files, db)

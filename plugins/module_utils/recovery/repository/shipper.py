@@ -9,7 +9,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import refuse_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY, History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Cache, Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     standing,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch, Piece
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.held_chunks import HeldChunks
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_list import Directories
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect
@@ -45,7 +46,7 @@ class Holdings(t.NamedTuple):
     """What a repository has: the names of all manifests, the intact backups, and the segments of one database.
 
     ``defect``: that another cluster uses it, or that files are lost. ``files``: how many were listed to learn this.
-    ``directories``: those of the segments.
+    ``directories``: those of the segments. ``history``: that of an unmanaged node.
     """
 
     backup_names: list[str]
@@ -54,6 +55,7 @@ class Holdings(t.NamedTuple):
     defect: Defect | None = None
     files: int = 0
     directories: t.Sequence[str] = ()
+    history: History | None = None
 
 
 def list_holdings(
@@ -64,6 +66,7 @@ def list_holdings(
     ``may_object``: if the log was superseded, record there that its cluster still runs. ``survey``: one to reuse.
     """
     survey = survey or Survey(repository, with_archived=False)
+    own = own.settle(survey)
     defect, files = standing.find_conflict(survey, own), 0
     if may_object and defect is Defect.SUPERSEDED:
         standing.object_to_successor(survey, own)
@@ -74,7 +77,8 @@ def list_holdings(
         files = len(survey.copies)
     listed = survey.claims.newest.rank_segments(each for each in survey.segments if each.database == own.database)
     backups = [each for each in survey.backups if not each.backup.corrupt]
-    return Holdings(survey.names, backups, listed, defect, files + len(listed), survey.segment_list.directories)
+    directories, history = survey.segment_list.directories, own.history if own.is_unmanaged else None
+    return Holdings(survey.names, backups, listed, defect, files + len(listed), directories, history)
 
 
 def has_news(repository: Repository, own: standing.OwnLog, holdings: Holdings) -> bool:
@@ -101,12 +105,12 @@ class Shipper:
     ``position``: up to where the log is uploaded. ``backup_names``: the manifests that the repository had at the start.
     """
 
-    def __init__(self, db: Path, holdings: Holdings, node: str = "") -> None:
+    def __init__(self, db: Path, holdings: Holdings, node: str = "", held: HeldChunks | None = None) -> None:
         """Find the position from which to upload the log in ``db``, given what the repository already has."""
-        self._db, self._cache, self._node = db, Cache(), node
+        self._db, self._cache, self._node, self._held = db, Cache(), node, held
         branch = self._read_branch()
         self._database = branch.spans[0].epoch.id
-        self._history = history_marker.read_history(db, if_unmarked=UNKNOWN_HISTORY)
+        self._history = holdings.history or history_marker.read_history(db, if_unmarked=UNKNOWN_HISTORY)
         mark = history_marker.read_mark(str(db))
         self._version = mark.version if mark else ""
         self.chunk_size = branch.log.chunks[-1].chunk_size
@@ -200,10 +204,13 @@ class Shipper:
             raise refuse_log("has begun another epoch", self._db)
         self._skip_stored(branch)
         while self.position < branch.log.end and (chunk := branch.log.find_chunk(self.position)):
-            if not branch.is_rewritten(chunk):
+            source = branch
+            if self._held and branch.is_rewritten(chunk) and (original := self._held.find(branch, self.position)):
+                source, chunk = original, original.log.chunks[0]
+            if not source.is_rewritten(chunk):
                 limit = self._directories.find_limit(branch.find_span(self.position).epoch.id, self.position)
                 through = min(last_commit, limit - 1) if limit and limit < chunk.end else last_commit
-                piece = branch.cut_piece(chunk, self.position, through)
+                piece = source.cut_piece(chunk, self.position, through)
                 return piece and self._pack(branch, piece)
             explanations.explain(f"not uploading {chunk.name}: it was rewritten after position {self.position}")
             if chunk.end > self._backup_end:

@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     data_directory,
     emptiness,
     history_marker,
+    unmanaged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
     UNKNOWN_HISTORY,
@@ -28,7 +29,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineag
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import competition, layout
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    competition,
+    layout,
+    rollback,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import Claim, Stretch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey, read_claims
@@ -82,6 +87,7 @@ class OwnLog(t.NamedTuple):
     database: str
     history: History
     branch: Branch | None
+    is_unmanaged: bool = False
 
     @classmethod
     def read(cls, db: Path) -> OwnLog:
@@ -92,7 +98,13 @@ class OwnLog(t.NamedTuple):
         except FormatError:
             found = data_directory.find(str(db), salvage=True)
             return cls(found.identity if found else "", history, None)
-        return cls(branch.spans[0].epoch.id, history, branch)
+        return cls(branch.spans[0].epoch.id, history, branch, unmanaged.is_unmanaged(db))
+
+    def settle(self, survey: Survey) -> OwnLog:
+        """Return this log with its present history, which for an unmanaged node only the repository shows."""
+        if not (self.is_unmanaged and self.branch):
+            return self
+        return self._replace(history=rollback.find_history(self.branch, survey))
 
     @property
     def epochs(self) -> set[str]:
@@ -194,7 +206,8 @@ def claim_repository(repository: Repository, db: Path, *, check: bool) -> list[s
             remedies=[Remedy("To list them", Playbook("backups"))],
         )
     survey = Survey(repository)
-    own, stretches = OwnLog.read(db), survey.list_stretches()  # read last, so that it has every uploaded epoch
+    own = OwnLog.read(db).settle(survey)  # read last, so that it has every uploaded epoch
+    stretches = survey.list_stretches()
     end = own.locate(stretches)
     claim = survey.claims.newest.renew(end.history, own.epochs, stretches)
     if claim == survey.claims.newest:

@@ -62,7 +62,7 @@ class Upload:
 
     def __init__(self, repository: Repository, node: str) -> None:
         """Prepare an upload of the files of the node ``HOST/NAME`` to a repository. Nothing is sent yet."""
-        self._repository, self._rclone, self._node = repository, repository.rclone, node
+        self.repository, self._rclone, self._node = repository, repository.rclone, node
         self._run_id = layout.make_run_id()
         # The node's name is in that of the note, so that its next upload can delete the note of a killed one.
         self._note_prefix = f"{layout.UPLOADS}/{node.replace('/', '-')}."
@@ -75,12 +75,13 @@ class Upload:
         self._losses: dict[str, str] = {}
         self._replaced: dict[str, str] = {}
         self._queue: dict[str, t.IO[bytes]] = {}
+        self._stamps: dict[str, tuple[int, int]] = {}  # of each queued file when it was read
         self._queued_bytes = self._last_sequence = self.sent_bytes = 0
 
     def announce(self) -> None:
         """Write a note that keeps an expiry from deleting files during this upload, and list those already stored."""
         published: dict[str, int] = {}
-        for found in self._repository.read_manifests():
+        for found in self.repository.read_manifests():
             if not isinstance(found, Unreadable):
                 self._last_sequence = max(self._last_sequence, found.backup.sequence)
                 for path, stored in found.objects.items():
@@ -88,11 +89,11 @@ class Upload:
                     self._by_fingerprint[stored.fingerprint] = Content(found.backup.files[path], stored)
         self._by_fingerprint.pop(manifest.NO_FINGERPRINT, None)
         self._rclone.write(self._note, json.dumps({"node": self._node, "sequence": self._last_sequence}).encode())
-        condemned = self._repository.read_condemned()
+        condemned = self.repository.read_condemned()
         is_directory = self._rclone.settings.is_directory
         notes = self._rclone.list_files(layout.UPLOADS) if is_directory else {}
         unfinished = tuple(f".{note.rpartition('.')[2]}" for note in notes)
-        listed = self._repository.list_copies()
+        listed = self.repository.list_copies()
         self._losses = {sha256: _describe_loss(listed.get(sha256, []), size) for sha256, size in published.items()}
         for sha256, copies in listed.items():
             usable = [each for each in copies if each.is_intact(each.size) and each.path not in condemned]
@@ -135,11 +136,13 @@ class Upload:
                 return known
             spool = None if is_final else held.enter_context(_open_spool())
             stream = spool or held.enter_context(open(os.dup(source.fileno()), "rb"))
+            stamp = _read_stamp(source)
             content = self._read(path, source.fileno(), used, spool, mark)
             if is_recognisable:
                 self._by_fingerprint[mark] = content
             if not self._has(content):
                 self._queue[content.stored.sha256] = stream
+                self._stamps[content.stored.sha256] = _read_stamp(spool) if spool else stamp
                 self._stored_sizes[content.stored.sha256] = {content.file.used}
                 self._queued_bytes += content.file.used
                 held.pop_all()
@@ -160,8 +163,8 @@ class Upload:
         That upload may not have synced the file, and a power cut can leave the right size with wrong bytes.
         """
         self._rclone.keep_alive()
-        if download.hash_stored(self._repository, left) != left.sha256:
-            self._repository.note_damage(left)
+        if download.hash_stored(self.repository, left) != left.sha256:
+            self.repository.note_damage(left)
             return False
         self._rclone.sync([left.path])
         return True
@@ -192,12 +195,23 @@ class Upload:
             for sha256, stream in self._queue.items():
                 link = scratch / layout.locate_copy(sha256, self._run_id)
                 link.symlink_to(f"/proc/{os.getpid()}/fd/{stream.fileno()}")
-            self._rclone.upload(scratch)
+            self._require_unchanged()
+            try:
+                self._rclone.upload(scratch)
+            finally:
+                self._require_unchanged()
         explanations.explain(
             f"uploaded {len(self._queue)} files, {self._queued_bytes} bytes: the repository lacked them"
         )
         self.sent_bytes += self._queued_bytes
         self._close_queue()
+
+    def _require_unchanged(self) -> None:
+        """Raise StorageError if a queued file was overwritten, as by a rollback. Its copy would have a wrong name."""
+        changed = [sha256 for sha256, stream in self._queue.items() if _read_stamp(stream) != self._stamps[sha256]]
+        if changed:
+            self._rclone.delete([layout.locate_copy(sha256, self._run_id) for sha256 in changed])
+            raise self._build_error("a file of the node was overwritten during the upload")
 
     def _close_queue(self) -> None:
         """Close and forget the queued files."""
@@ -208,7 +222,7 @@ class Upload:
     def publish(self, new: manifest.Manifest) -> None:
         """Check that the repository has all files of a backup, and then write its manifest."""
         self.require_complete(new)
-        listed = self._repository.list_backups().backups
+        listed = self.repository.list_backups().backups
         new.backup.sequence = _choose_sequence(new.backup, [each.backup for each in listed])
         new.size = new.backup.size
         path = layout.locate_manifest(new.backup.name)
@@ -223,7 +237,7 @@ class Upload:
     def require_complete(self, new: manifest.Manifest) -> None:
         """Send the queued files; raise StorageError unless each file of a backup then has an intact copy."""
         self.flush()
-        copies = self._repository.list_copies()
+        copies = self.repository.list_copies()
         for path, stored in new.objects.items():
             same = copies.get(stored.sha256, [])
             if any(each.is_intact(new.backup.files[path].used) for each in same):
@@ -248,6 +262,12 @@ class Upload:
         if has_succeeded:
             with contextlib.suppress(StorageError):  # the backup is complete, and the next one deletes the note
                 self._rclone.delete(self._own_notes)
+
+
+def _read_stamp(stream: t.IO[bytes]) -> tuple[int, int]:
+    """Return the size and the modification time of an open file."""
+    status = os.fstat(stream.fileno())
+    return status.st_size, status.st_mtime_ns
 
 
 def _describe_loss(copies: t.Sequence[layout.Copy], size: int) -> str:

@@ -85,10 +85,7 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
     share = choose_share(files, place.last)
     report = Report(read_bytes=sum(each.size for each in share), stored_bytes=sum(each.size for each in files))
     damaged = _read_back(repository, share)
-    damaged_copies = [each for each in damaged if isinstance(each, layout.Copy)]
-    for copy in damaged_copies:
-        repository.note_damage(copy)
-        report.warnings.append(f"{copy.path} is corrupt")
+    _record_damage(repository, damaged, report)
     if damaged or _list_backup_faults(inventory):
         # An expiry may have deleted a backup and its files meanwhile.
         inventory = _read_selection(repository, backup)
@@ -99,14 +96,21 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
     report.faults += _list_log_faults(
         inventory, [each for each in listed if not (each.is_archived or each in damaged)], listed
     )
-    report.damaged = {each.path for each in damaged}
-    report.warnings += [f"{each.path} is corrupt" for each in damaged if each not in damaged_copies]
     if report.read_bytes < report.stored_bytes:
         try:
             place.advance(share[-1])
         except StorageError as error:
             report.warnings.append(f"the next verification may read the same files: {error.problem}")
     return report
+
+
+def _record_damage(repository: Repository, damaged: t.Iterable[Stored], report: Report) -> None:
+    """Report corrupt files, and mark the copies among them in the repository."""
+    for each in damaged:
+        if isinstance(each, layout.Copy):
+            repository.note_damage(each)
+        report.damaged.add(each.path)
+        report.warnings.append(f"{each.path} is corrupt")
 
 
 def _read_selection(repository: Repository, backup: str) -> Inventory:

@@ -68,9 +68,13 @@ class Exclusive:
             raise ServiceError("no node in cluster.endpoints has this name", where=name, hint="Set name to one of them")
         return found[0]
 
-    def version(self, target: view.Target) -> str:
-        """Return the version that the node runs; GossipError if it does not answer."""
-        answer = next(seen for seen in self._peers.sweep().views if seen.target == target)
+    def version(self, target: view.Target, wait_s: float = 0.0) -> str:
+        """Return the version that the node runs; GossipError if it does not answer within ``wait_s``."""
+        answer = wait_until(
+            lambda: next(seen for seen in self._peers.sweep().views if seen.target == target),
+            lambda seen: bool(seen.es_version),
+            timeout_s=wait_s,
+        ).last
         if not answer.es_version:
             raise GossipError(f"{self._refused}: the node does not answer: {answer.text}", where=target.label)
         return answer.es_version

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import NOTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
 
 DISK_PATIENCE_S = 0.01
@@ -51,7 +52,7 @@ class Disks:
     def _read_disk(self, directory: Path) -> None:
         try:
             usage = shutil.disk_usage(directory)
-            times = {path.name: path.stat().st_mtime for path in directory.glob(f"{NOTES}*")}
+            times = {path.name: path.stat().st_mtime for path in state_files.locate_notes(directory).glob(f"{NOTES}*")}
             jobs = {job: result["code"] for job, result in results.read_results(directory).items()}
             self._found[directory] = Disk(
                 usage.free, usage.total, times, jobs, last_verification.read(directory), results.read_drill(directory)

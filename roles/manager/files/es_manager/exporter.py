@@ -24,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import read
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.replica_lag import LogEnd, date_replicas
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, process_tree
 from es_manager import check, contacts, options, output
@@ -67,8 +68,11 @@ class Watched:
         except EventStoreError as error:
             problem, self.members, described = str(error), [], []
             for node in self.nodes:
-                node.stats = {}
+                node.stats, node.runs_unseen = {}, False
         else:
+            answering = {each.target.address for each in seen.views if each.own}
+            for node in self.nodes:
+                node.runs_unseen = node.endpoint in answering and any(map(unmanaged.is_unmanaged, node.data))
             self._ask(asked)
             self.members = [node.member for node in seen.nodes if node.member]
             self.clock_skew_s = seen.clock_skew_s
@@ -114,7 +118,7 @@ class Watched:
         with known.sweeper() as sweeper:
             answers = sweeper.sweep([request for _node, request in requests], timeout_s=TIMEOUT_S)
         for (node, _request), answer in zip(requests, answers):
-            node.stats = output.stats(answer.body) if node.process else {}
+            node.stats = output.stats(answer.body) if node.runs else {}
             certificate = read(answer.certificate)
             node.certificate_ends = certificate.ends if certificate else None  # also of one that has expired
 

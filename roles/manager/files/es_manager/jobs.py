@@ -34,7 +34,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness, unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_SCAVENGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification, verifier
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import read_fence
@@ -234,7 +234,7 @@ def _copy_node(settings: JobSettings, own: JobNode, here: list[Endpoint], others
         task = {
             **settings,
             **own,
-            "event": _write_event(settings),
+            "event": "" if unmanaged.is_unmanaged(own["data"]) else _write_event(settings),
             "current": True,
             "is_scheduled": True,
             "cluster": _build_cluster_option(settings, "backup"),

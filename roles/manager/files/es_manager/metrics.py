@@ -169,7 +169,7 @@ def _count_files(pid: int | None) -> tuple[int | None, int | None]:
 def _measure_backup_loss(own: Node) -> Value:
     """Return the age of the moment up to which the repository has a running node's events."""
     times = [disk.times[continuous_note.NAME] for disk in own.disks if continuous_note.NAME in disk.times]
-    return round(max(0.0, time.time() - min(times)), 1) if times and own.pid else None
+    return round(max(0.0, time.time() - min(times)), 1) if times and own.runs else None
 
 
 METRICS = (
@@ -229,7 +229,11 @@ METRICS = (
         "Number of the node's epoch; each election begins one.",
         lambda _, node: node.epoch_number,
     ),
-    _own("eventstore_machine_node_running", "1 if the process of the node runs.", lambda own: own.pid is not None),
+    _own(
+        "eventstore_machine_node_running",
+        "1 if the process of the node runs, or an unmanaged node answers.",
+        lambda own: own.runs,
+    ),
     _own(
         "eventstore_machine_node_restarts_total",
         "Restarts of the node after it had exited by itself, since this program started.",

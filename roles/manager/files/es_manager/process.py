@@ -47,12 +47,17 @@ class Node:
     server_name: str = ""
     silence_limit_s: float = 0.0
     process: Process | None = None
+    runs_unseen: bool = False  # it is unmanaged and answers; the sandbox of the exporter hides its process
     restarts: int = 0  # after it had exited by itself, since this program started
     exit_code: int | None = None
     is_held: bool = False  # it is not started until a condition has gone
     certificate_ends: float | None = None
     stats: t.Mapping[str, t.Any] = field(default_factory=dict)  # its answer to GET /stats
     disks: t.Sequence[Disk] = ()  # those of its data, the fullest first
+
+    @property
+    def runs(self) -> bool:
+        return self.process is not None or self.runs_unseen
 
     @property
     def pid(self) -> int | None:

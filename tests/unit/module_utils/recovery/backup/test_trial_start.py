@@ -104,7 +104,7 @@ def test_a_process_that_does_not_stop_is_killed(trial: Trial, who: str) -> None:
 
 def test_only_a_node_that_rejects_the_data_fails_the_backup(trial: Trial) -> None:
     trial.answers["/info"] = Result(b'{"state": "unknown"}')
-    assert not trial.refuse("has not become leader")
+    assert not trial.refuse("has not become ready")
     trial.exits = [127, -9, 1, 1, 1]
     assert not trial.refuse("cannot be run")
     assert not trial.refuse("it was killed")

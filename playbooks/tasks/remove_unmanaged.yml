@@ -1,0 +1,40 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Removes what playbook site has installed beside a node that somebody else runs.
+- name: Check that the data are to stay
+  eventstore.cluster.es_refuse:
+    msg: Nothing was changed. eventstore_managed is false, so only the owner of the node removes its data. Leave out database_remove_data.
+  when: database_remove_data | default('', true) | string | length > 0
+
+- name: Check that the jobs are those of this node
+  ansible.builtin.import_role:
+    name: eventstore.cluster.preflight
+    tasks_from: look.yml
+
+- name: Remove the jobs and the exporter
+  ansible.builtin.include_role:
+    name: eventstore.cluster.services
+    tasks_from: remove_jobs.yml
+  vars:
+    __services_has_timers: true
+    __services_names: []
+
+- name: Remove the description of the node
+  eventstore.cluster.es_config:
+    path: "{{ item }}"
+    state: absent
+    backup: false
+  loop: ["{{ __remove_node.config }}", "{{ __remove_node.options.TrustedRootCertificatesPath }}"]
+  vars:
+    __remove_node: "{{ preflight_plan.hosts[inventory_hostname].nodes[0] }}"
+
+- name: Remove the software of the restore drill
+  ansible.builtin.include_role:
+    name: eventstore.cluster.distribution
+    tasks_from: remove.yml
+  when: preflight_plan.hosts[inventory_hostname].software.archive is string
+
+- name: Show the result
+  eventstore.cluster.es_report:
+    outcome:
+      - "{{ preflight_plan.cluster_name }}: the jobs {{ 'would be' if ansible_check_mode else 'are' }} removed. The node, its data and its backups stay."

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The plan for a node that somebody else runs. Its options only say where the node is, and are never deployed."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks import table
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import CODE, TAKE_OVER, VARIABLE
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.continuous_backup import OLDEST_VERSION
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import PACKAGE
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
+
+
+def check(plan: Plan, inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem]:
+    """Yield what the inventory asks for, and cannot be done for an unmanaged node."""
+    variables, nodes = inventory[0], sum(len(each["nodes"]) for each in inventory)
+    if nodes > 1:
+        yield Problem(CODE, f"{VARIABLE}: false is for a single node, but this is a cluster of {nodes}", TAKE_OVER)
+    elif variables.windows or is_newer(OLDEST_VERSION, plan["version"]):
+        found = f"{plan['version']}{' on Windows' * variables.windows}"
+        text = f"{VARIABLE}: false needs version {OLDEST_VERSION} or later on Linux, not {found}"
+        yield Problem(CODE, text, f"Check eventstore_version. {TAKE_OVER}")
+    for name in ("scavenge_schedule", "certificates_schedule", "clone_of"):
+        if variables[name]:
+            yield Problem(CODE, f"eventstore_{name} would change the node, but {VARIABLE} is false", "Remove it")
+    if variables["archive"] == PACKAGE:
+        text = "eventstore_archive is package, but the packages of an unmanaged node's host are left to its owner"
+        yield Problem(CODE, text, "Set it to the path or the URL of the package")
+
+
+def reduce(plan: Plan) -> None:
+    """Take from a plan what belongs to the owner of the node."""
+    plan["is_unmanaged"] = True
+    for endpoint in plan["endpoints"]:
+        endpoint["internal"] = ""  # behind a published port, the node calls itself by another address
+    for machine in plan["hosts"].values():
+        machine["directories"], machine["certificates"] = [], None
+        for node in machine["nodes"]:
+            # These names cannot be those of the owner's files, which may be in the same directory.
+            node["options"]["TrustedRootCertificatesPath"] = join(machine["config_dir"], "unmanaged-ca.crt")
+            node["config"] = join(machine["config_dir"], f"{node['name']}.unmanaged")
+            if machine["exporter"]:
+                machine["exporter"]["watchdog"]["nodes"] = [["--config", node["config"]]]
+
+
+def check_playbook(plan: Plan, playbook: str) -> Problem | None:
+    """Return the refusal of a playbook that is only for nodes which the collection runs."""
+    if not plan.get("is_unmanaged") or playbook not in table.PLAYBOOKS or table.PLAYBOOKS[playbook].takes_unmanaged:
+        return None
+    refusal = refuse(f"playbook {playbook}")
+    if playbook not in ("restore", "repair", "clone"):
+        return refusal
+    export = Playbook(
+        "backup_export", {"export_path": f"/srv/{plan['cluster_name']}-restored", "backup_name": "latest"}
+    )
+    return Problem(CODE, refusal.text, "", remedies=[Remedy("To write a data directory for the node", export)])
+
+
+def refuse(what: str) -> Problem:
+    """Return the problem of work that only the owner of the node may do."""
+    return Problem(CODE, f"{what} is for a node that the collection runs, but {VARIABLE} is false", TAKE_OVER)
+
+
+__all__ = ["check", "check_playbook", "reduce", "refuse"]

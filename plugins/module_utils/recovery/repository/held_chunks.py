@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Keeps the chunks of an unmanaged node open until they are uploaded.
+
+Its owner does not announce a scavenge, which replaces the active chunk within a second. A deleted file stays readable
+while it is open, and that does not disturb the server.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import copy
+import os
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import read_chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import OWN_DESCRIPTORS, open_file
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch
+
+MOST = 4  # each one keeps its disk space after a scavenge
+
+
+class _OpenChunk(chunk_files.Chunk):
+    """A chunk whose ``directory`` is the path of a descriptor of this process."""
+
+    @property
+    def path(self) -> Path:
+        """The path by which the file can be opened again, even after it was deleted."""
+        return Path(self.directory)
+
+    @property
+    def location(self) -> str:
+        """The same as a string."""
+        return self.directory
+
+
+class _Held(t.NamedTuple):
+    """An open chunk, and the epoch of the node when it was opened."""
+
+    descriptor: int
+    chunk: _OpenChunk
+    epoch_id: str
+
+
+class HeldChunks:
+    """The open chunks of one node."""
+
+    def __init__(self, db: Path) -> None:
+        """Prepare to hold chunks of this directory. None is open yet."""
+        self._db = db
+        self._held: dict[int, _Held] = {}
+
+    def hold(self, first: int, epoch_id: str) -> None:
+        """Hold the chunks from a number on, as far as they exist, and close all others."""
+        numbers = range(first, first + MOST)
+        self._close([number for number in self._held if number not in numbers])
+        for number in numbers:
+            path, held = self._db / chunk_files.format_name(number), self._held.get(number)
+            with contextlib.suppress(OSError, FormatError), open_file(path) as opened:  # not begun, or replaced
+                if not (held and os.path.sameopenfile(held.descriptor, opened)):
+                    chunk, descriptor = read_chunk(path), os.dup(opened)
+                    self._close([number] if held else [])
+                    chunk = chunk._replace(directory=f"{OWN_DESCRIPTORS}/{descriptor}")
+                    self._held[number] = _Held(descriptor, _OpenChunk(*chunk), epoch_id)
+
+    def release(self) -> None:
+        """Close the files that still exist, so that the volume of a stopped node can be unmounted."""
+        self._close([number for number, held in self._held.items() if os.fstat(held.descriptor).st_nlink])
+
+    def _close(self, numbers: t.Iterable[int]) -> None:
+        """Close and forget these chunks."""
+        for number in numbers:
+            os.close(self._held.pop(number).descriptor)
+
+    def find(self, branch: Branch, position: int) -> Branch | None:
+        """Return a view of the log with only the original chunk of a position; None if that is not held.
+
+        After a rollback, the open file is of the abandoned log. That shows in the epochs.
+        """
+        held = self._held.get(position // branch.log.chunks[-1].chunk_size)
+        if held is None or not branch.has(held.epoch_id, held.chunk.start + 1):
+            return None
+        view = copy.copy(branch)
+        view.log = branch.log.narrow_to(held.chunk)
+        try:
+            if view.log.is_active(held.chunk) or not view.log.find_previous(held.chunk.end):
+                return None
+            for epoch in (each for each in branch.log.epochs if held.chunk.start <= each.position < held.chunk.end):
+                record = view.log.find_next(epoch.position)
+                if record is None or records.parse_epoch(record) != epoch:
+                    return None
+        except FormatError:
+            return None
+        return view
+
+
+__all__ = ["HeldChunks"]

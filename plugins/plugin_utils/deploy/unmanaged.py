@@ -1,0 +1,67 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What the action plugins do for a node that somebody else runs."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible.errors import AnsibleError
+from ansible.plugins.filter.core import to_nice_yaml
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import unmanaged
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
+
+_CA = "TrustedRootCertificatesPath"
+_WHERE = ("Db", "Index", "NodeIp", "NodePort", "NodeHostAdvertiseAs", "DiscoverViaDns", "Insecure", _CA)
+
+
+def is_planned(action: Action) -> bool:
+    """Tell whether the play has a plan in which this host's node is unmanaged."""
+    return bool(action.plan and action.plan.get("is_unmanaged") and action.host in action.plan["hosts"])
+
+
+def refuse(action: Action, what: str) -> None:
+    """Raise TaskFailure if the node is unmanaged. This covers the plays that use the roles without our playbooks."""
+    if is_planned(action):
+        raise TaskFailure.of([unmanaged.refuse(what).facts()])
+
+
+def inspect(action: Action, *, registers: bool) -> Result:
+    """Compare the node with the plan. See ``attach.inspect``."""
+    plan, machine = action.plan, action.plan["hosts"][action.host]
+    node = machine["nodes"][0]
+    given = {
+        "name": node["name"],
+        "data": node["options"]["Db"],
+        "index": node["options"].get("Index"),
+        "version": plan["version"],
+        "config_dir": machine["config_dir"],
+        "cluster": {**plan["cluster"], "tls": plan["tls"] and {"ca": _read_authorities(action)}},
+        "registers": registers and not action._task.check_mode,
+    }
+    return action.run_module({"unmanaged": given}, module_name="eventstore.cluster.es_servers")
+
+
+def list_files(action: Action) -> t.Iterator[tuple[str, str]]:
+    """Yield the path and the content of each file that tells the jobs and the exporter how to reach the node."""
+    node = action.plan["hosts"][action.host]["nodes"][0]
+    options = {name: value for name, value in node["options"].items() if name in _WHERE}  # others can be secrets
+    yield node["config"], f"# Says where the node is. The node does not read this file.\n{to_nice_yaml(options)}"
+    if action.plan["tls"]:
+        yield node["options"][_CA], _read_authorities(action)
+
+
+def _read_authorities(action: Action) -> str:
+    """Return the owner's CA certificates, which the controller has."""
+    path = action.plan["tls"]["ca"]
+    try:
+        return tls.read_ca_certificates(action._find_needle("files", path))
+    except AnsibleError:
+        raise TaskFailure(
+            f"{path} does not exist on the controller. Put the certificate of the node's CA there"
+        ) from None
+
+
+__all__ = ["inspect", "is_planned", "list_files", "refuse"]
