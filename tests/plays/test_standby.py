@@ -14,7 +14,7 @@ from tests.plays.test_going_back import export_times
 
 NET = "127.0.215"
 PROMOTE = "promote -e lost=node1,node2,node3 -e stop_cluster=cluster1"
-# The decisions: test_standby.py, test_sites.py and test_replica_backup.py in tests/unit/module_utils.
+# The decisions: test_standby.py, test_sites.py and backup/test_source_node.py in tests/unit/module_utils.
 pytestmark = pytest.mark.slow
 
 

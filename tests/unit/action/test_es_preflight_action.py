@@ -386,3 +386,24 @@ def test_a_missed_prompt_of_sudo_names_sudo_rs(make_action, machine, become, is_
     with pytest.raises(AnsibleError) as raised:
         action.run(task_vars={"inventory_hostname": "node1"})
     assert ("ansible_become_exe: sudo.ws" in str(raised.value)) is is_named
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# Playbook site inspects and deploys a host with one packed module.
+
+MACHINE = "eventstore.cluster.es_machine"
+
+
+@pytest.mark.parametrize(
+    ("playbook", "results", "modules"),
+    [
+        ("site", [{"problems": []}], [MACHINE]),
+        ("site", [{"failed": True}, {"python": {"is_old": True}}], [MACHINE, None]),
+        ("stop", [{"problems": []}], [None]),
+    ],
+)
+def test_es_preflight_itself_runs_only_where_needed(playbook: str, results: list[object], modules: list[str]) -> None:
+    action = MagicMock(variables={"preflight_playbook": playbook})
+    action.run_module.side_effect = results
+    assert ActionModule._inspect(action, {}) == results[-1]
+    assert [call.kwargs.get("module_name") for call in action.run_module.call_args_list] == modules

@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 from tests.conftest import RunModule
 from tests.doubles import sites as two_sites
 from tests.doubles.sites import FIRST, SECOND, look_at
-from tests.unit.module_utils.recovery.failover.test_promotion_steps import (
+from tests.unit.module_utils.recovery.failover.test_steps import (
     CORRUPT,
     HEALTHY,
     ORPHANS,

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import errno
 import os
 import re
@@ -14,6 +15,7 @@ from unittest import mock
 import pytest
 from ansible import constants
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     backup_manifest,
@@ -22,18 +24,33 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     history_marker,
     move_aside,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result, RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.linked_index import warn_of_linked_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import cut_task, spans
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
+    cut_task,
+    file_reasons,
+    planner,
+    sources,
+    spans,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.blueprint import Blueprint
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.file_reuse import Delta, Match
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.pieces import Piece, sample
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.plan import RestorePlan
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.request import RestoreRequest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.run import RestoreRun
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_transfers import RestoreTransfers
 from tests.doubles import logs
 from tests.doubles.logs import NOON, SECOND
 from tests.doubles.restores import HOSTS, Cluster, Failed
 from tests.unit.module_utils.recovery.restore import test_in_place
-from tests.unit.module_utils.recovery.restore.test_cuts import BEFORE_DELETIONS, at, real
+from tests.unit.module_utils.recovery.restore.test_cut_task import BEFORE_DELETIONS, at, real
 from tests.unit.module_utils.recovery.restore.test_in_place import Host, read_index
+from tests.unit.module_utils.recovery.restore.test_planner import work
 
 host = test_in_place.host
 FIRST = "chunk-000000.000000"
@@ -574,3 +591,176 @@ def test_the_log_to_index_is_counted_in_bytes_and_not_in_positions(cluster: Clus
         history.write(name, data=b"." * 600 * 1024)
     cluster.plan(until=str(history.writer.position))
     assert re.search(r"index rebuilt from 2\.[34] MiB of log", cluster.said[-1])
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# What a restore says with -v about its sources, its nodes and their files.
+
+
+def expect(cluster: Cluster, host: str, *patterns: str) -> None:
+    for pattern in patterns:
+        assert any(re.match(pattern, line) for line in cluster.explained[host]), (pattern, cluster.explained[host])
+
+
+def test_each_host_and_kind_of_file_has_its_reason(cluster: Cluster, history: History) -> None:
+    name = history.back_up("es2")
+    chunk = cluster.db["es3"] / FIRST
+    content = chunk.read_bytes()
+    chunk.write_bytes(content[:1000] + b"!" + content[1001:])
+    (cluster.db["es1"] / FIRST).unlink()
+    cluster.restore(backup=name)
+    expect(cluster, "es1", "begins a new restore", "this host supplies no files", "the controller supplies no files")
+    expect(cluster, "es1", "takes missing files from es2", f"copies db/{FIRST}: the node has no chunk")
+    expect(cluster, "es2", f"this host can supply files: it has backup {name}", f"keeps after reading db/{FIRST}:")
+    expect(cluster, "es2", "copies db/chunk-000001.000000: the node will write", "rebuilds the index")
+    expect(cluster, "es3", f"copies after all db/{FIRST}: the node's own file is corrupt")
+
+
+def test_a_resumed_restore_says_what_is_already_done(cluster: Cluster, history: History) -> None:
+    history.write(7, to=["es3"])
+    cluster.plan(until=at(6))
+    expect(cluster, "es1", f"keeps without reading db/{FIRST}:", "counts the dropped events in .* on es3")
+    expect(cluster, "es1", "chose .* on es", "passed over .* on es")
+    cluster.stage()
+    cluster.plan(until=at(6))
+    expect(cluster, "es2", f"already has db/{FIRST}")
+    cluster.stage()
+    cluster.run("replace", HOSTS[:1])
+    cluster.plan(until=at(6))
+    expect(cluster, "es1", "resumes restore .* without a source")
+
+
+def test_7500_chunks_take_a_few_short_lines() -> None:
+    piece, lines = Piece("", 1, 1, "", "", "", has_md5=True, is_final=True), list[str]()
+    pieces = {f"db/chunk-{number:06}.000000": piece for number in range(7500)}
+    matches = {key: Match(piece, needs_check=number % 2 == 0) for number, key in enumerate(list(pieces)[:7000])}
+    with explanations.report_to(lines.append):
+        file_reasons.explain_choices(Delta(pieces, matches, None, 0, 0), pieces, is_backup_named=False)
+    assert re.findall(r"and (\d+) more files", " ".join(lines)) == ["3497", "3497", "497"]
+    assert len(lines) == 4
+    assert max(map(len, lines)) < 200
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# The space checks of a restore that the controller makes between its steps.
+
+TABLE = "index/table"
+
+
+class CorruptHosts:
+    """Finds each file of a blueprint corrupt, and has no space for a rebuild. ``deltas``: what es_restore was given."""
+
+    def __init__(self) -> None:
+        self.deltas: list[Result] = []
+        self.show = mock.Mock()
+
+    def run(self, _host: str, _module: str, arguments: Result, **_how: bool) -> Result:
+        self.deltas.append(arguments["delta"])
+        corrupt = list(Blueprint.unpack(arguments["delta"]["blueprint"]).pieces)
+        return {"progress": {"missing": corrupt, "corrupt": corrupt}, "cost": work(2, 2, rebuild=2)["es1"]["a"]}
+
+
+def open_run(folder: Path, blueprints: dict[str, Blueprint], hosts: t.Any = None, discard: str = "") -> RestoreRun:
+    """Return the view of es1, in a restore for which these hosts have described a source."""
+    node = {"name": "a", "options": {"Db": "/data"}, "config": "", "environment": {}, "service": "a"}
+    machine = {"nodes": [node], "manager": None, "software": {"home": ""}}
+    cluster: t.Any = {"version": "26.1.0", "cluster": {}, "hosts": {"es1": machine, "es2": machine}}
+    request = RestoreRequest("orders", ["es1", "es2"], fetch_directory=str(folder), restore_discard=discard)
+    for host in ("es2", "es1"):
+        run = RestoreRun(request, cluster, host, hosts, RunState(str(folder)), "")
+        run.reset_state()
+        with run.update_report() as report:
+            report.blueprint = blueprints[host].pack() if host in blueprints else ""
+    run.store_plan(RestorePlan("b@1", backup="b"))
+    return run
+
+
+def test_the_controller_needs_space_only_without_a_stream(tmp_path: Path) -> None:
+    transfers = RestoreTransfers(open_run(tmp_path, {"es2": Blueprint("b", "", "", "", {})}), mock.Mock())
+    with mock.patch.object(transfer, "reach") as reach:
+        transfers.require_relay_space(2**60)
+        reach.return_value = None
+        transfers.require_relay_space(1)
+        with pytest.raises(ServiceError, match="eventstore_backup_fetch"):
+            transfers.require_relay_space(2**60)
+
+
+def test_the_rebuild_of_a_corrupt_index_must_fit_too(tmp_path: Path) -> None:
+    sources, hosts = {"es1": Blueprint("b", "orders", "", "", {}, {TABLE: sample(Path(__file__))})}, CorruptHosts()
+    with pytest.raises(ServiceError, match="restore_discard=orders"):
+        RestoreTransfers(open_run(tmp_path, sources, hosts), mock.Mock()).stage(is_relayed=False)
+    assert not any(delta["discard_index"] for delta in hosts.deltas)
+    assert RestoreTransfers(open_run(tmp_path, sources, hosts, "orders"), mock.Mock()).stage(is_relayed=False)
+    assert hosts.deltas[-1]["discard_index"]
+
+
+def test_a_copy_of_the_backup_that_has_its_index_is_preferred(tmp_path: Path) -> None:
+    copies = {host: Blueprint("b", "", "", "", {}, indexed=indexed) for host, indexed in (("es1", 0), ("es2", 9))}
+    assert list(open_run(tmp_path, copies).list_sources()) == ["es2", "es1"]
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# A restore ends before it has marked its data, and the operator asks for another point.
+
+
+def _list_histories(cluster: Cluster) -> list[str]:
+    return [it.history.name for it in sources.list_sources(cluster.open_store("es1"), [str(cluster.db["es1"])])]
+
+
+def test_its_data_do_not_pass_for_the_original_history(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(*_given: object) -> None:
+        raise OSError(errno.EIO, "Input/output error")
+
+    cluster = Cluster(tmp_path, monkeypatch)
+    history = History(cluster)
+    cluster.plan(until=at(3))
+    cluster.stage()
+    with monkeypatch.context() as patch:
+        patch.setattr(history_marker, "record", fail)
+        with pytest.raises(Exception, match="Input/output error"):
+            cluster.run("replace")
+    original, interrupted = _list_histories(cluster)
+    assert (original, interrupted[:4]) == ("original", "log~")
+    cluster.restore(until=at(5))
+    history.expect(1, 2, 3, 4)
+    assert _list_histories(cluster)[:2] == [original, interrupted]
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# A copy of the playbook restore of 2.4.0 lacks the step abandon. After a refusal, it must change no data either.
+
+
+def read_chunks(cluster: Cluster) -> dict[Path, bytes]:
+    return {path: path.read_bytes() for path in cluster.folder.glob("es?/data/chunk-*")}
+
+
+def test_no_node_is_restored_if_one_has_no_space(
+    cluster: Cluster, history: History, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def require_space(directory: Path, _needed: int) -> None:
+        if directory.is_relative_to(cluster.db["es2"]):
+            raise ServiceError("the disk is full")
+
+    cluster.plan(backup=history.back_up("es1"))
+    monkeypatch.setattr(node_copy, "require_space", require_space)
+    assert [result["waits"] for result in cluster.run("stage")] == [False, True, False]
+    with pytest.raises(Failed) as failure:
+        cluster.run("replace")
+    assert not list(cluster.folder.glob("es?/data/before-restore-*"))
+    assert "the disk is full" in str(failure.value)
+
+
+def test_no_old_data_are_deleted_for_a_corrupt_backup(
+    cluster: Cluster, history: History, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    name = history.back_up("es2")
+    corrupt_everywhere(cluster)
+    before = read_chunks(cluster)
+    monkeypatch.setattr(
+        planner, "choose_data_to_delete", lambda _request, plan, _work: dataclasses.replace(plan, delete_data_on=HOSTS)
+    )
+    cluster.plan(backup=name, discard="orders")
+    assert all(result["waits"] for result in cluster.run("stage"))
+    with pytest.raises((Failed, ServiceError), match="no intact copy"):
+        cluster.run("discard")
+    assert read_chunks(cluster) == before

@@ -12,8 +12,9 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import view
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
-from es_manager import disks
+from es_manager import check, contacts, disks
 
 
 def test_a_disk_that_hangs_has_no_numbers_and_the_others_have(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -43,3 +44,16 @@ def test_a_disk_that_hangs_has_no_numbers_and_the_others_have(monkeypatch: pytes
         assert time.monotonic() - began < 10
     finally:
         ends.set()
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# ``check --config`` knows the disks of its machine, also where nodes tell them only to a user.
+
+
+@pytest.mark.parametrize(("free", "codes"), [(100, ["disk-full"]), (300, ["disk-nearly-full"]), (600, [])])
+def test_a_full_disk_of_this_machine_is_a_problem(monkeypatch, tmp_path, free, codes):
+    monkeypatch.setattr(shutil, "disk_usage", lambda _path: shutil._ntuple_diskusage(0, 0, free * 2**20))
+    asked = contacts.Contacts([], data=(tmp_path,))
+    found = check.beyond_gossip(view.ClusterView((), 3), asked, 1).problems
+    assert [problem.code for problem in found] == codes
+    assert all(f"the disk of {tmp_path} has {free} MiB left" in problem.text for problem in found)

@@ -14,10 +14,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.blueprint import Blueprint
 from ansible_collections.eventstore.cluster.plugins.modules import es_clone
 from tests.conftest import RunModule
-from tests.unit.module_utils.recovery.restore import test_clone_copy
-from tests.unit.module_utils.recovery.restore.test_clone_copy import Host, read_files
+from tests.unit.module_utils.recovery.restore import test_clone
+from tests.unit.module_utils.recovery.restore.test_clone import Host, read_files
 
-host = test_clone_copy.host
+host = test_clone.host
 ENDPOINTS = [{"name": "a", "address": "127.0.0.1:9"}, {"name": "b", "address": "localhost:9", "server_name": "stage2"}]
 TASK: dict[str, t.Any] = {
     "name": "a",

@@ -63,3 +63,21 @@ def test_a_bad_sector_is_corruption_and_a_missing_permission_is_not(
 ) -> None:
     with mock.patch.object(backup_manifest, "open", side_effect=OSError(number, "failed")), pytest.raises(error):
         backup_manifest.load(tmp_path)
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# The name of a backup tells a copy of a node from a log that a restore has cut.
+
+
+@pytest.mark.parametrize(
+    ("node", "is_derived"),
+    [
+        ("cut-599-5e1f00c2-for-orders", True),
+        ("cut-599-5e1f00c2-for-orders.eu", True),
+        ("clone", True),
+        ("cut-1-a.example.com-database", False),
+        ("es-cut-1-database", False),
+    ],
+)
+def test_only_a_cut_or_a_clone_is_derived(node: str, is_derived: bool) -> None:
+    assert BackupName.parse(f"20261227T160428Z-{node}").is_derived is is_derived

@@ -176,3 +176,30 @@ def test_a_process_that_no_test_started_is_not_looked_for():
 def test_a_ca_that_a_directory_has_twice_is_given_once():
     one, other = (authority(name).certificate_pem.decode() for name in ("one", "other"))
     assert find_servers._drop_duplicates(one + other + one) == one + other
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# Which servers are those of a machine that Ansible knows by another address.
+
+
+@pytest.mark.parametrize(
+    ("ip", "searches", "addresses", "servers", "elsewhere"),
+    [
+        ("es1.example.test", True, ["10.0.0.1", "10.0.0.1"], ["10.0.0.1", "10.0.0.1"], []),
+        ("203.0.113.1", True, ["0.0.0.0"], ["0.0.0.0"], []),
+        ("10.0.0.1", True, ["10.0.0.1", "10.1.0.1"], ["10.0.0.1"], []),
+        ("es1.example.test", True, ["10.0.0.1", "10.1.0.1"], [], ["10.0.0.1", "10.1.0.1"]),
+        ("10.0.0.9", False, ["10.0.0.1"], [], ["10.0.0.1"]),
+        ("es1.example.test", True, [""], [], [""]),
+        ("127.0.0.12", True, ["127.0.0.11"], [], []),
+    ],
+)
+def test_they_are_found_or_their_addresses_are_named(monkeypatch, ip, searches, addresses, servers, elsewhere):
+    def at(wanted: str, others: list[str] | None = None) -> list[str]:
+        if others is not None:
+            others += [address for address in addresses if address != wanted]
+        return [address for address in addresses if address == wanted]
+
+    monkeypatch.setattr(find_servers, "list_local_servers", at)
+    found = find_servers.search_servers(ip, search=searches)
+    assert (found["servers"], found["elsewhere"]) == (servers, elsewhere)

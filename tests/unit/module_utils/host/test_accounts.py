@@ -7,10 +7,12 @@ import os
 import pwd
 import subprocess
 import sys
+import tempfile
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.accounts import is_denied
 
 NOBODYS = 424242
 
@@ -55,3 +57,17 @@ def test_services_write_to_a_home_that_is_the_accounts_own(monkeypatch, tmp_path
         account = pwd.struct_passwd(("es", "*", uid, os.getegid(), "", home, "/bin/sh"))
         monkeypatch.setattr(accounts.pwd, "getpwnam", lambda _name, account=account: account)
         assert accounts.open_home("es") == found
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# Whether the account of a service can read its configuration.
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as another account")
+def test_a_private_file_is_denied_until_it_has_the_group_of_the_account() -> None:
+    with tempfile.NamedTemporaryFile(dir="/tmp") as file:
+        os.chmod(file.name, 0o640)
+        assert is_denied(file.name, "nobody", None)
+        assert not is_denied(file.name, "nobody", "root")
+        os.chown(file.name, 0, pwd.getpwnam("nobody").pw_gid)
+        assert not is_denied(file.name, "nobody", None)

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_transfers import RestoreTransfers
 from tests.doubles.database import Database, back_up
-from tests.unit.module_utils.recovery.restore.test_coordinator_safeguards import Restore
+from tests.unit.module_utils.recovery.restore.test_coordinator import Restore
 
 Result = dict[str, t.Any]
 KEYS = FIRST, SECOND, TABLE = ("db/first", "db/second", "index/table")

@@ -197,3 +197,20 @@ def test_the_inventory_names_the_groups_without_a_filter(monkeypatch: pytest.Mon
     monkeypatch.setattr(switchover, "Groups", lambda _leader, _admin, unfiltered: unfiltered)
     cluster = SimpleNamespace(is_modern=True, master=SimpleNamespace(target="n1"))
     assert make_operator(eventstore_unfiltered_subscriptions=names).find_groups(cluster, None) == ["archive", "audit"]
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# The cost of a missing hand-over is told if the leader was stopped, and only then.
+
+
+@pytest.mark.parametrize(
+    ("result", "has_ended", "is_told"),
+    [
+        ({"changed": True}, True, True),
+        ({"changed": False}, False, False),
+        ({"failed": True}, False, False),
+        ({"failed": True}, True, True),
+    ],
+)
+def test_the_warning_is_for_a_stop_that_took_place(result, has_ended, is_told):
+    assert HandedOver((), "cost", lambda: has_ended).after(result) == (["cost"] if is_told else [])

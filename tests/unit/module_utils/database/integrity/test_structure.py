@@ -23,9 +23,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
     survey,
 )
 from tests.doubles import corruption, logs
-from tests.doubles.database import TABLE
+from tests.doubles.database import TABLE, Database
 from tests.unit.module_utils.database.log.test_reader import locate, write_log
-from tests.unit.module_utils.recovery.restore.test_kept_files import write_index
+from tests.unit.module_utils.recovery.restore.test_file_reuse import write_index
 
 INTACT = [(server, f"{copy}/db") for server in logs.SERVERS for copy in logs.COPIES]
 INTACT += [(cluster, f"node{number}") for cluster in corruption.CLUSTERS for number in (1, 2, 3)]
@@ -208,3 +208,17 @@ def test_an_index_is_listed_without_a_log_and_an_unreadable_file_is_not_taken_fo
     (tmp_path / "indexmap").rmdir()
     (tmp_path / TABLE.replace("e", "f")).touch()
     assert list_index() == [("", True, 0)]
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# An active chunk without its preallocated space ends with a record, where a complete chunk has its footer.
+
+
+def test_a_last_record_that_resembles_a_footer_does_not_complete_the_chunk(tmp_path: Path) -> None:
+    Database(tmp_path / "db", 2**20).write(500)
+    chunk = tmp_path / "db" / "chunk-000000.000000"
+    body = bytes(76) + b"\x01".ljust(124, b"\0")
+    length = len(body).to_bytes(4, "little")
+    chunk.write_bytes(chunk.read_bytes()[:128] + length + body + length)
+    file = chunk_files.describe(chunk)
+    assert (file.fault, file.is_complete) == (None, False)

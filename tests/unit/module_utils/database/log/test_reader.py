@@ -24,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.re
 from tests.doubles import logs
 from tests.doubles.corruption import flip, point, shorten
 from tests.doubles.database import complete
+from tests.doubles.logs import Writer
 from tests.unit.module_utils.database.test_index_rewind import RecordWriter
 
 KEYS = ("position", "time", "stream", "number", "type", "id", "size")
@@ -363,3 +364,21 @@ def test_a_wrong_epoch_checkpoint_beyond_a_missing_chunk_is_ignored(tmp_path: Pa
     locate(tmp_path, 1).unlink()
     point(tmp_path / "epoch.chk", at[-1] - 1)
     assert [epoch.position for epoch in Log(tmp_path, salvage=True).epochs] == at[:2]
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# The unused end of a chunk before an epoch, which logs with a shared cache read only once.
+
+CHUNK_BYTES = 4096
+
+
+def test_only_an_epoch_that_begins_a_chunk_has_a_gap_and_it_is_read_once(tmp_path: Path) -> None:
+    writer = Writer(tmp_path, chunk_size=CHUNK_BYTES)
+    while writer.position < CHUNK_BYTES:
+        end = writer.position
+        writer.elect()
+    log = Log(writer.close())
+    expected = [*[None] * (len(log.epochs) - 1), end]
+    assert [log.find_gap_before(epoch) for epoch in log.epochs] == expected
+    log.chunks[0].path.unlink()
+    assert log.find_gap_before(log.epochs[-1]) == end

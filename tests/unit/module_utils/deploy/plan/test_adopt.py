@@ -10,7 +10,11 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_adopt import es_adopt
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import RunningServer
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import adopt, find_common_variables
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import (
+    adopt,
+    find_common_variables,
+    find_unplaced_hosts,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 
 Values = dict[str, t.Any]
@@ -204,3 +208,21 @@ def test_a_variable_is_common_only_if_every_host_has_its_value() -> None:
     assert find_common_variables({"version": "26.1.0", "db": db} for db in ("/a", "/a", "/b", "/a")) == {
         "version": "26.1.0"
     }
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# Servers that listen on all addresses, and advertise one that they have chosen.
+
+
+@pytest.mark.parametrize("version", ["5.0.11", "22.10.5", "26.1.0"])
+def test_the_inventory_has_the_address_of_the_machine_and_can_be_planned(version):
+    given = {**BASE, "eventstore_version": version, "eventstore_cluster_mode": "nodes", "eventstore_discovery": "seeds"}
+    found = running({host: {**given, **own} for host, own in HOSTS.items()})
+    options = found["es1"][0]["options"]
+    options |= {name: "0.0.0.0" for name in options if name.endswith("Ip")}
+    for name in [name for name in options if name.endswith("Prefixes")]:
+        del options[name]
+    assert find_unplaced_hosts(found) == ["es1"]
+    made = plan(described(adopt(found, own={"es1": "192.168.1.11"})[0]))
+    assert not made["problems"]
+    assert made["endpoints"][0]["address"] == "192.168.1.11:2113"

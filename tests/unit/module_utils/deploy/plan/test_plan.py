@@ -11,11 +11,13 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
+from ansible_collections.eventstore.cluster.plugins.filter.es_services import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import TopologyError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, values, writing
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import variables as table
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_config_entries
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import (
     NODE_VARIABLES,
     PREFIX,
@@ -563,3 +565,79 @@ def test_a_timeout_and_a_rate_may_have_units():
     assert (made["problems"], made["hosts"]["192.168.1.11"]["timeout"]) == ([], 300)
     made = plan({"192.168.1.11": {**SINGLE_NODE, "eventstore_service_timeout": "0s", "eventstore_verify_rate": "512k"}})
     assert [problem["code"] for problem in made["problems"]] == ["wrong-value"] * 2
+
+
+HOSTS = {f"node{n}": {"eventstore_int_ip": f"192.168.1.1{n}"} for n in (1, 2, 3)}
+
+
+def paths(host, **how):
+    return [(entry["kind"], entry["path"], "nodes" in entry) for entry in build_config_entries(host, **how)]
+
+
+@pytest.mark.parametrize(
+    ("how", "folder", "suffix", "lists"),
+    [
+        ({}, "/etc/eventstore", "", True),
+        ({"suffix": ".4.1.4"}, "/etc/eventstore", ".4.1.4", False),
+        ({"directory": "/srv/node1"}, "/srv/node1", "", False),
+    ],
+)
+def test_the_files_of_a_machine(how, folder, suffix, lists):
+    planned = plan(HOSTS)["hosts"]["node1"]
+    assert paths(planned, **how) == [
+        ("database", f"{folder}/database.yaml{suffix}", False),
+        ("manager", f"{folder}/manager.yaml{suffix}", lists),
+    ]
+    assert [entry["options"] for entry in build_config_entries(planned, **how)] == [
+        planned["nodes"][0]["options"],
+        planned["manager"]["options"],
+    ]
+
+
+def test_a_machine_without_manager_and_one_of_windows():
+    nodes = {name: {**host, "eventstore_cluster_mode": "nodes"} for name, host in HOSTS.items()}
+    assert paths(plan(nodes)["hosts"]["node2"]) == [("database", "/etc/eventstore/database.yaml", False)]
+    windows = {name: {**host, "ansible_connection": "winrm"} for name, host in HOSTS.items()}
+    assert paths(plan(windows)["hosts"]["node3"], directory="/srv/x") == [
+        ("database", "/srv/x/database.yaml", False),
+        ("manager", "/srv/x/manager.yaml", False),
+    ]
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# The services of a machine are read from its plan, whatever they are.
+
+es_services = FilterModule().filters()["es_services"]
+
+TWO_NODES = {"eventstore_nodes": [{"name": "a"}, {"name": "b", "int_tcp_port": 1114, "ext_tcp_port": 1115}]}
+
+
+def machine(**variables):
+    hosts = {f"node{n}": {"eventstore_int_ip": f"192.168.1.1{n}", **variables} for n in (1, 2, 3)}
+    return plan(hosts)["hosts"]["node1"]
+
+
+def test_a_manager_is_the_one_service_of_its_machine_and_has_the_files_of_its_nodes():
+    (found,) = es_services(machine(**TWO_NODES))
+    assert (found["kind"], found["name"]) == ("manager", "es-cluster1")
+    assert found["executable"] == "/opt/eventstore/es-manager.pyz"
+    assert "--node-executable" in found["arguments"]
+    assert found["config"] == "/etc/eventstore/manager.yaml"
+    assert found["files"] == [f"/etc/eventstore/{name}.yaml" for name in ("manager", "a", "b")]
+    assert {"/var/lib/eventstore-a", "/var/lib/eventstore-b"} <= set(found["writable"])
+
+
+def test_without_a_manager_each_database_node_is_a_service_with_its_own_file():
+    found = es_services(machine(eventstore_cluster_mode="nodes", **TWO_NODES))
+    assert [service["name"] for service in found] == ["es-cluster1-a", "es-cluster1-b"]
+    assert {service["kind"] for service in found} == {"database"}
+    assert {service["executable"] for service in found} == {"/opt/eventstore/3.4.0/eventstored"}
+    assert [service["files"] for service in found] == [["/etc/eventstore/a.yaml"], ["/etc/eventstore/b.yaml"]]
+    assert [service["arguments"] for service in found] == [[], []]
+    assert "/var/lib/eventstore-b" not in found[0]["writable"]
+
+
+def test_a_windows_manager_is_the_vendors_and_has_no_arguments():
+    (found,) = es_services(machine(ansible_connection="winrm"))
+    assert found["executable"].endswith("\\EventStore.WindowsManager.exe")
+    assert found["arguments"] == []

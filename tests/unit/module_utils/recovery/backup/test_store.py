@@ -3,28 +3,44 @@
 
 from __future__ import annotations
 
+import contextlib
+import errno
+import fcntl
 import json
 import os
 import shutil
 import time
 import tracemalloc
+import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    EventStoreError,
+    FormatError,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, gate, history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, BackupName
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LocalDisk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
     catalog,
+    download,
     mounts,
     node_copy,
     retention,
     store,
+    trial_start,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup as operation
-from tests.doubles.database import Database
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import clone, derived_backup
+from tests.doubles.corruption import flip
+from tests.doubles.database import Database, back_up
 
 FIRST, SECOND = "db/chunk-000000.000000", "db/chunk-000001.000000"
 
@@ -246,3 +262,263 @@ def test_a_backup_of_release_2_3_has_its_history_its_origin_and_its_keys() -> No
     entry = store.read_entry(stored)
     assert (entry.history[-17:], entry.cut_of[:16], entry.is_empty) == ("@20261225T080000Z", "20261226T062500Z", False)
     assert backup_manifest.load(stored).keys == {"1": "3f1c9a0b7d2e4c58"}
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# Which backup counts as the newest or as damaged, and what is on disk when one gets or loses its name.
+
+CHUNK, IMPORT = "db/chunk-000000.000000", "import-1-0000abcd"
+
+
+@pytest.fixture
+def idle_store(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> store.Store:
+    monkeypatch.setattr(os, "fsync", lambda _descriptor: None)
+    monkeypatch.setattr(procfs, "all_pids", list)
+    made = store.Store(str(tmp_path), "orders", LocalDisk())
+    made.create()
+    return made
+
+
+def add(backups: store.Store, time: str, node: str = "n", *, crc32: int = 0, **fields: t.Any) -> Backup:
+    backup = Backup("orders", node, "24.10.4", time, files={CHUNK: store.File(0, 0, crc32)}, **fields)
+    with backups.begun(backup):
+        (backup.path / CHUNK).touch()
+        backups.finish(backup)
+    return backup
+
+
+def describe(time: int, position: int, sequence: int = 0, node: str = "n") -> store.ListedBackup:
+    return store.ListedBackup(Path(), node, str(time), "one", sequence, position, 0, "", "", False, store.Status)
+
+
+NUMBERED = describe(3, 100, sequence=1)
+ORDERS = {  # the oldest first, at the time 5
+    "no number, later": [NUMBERED, describe(4, 100), describe(5, 100, sequence=2)],
+    "no number, made just now": [NUMBERED, describe(5, 100)],
+    "no number, in the future": [describe(6, 101), NUMBERED],
+    "no number, in the same second": [describe(3, 100), NUMBERED],
+    "no number, shorter": [describe(4, 99), NUMBERED],
+    "import, longer in the same second": [NUMBERED, describe(3, 101, node=IMPORT)],
+    "import, as long": [describe(4, 100, node=IMPORT), NUMBERED],
+    "imports by their dates": [describe(1, 60, node=IMPORT), describe(2, 50, node=IMPORT), NUMBERED],
+}
+
+
+@pytest.mark.parametrize("case", ORDERS)
+def test_a_backup_without_a_number_follows_only_those_that_it_continues(
+    case: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(store, "now", lambda: "5")
+    assert store.sort_entries(ORDERS[case]) == store.sort_entries(ORDERS[case][::-1]) == ORDERS[case]
+
+
+def test_a_new_backup_is_the_newest_whatever_its_date_and_its_length(idle_store: store.Store) -> None:
+    names = [add(idle_store, str(number), position=number).name for number in (3, 2, 1)]
+    assert [entry.name for entry in idle_store.all()] == names
+
+
+def test_only_a_whole_and_intact_backup_with_events_is_a_usable_copy(idle_store: store.Store) -> None:
+    add(idle_store, "1")
+    add(idle_store, "2", cut_of="1-n")
+    add(idle_store, "3", is_empty=True)
+    add(idle_store, "4", corrupt=[CHUNK])
+    assert [entry.name for entry in idle_store.all() if entry.is_usable_copy] == ["1-n"]
+
+
+def test_the_database_of_a_scavenged_backup_is_known(tmp_path: Path) -> None:
+    """Otherwise retention would let the backups of two databases replace each other."""
+    database = Database(tmp_path / "db")
+    database.write(1500)
+    database.begin_epoch("one")
+    (tmp_path / CHUNK).rename(tmp_path / "db/chunk-000000.000001")
+    assert store.identify(tmp_path, 1500) == "one"
+
+
+def test_a_backup_is_linked_only_to_one_of_the_same_node(idle_store: store.Store) -> None:
+    own = add(idle_store, "1")
+    add(idle_store, "2", "other")
+    assert idle_store.last_of("n") == own
+
+
+def test_a_backup_whose_list_of_files_is_found_damaged_replaces_no_other(idle_store: store.Store) -> None:
+    add(idle_store, "1")
+    manifest = add(idle_store, "2").path / "backup.json"
+    manifest.write_bytes(manifest.read_bytes()[:-5])
+    with pytest.raises(FormatError, match="Use another backup"):
+        idle_store.find(None)
+    assert retention.apply(idle_store, 1, "2-n").removed == []
+
+
+def test_damage_is_noted_for_all_backups_that_link_to_the_file(idle_store: store.Store) -> None:
+    first, linked, _copied = (add(idle_store, time) for time in "123")
+    (linked.path / CHUNK).unlink()
+    os.link(first.path / CHUNK, linked.path / CHUNK)
+    for entry in idle_store.all():
+        idle_store.note(entry.name, store.VERIFIED)
+        idle_store.note(entry.name, store.DUE)
+    idle_store.note_failure(first.name, [CHUNK])
+    idle_store.note_failure(first.name, ["index/indexmap"])
+    assert [entry.status.corrupt_files for entry in idle_store.all()] == [[CHUNK, "index/indexmap"], [CHUNK], []]
+    assert [entry.name for entry in idle_store.all() if entry.status.verified] == ["3-n"]
+    assert all(entry.status.is_due for entry in idle_store.all())
+
+
+def test_checksums_tell_files_apart_on_a_disk_that_does_not_show_links(
+    idle_store: store.Store, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(idle_store.disk, "may_be_linked", lambda _one, _other: True)
+    for made_at, crc32 in zip("123", (7, 7, 8)):
+        add(idle_store, made_at, crc32=crc32)
+    idle_store.note_failure("1-n", [CHUNK])
+    assert [entry.name for entry in idle_store.all() if entry.status.failed] == ["1-n", "2-n"]
+
+
+def test_damaged_files_are_not_offered_for_links_when_their_note_cannot_be_opened(idle_store: store.Store) -> None:
+    idle_store.note_failure(add(idle_store, "1").name, [CHUNK])
+    refusal = PermissionError(errno.EACCES, "Permission denied")
+    with mock.patch.object(Path, "read_text", side_effect=refusal), pytest.raises(PermissionError):
+        idle_store.last_of("n")
+
+
+@pytest.mark.parametrize("by_hand", [False, True])
+def test_the_notes_of_a_removed_backup_do_not_pass_to_another_of_its_name(
+    idle_store: store.Store, by_hand: bool
+) -> None:
+    old = add(idle_store, "1")
+    for kind in store.KINDS:
+        idle_store.note(old.name, kind)
+    if by_hand:
+        shutil.rmtree(old.path)
+        add(idle_store, "1")
+    else:
+        idle_store.remove(old)
+    assert os.listdir(idle_store.path / store.NOTES) == []
+
+
+def test_a_backup_keeps_its_files_and_its_notes_when_another_wants_its_name(idle_store: store.Store) -> None:
+    old = add(idle_store, "1", corrupt=[CHUNK])
+    with pytest.raises(ServiceError, match="that directory exists"):
+        add(idle_store, "1")
+    assert (idle_store.find(old.name), idle_store.damaged_files(old.name)) == (old, [CHUNK])
+
+
+@pytest.mark.parametrize(("is_local", "error"), [(True, OSError), (False, ServiceError)])
+def test_a_backup_that_cannot_be_renamed_fails(
+    idle_store: store.Store, monkeypatch: pytest.MonkeyPatch, is_local: bool, error: type[Exception]
+) -> None:
+    monkeypatch.setattr(idle_store.disk, "is_local", is_local)
+    monkeypatch.setattr(idle_store.disk, "move", mock.Mock(side_effect=OSError(errno.EIO, "bad disk")))
+    with pytest.raises(error, match="bad disk"):
+        add(idle_store, "1")
+    assert os.listdir(idle_store.path) == []
+
+
+def test_a_new_backup_shares_its_directory_with_neither_a_killed_run_nor_a_live_one(idle_store: store.Store) -> None:
+    (idle_store.path / f"{store.UNFINISHED}1-n/db").mkdir(parents=True)
+    with idle_store.unfinished("1-n") as directory:
+        with pytest.raises(ServiceError, match="another run is writing"):
+            add(idle_store, "1")
+        assert os.listdir(directory) == []
+
+
+def test_a_backup_that_was_removed_during_the_wait_for_it_is_not_used(
+    idle_store: store.Store, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    path = add(idle_store, "1").path
+    monkeypatch.setattr(fcntl, "flock", lambda _descriptor, _how: shutil.rmtree(path))
+    with pytest.raises(FileNotFoundError), store.keep_in_use(path):
+        pass
+
+
+def test_a_power_cut_leaves_no_part_of_a_backup_under_its_name(
+    idle_store: store.Store, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    synced: set[tuple[str, str]] = set()
+
+    def record(descriptor: int) -> None:
+        """Note what is synced, and in which directory of the store the chunk is at that moment."""
+        name = Path(os.readlink(f"/proc/self/fd/{descriptor}")).name
+        synced.update((name, path.name) for path in idle_store.path.iterdir() if (path / CHUNK).exists())
+
+    monkeypatch.setattr(os, "fsync", record)
+    backup = add(idle_store, "1")
+    assert {("db", ".unfinished-1-n"), ("index", ".unfinished-1-n"), ("orders", "1-n")} <= synced
+    idle_store.remove(backup)
+    assert ("orders", ".removed-1-n") in synced
+
+
+def test_a_backup_whose_manifest_ends_before_its_files_replaces_no_other(idle_store: store.Store) -> None:
+    add(idle_store, "1")
+    manifest = add(idle_store, "2").path / "backup.json"
+    manifest.write_text(manifest.read_text().partition(',\n "files"')[0])
+    assert retention.apply(idle_store, 1, "2-n").removed == []
+    assert len(idle_store.describe_unlisted()) == 1
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# Which backups a download, a clone and the end of a restore delete, and that they delete no other.
+
+TIME = "20261218T000000Z"
+
+
+@pytest.fixture
+def made(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Backup:
+    for name in ("fsync", "fdatasync"):
+        monkeypatch.setattr(os, name, lambda _descriptor: None)
+    monkeypatch.setattr(procfs, "all_pids", list)
+    Database(tmp_path / "db").write(1500)
+    return back_up(tmp_path / "db", tmp_path / "backups", TIME)
+
+
+def add_of_node(backups: store.Store, node: str, cut_of: str = "") -> str:
+    backup = Backup("orders", node, "3.4.0", "20261217T000000Z", cut_of=cut_of)
+    (backups.path / backup.name).mkdir()
+    (backups.path / backup.name / "backup.json").write_text(backup.to_text())
+    return backup.name
+
+
+def list_published(backups: store.Store) -> set[str]:
+    return {path.name for path in backups.path.glob("[!.]*")}
+
+
+@pytest.mark.parametrize("is_marked", [False, True])
+@pytest.mark.parametrize("arrives_intact", [False, True])
+def test_a_download_replaces_only_a_corrupt_copy_and_only_with_an_intact_one(
+    tmp_path: Path, made: Backup, is_marked: bool, arrives_intact: bool
+) -> None:
+    backups, offsite = store.Store.around(made.path), shutil.copytree(made.path, tmp_path / "offsite")
+    other = add_of_node(backups, "es1/database")
+    flip(made.path / CHUNK, 300)
+    own = (made.path / CHUNK).read_bytes()
+    if is_marked:
+        backups.note_failure(made.name, [CHUNK])
+    if not arrives_intact:
+        flip(offsite / CHUNK, 400)
+    is_replaced = is_marked and arrives_intact
+    with contextlib.nullcontext() if is_replaced else pytest.raises(EventStoreError):
+        download.receive_with(backups, made.name, lambda target: shutil.copytree(offsite, target / "copy"), "test")
+    assert (made.path / CHUNK).read_bytes() == ((offsite / CHUNK).read_bytes() if is_replaced else own)
+    assert list_published(backups) == {made.name, other}
+    assert bool(backups.noted(made.name, store.FAILED)) == (is_marked and not is_replaced)
+
+
+def test_a_clone_deletes_only_the_copies_of_earlier_clones(
+    tmp_path: Path, made: Backup, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    backups = store.Store.around(made.path)
+    add_of_node(backups, clone.NODE)
+    monkeypatch.setattr(trial_start, "reserve_scratch", mock.Mock(side_effect=InterruptedError))  # no server is started
+    with pytest.raises(InterruptedError):
+        clone.make(made, backups, mock.Mock(options={"Db": str(tmp_path)}, version="3.4.0"), None, 1)
+    assert list_published(backups) == {made.name}
+
+
+def test_a_restore_deletes_only_the_backups_that_were_derived_for_its_cluster(made: Backup) -> None:
+    backups = store.Store.around(made.path)
+    own, other = (
+        add_of_node(backups, BackupName.of_cut(TIME, 5, "a" * 36, name).node, made.name) for name in ("orders", "shop")
+    )
+    named_alike = add_of_node(backups, BackupName.of_cut(TIME, 6, "a" * 36, "orders").node)
+    for check in (True, False):
+        assert derived_backup.remove_cuts(backups, "orders", check=check) == [own]
+        assert list_published(backups) == {made.name, other, named_alike, *([own] if check else [])}

@@ -11,18 +11,44 @@ import shutil
 import typing as t
 import uuid
 from pathlib import Path
+from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, node_copy, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, Point
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
+    catalog,
+    lookup,
+    mounts,
+    node_copy,
+    retention,
+    store,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import Store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.importing import foreign_copy, imported_backup
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import blueprint
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.upload import Outbox
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    expiry,
+    node_upload,
+    upload,
+    verification,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
+    blueprint,
+    candidates,
+    source_choice,
+    sources,
+)
 from tests.doubles import database, logs
+from tests.doubles.database import Database, back_up
 from tests.doubles.imports import import_copy, read_tree, unpack
 from tests.doubles.live_copies import LiveNode
+from tests.doubles.logs import NOON, Writer
+from tests.doubles.memory_storage import add_backup, connect, list_broken_backups, locate, make_manifest
 from tests.simulation import reader
 from tests.simulation.node import OLD, RECENT, write_in_place
 
@@ -401,3 +427,184 @@ def test_an_archive_has_to_be_unpacked_first(tmp_path: Path) -> None:
     (tmp_path / "db.tgz").touch()
     with pytest.raises(EventStoreError, match=r"found a file.*unpack it"):
         foreign_copy.find_database(tmp_path / "db.tgz")
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# An imported backup reaches the repository and eventstore_backup_send, and displaces no other backup there.
+
+COPY = "chunks-before-checkpoints"
+
+
+def publish(files: dict[str, bytes], day: float, position: int, **fields: t.Any) -> str:
+    """Upload a backup, by default an imported one."""
+    fields = {"node": f"import-{position}-0123abcd", "position": position, **fields}
+    content = f"up to {position}".encode()
+    files[locate(content)] = content
+    made = make_manifest(day, [content], **fields)
+    with upload.begin_upload(connect(files), made.backup.node) as running:
+        running.publish(made)
+    return made.backup.name
+
+
+def test_an_import_is_uploaded_once_and_is_kept_if_that_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    unpack(COPY, tmp_path / "snapshot")
+    backups, stored = Store(str(tmp_path / "backups"), "orders"), tmp_path / "repository.json"
+    request = imported_backup.Request(tmp_path / "snapshot", backups, "orders", "26.1.0", repository=str(stored))
+    with pytest.raises(ServiceError, match=r"^(?!.*not uploaded).*no usable settings"):
+        imported_backup.run(request, check=True)
+    with pytest.raises(ServiceError, match=r"the backup is in .*-import-.*, but was not uploaded"):
+        imported_backup.run(request, check=False)
+    files: dict[str, bytes] = {}
+    stored.touch()
+    monkeypatch.setattr(node_upload, "open_stored", lambda _path, _cluster: connect(files))
+    planned = imported_backup.run(request, check=True)
+    assert (planned["changed"], files) == (True, {})
+    assert "it would be uploaded to the repository" in imported_backup.format_result(planned, check=True)[-2]
+    assert imported_backup.run(request, check=False) == planned
+    assert not imported_backup.run(request, check=False)["changed"]
+    report = verification.verify(connect(files), "es1", planned["backup"])
+    assert (report.backup, report.faults, list_broken_backups(files)) == (planned["backup"], [], [])
+
+
+def test_the_job_sends_an_import_last_and_not_as_the_newest_copy(tmp_path: Path) -> None:
+    unpack(COPY, tmp_path / "snapshot")
+    imported = import_copy(tmp_path / "snapshot", tmp_path / "backups")["backup"]
+    nodes = [{"name": "es2/database", "data": str(tmp_path / "data")}]
+    command = f'echo "$NAME" >> {tmp_path}/sent'
+    outbox = Outbox({"cluster": {"name": "orders"}, "nodes": nodes, "path": f"{tmp_path}/backups", "send": command})
+    assert [each.name for each in outbox.list_waiting()] == [imported]
+    database = Database(tmp_path / "data")
+    database.write(100)
+    own = back_up(database.path, tmp_path / "backups", "20200101T000000Z").name
+    outbox.send(print)
+    assert (tmp_path / "sent").read_text().split() == [own, imported]
+    assert ((database.path / "last-sent").read_text(), outbox.list_waiting()) == (f"{own}\n", [])
+
+
+def test_imports_stand_in_the_repository_where_their_logs_belong() -> None:
+    files: dict[str, bytes] = {}
+    first, second = add_backup(files, 1), add_backup(files, 3)
+    between, older = publish(files, 2, 1500), publish(files, 0, 500)
+    foreign, forked = publish(files, 5, 100, database="another"), publish(files, 4, 9000, history="restore-1")
+    third = publish(files, 3.5, 2500, node="es1/database")
+    listed = [each.backup.name for each in connect(files).list_backups().backups]
+    assert listed == [older, forked, foreign, first, between, second, third]
+
+
+def test_expiry_neither_deletes_nor_counts_imports() -> None:
+    files: dict[str, bytes] = {}
+    names = [add_backup(files, day) for day in range(3)]
+    publish(files, -9, 10)
+    for day in range(3, 9):
+        publish(files, day, 9000 + day)
+    assert expiry.expire(connect(files), 1) == expiry.Outcome(names[:1], copies=1)
+    assert list_broken_backups(files) == []
+
+
+def test_an_import_that_only_the_repository_has_is_a_change(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    unpack(COPY, tmp_path / "snapshot")
+    name = import_copy(tmp_path / "snapshot", tmp_path, check=True)["backup"]
+    monkeypatch.setattr(node_upload, "open_stored", lambda *_given: SimpleNamespace(list_names=lambda: [name]))
+    request = imported_backup.Request(tmp_path / "snapshot", Store(str(tmp_path), "orders"), "orders", "26.1.0")
+    result = imported_backup.run(request._replace(repository="settings"), check=True)
+    assert (result["changed"], result["uploaded"]) == (True, False)
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# An imported backup is ordered by its log, displaces no other, and is not deleted by retention.
+
+NOW = "20261231T000000Z"
+
+
+def add(backups: store.Store, day: int, position: int, node: str = "es1/database", **given: t.Any) -> str:
+    """Add a backup without files. ``given`` overrides the fields of its manifest."""
+    backup = Backup("orders", node, "26.1.0", f"202612{day:02}T000000Z", position, history="original")
+    backups.create()
+    with backups.begun(backup):
+        backups.finish(backup)
+    vars(backup).update({"database": "ours", **given})
+    (backup.path / "backup.json").write_text(backup.to_text())
+    return backup.name
+
+
+def add_import(backups: store.Store, day: int, position: int, **given: t.Any) -> str:
+    return add(backups, day, position, f"import-{position}-0123abcd", **given)
+
+
+def find_latest(*stores: store.Store, away: t.Sequence[str] = ()) -> str:
+    machines = {f"es{number}": catalog.describe(backups) for number, backups in enumerate(stores)}
+    return lookup.find_latest(lookup.Places(machines, away=away), NOW)
+
+
+@pytest.fixture
+def backup_store(tmp_path: Path) -> store.Store:
+    return store.Store(str(tmp_path), "orders")
+
+
+def test_imports_stand_where_their_logs_belong(backup_store: store.Store) -> None:
+    first, second = add(backup_store, 10, 100), add(backup_store, 20, 200)
+    newest, between = add_import(backup_store, 25, 250), add_import(backup_store, 15, 150)
+    oldest, earlier = add_import(backup_store, 5, 50), add_import(backup_store, 12, 120)
+    assert [backup.name for backup in backup_store.all()] == [oldest, first, earlier, between, second, newest]
+    assert find_latest(backup_store) == newest
+    later = add(backup_store, 26, 260)
+    assert (backup_store.all()[-1].name, find_latest(backup_store)) == (later, later)
+
+
+@pytest.mark.parametrize(
+    ("day", "position", "given"),
+    [
+        (5, 50, {}),
+        (20, 200, {}),
+        (25, 150, {}),
+        (15, 250, {}),
+        (25, 250, {"database": "another"}),
+        (25, 250, {"history": "20261221T000000Z-restore"}),
+    ],
+)
+def test_an_import_is_not_the_latest_unless_it_continues_that(
+    backup_store: store.Store, tmp_path: Path, day: int, position: int, given: dict[str, str]
+) -> None:
+    own, elsewhere = add(backup_store, 20, 200), store.Store(str(tmp_path / "other-host"), "orders")
+    imported = add_import(elsewhere, day, position, **given)
+    assert find_latest(backup_store, elsewhere) == find_latest(backup_store, away=[imported]) == own
+    assert find_latest(elsewhere, away=[own]) == own
+    add_import(backup_store, day, position, **given)
+    assert find_latest(backup_store) == backup_store.all()[-1].name == own
+
+
+def test_an_import_is_the_latest_of_a_new_cluster(backup_store: store.Store) -> None:
+    imported = add_import(backup_store, 5, 500, database="former")
+    add(backup_store, 20, 200, is_empty=True)
+    assert find_latest(backup_store) == imported
+
+
+def test_retention_neither_deletes_nor_counts_imports(backup_store: store.Store) -> None:
+    old_import, replaced, kept = add_import(backup_store, 5, 50), add(backup_store, 10, 100), add(backup_store, 15, 150)
+    new_import, made = add_import(backup_store, 18, 180), add(backup_store, 20, 200)
+    assert retention.apply(backup_store, 2, made) == retention.Outcome(removed=[replaced], spared=[])
+    assert [backup.name for backup in backup_store.all()] == [old_import, kept, new_import, made]
+    assert not any(backup["may_be_sent"] for backup in catalog.describe(backup_store, {"name": made, "age": 0}))
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# restore_until can cut an imported backup, but prefers the database that the cluster had at the time.
+
+
+@pytest.mark.parametrize(("cluster_began_s", "takes_import"), [(-10, False), (100, True)])
+def test_another_database_is_used_only_before_the_cluster_began(
+    tmp_path: Path, cluster_began_s: int, takes_import: bool
+) -> None:
+    foreign, own = Writer(tmp_path / "copy"), Writer(tmp_path / "node", step=7 * SECOND)
+    own.time += cluster_began_s * SECOND
+    for writer in (foreign, own):
+        writer.elect()
+        for number in range(20):
+            writer.write(b"orders", number)
+    imported = import_copy(foreign.close(), tmp_path / "backups")["backup"]
+    logs = sources.list_sources(Store(str(tmp_path / "backups"), "orders"), [str(own.close())])
+    point = Point(NOON + 10 * SECOND, is_time=True)
+
+    choice = source_choice.choose_source({"es1": candidates.survey(logs, point, "")}, point)
+
+    assert choice.offer["name"] == (imported if takes_import else str(own.directory))

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import executor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Plan
 from tests.unit.module_utils.recovery.repair.test_repair import Cluster, no_waits  # noqa: F401  # a fixture
-from tests.unit.module_utils.recovery.restore.test_cuts import BEFORE_DELETIONS, real
+from tests.unit.module_utils.recovery.restore.test_cut_task import BEFORE_DELETIONS, real
 from tests.unit.module_utils.recovery.restore.test_in_place import FIRST, Host, host  # noqa: F401  # a fixture
 
 

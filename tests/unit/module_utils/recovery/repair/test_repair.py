@@ -474,3 +474,16 @@ def test_the_outcome_names_each_file_its_source_and_both_directories(cluster: Cl
         f"repaired {table}: replaced from node2/db",
         f"the original files are in {old_log} and {old_index}. Delete them when you are satisfied",
     ]
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# A read-only replica that has the end of a torn log does not keep the voters from electing a leader without it.
+
+
+def test_only_a_voter_permits_a_cut(tmp_path: Path) -> None:
+    cluster = Cluster(tmp_path)
+    cluster.running = {"node2"}
+    corruption.tear(cluster.db)
+    assert cluster.plan(leaders=[], replicas=["node3/db"]).safety == "peer"
+    with pytest.raises(ServiceError, match="repair-loses-events"):
+        cluster.plan(leaders=[], replicas=["node2/db"])

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Restores in place, on the files of real servers. Index files are read here without the code under test."""
-# ruff: noqa: S324 -- the server's checksum is MD5
 
 from __future__ import annotations
 
@@ -29,9 +28,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 )
 from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
 from tests.doubles import logs
+from tests.doubles.logs import Writer
 from tests.kills import each_kill
 from tests.simulation import reader
-from tests.unit.module_utils.recovery.restore.test_cuts import BEFORE_DELETIONS, Machine, read_checkpoint, real
+from tests.unit.module_utils.recovery.restore.test_cut_task import BEFORE_DELETIONS, Machine, read_checkpoint, real
+
+# ruff: noqa: S324 -- the server's checksum is MD5
+
 
 FIRST, FILTER = "chunk-000000.000000", "index/stream-existence"
 
@@ -565,3 +568,47 @@ def test_a_corrupt_copy_of_the_backup_does_not_undo_what_another_has_staged(host
         host.run("copied", blueprint=source.describe(backup=backup.name)["blueprint"], verify=True)
     host.run("restored")
     assert list(Log(host.db).read_events()) == list(Log(real("26.1.0", "after")).read_events())
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# A restore that has deleted the old data, so that the staged links are all that is left of them.
+
+
+def test_a_refusal_for_space_keeps_the_staged_files(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    host.give(real("26.1.0", "after"))
+    backup, kept = host.back_up(real("26.1.0", "before")), (host.db / FIRST).stat().st_ino
+    packed = host.describe(backup=backup.name)["blueprint"]
+    host.run("copied", blueprint=packed, verify=True, only_kept=True)
+    with monkeypatch.context() as full:
+        full.setattr(disk.LOCAL, "measure_space", lambda _path: disk.Space("", 0))
+        with pytest.raises(ServiceError, match="restore-space"):
+            host.run("copied", blueprint=packed, verify=True, discard=True)
+    assert [path.stat().st_ino for path in host.db.glob(f".restore-*/{FIRST}")] == [kept]
+    host.run("copied", blueprint=packed, verify=True)
+    host.run("restored")
+    assert read_log(host.db) == read_log(backup.path / "db")
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# The space that a restore needs for an active chunk of the real size, which is nearly empty.
+
+
+def test_one_active_chunk_is_a_part_of_the_reserve(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    writer = Writer(host.db, chunk_size=256 * disk.MIB)
+    writer.elect()
+    writer.write(b"kept")
+    cut = writer.write(b"dropped")
+    writer.close()
+    packed = host.describe(cut)["blueprint"]
+    monkeypatch.setattr(disk.os, "posix_fallocate", lambda *_any: None)
+
+    monkeypatch.setattr(disk.LOCAL, "measure_space", lambda _path: disk.Space("", 512 * disk.MIB))
+    assert costs.list_full_disks([host.run("copied", check=True, blueprint=packed)["cost"]])
+    with pytest.raises(ServiceError, match="restore-space"):
+        host.run("copied", blueprint=packed)
+
+    monkeypatch.setattr(disk.LOCAL, "measure_space", lambda _path: disk.Space("", 513 * disk.MIB))
+    cost = host.run("copied", check=True, blueprint=packed)["cost"]
+    assert not costs.list_full_disks([cost])
+    assert costs.list_full_disks([cost, cost])  # a second node on this disk allocates its chunk too
+    assert host.run("copied", blueprint=packed)["progress"]["missing"] == []

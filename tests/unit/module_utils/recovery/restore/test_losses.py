@@ -10,6 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineag
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import losses
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import describe_kept
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.losses import advise_clients
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import Source
 from tests.doubles import corruption, logs
 from tests.unit.module_utils.recovery.restore.test_candidates import CHUNK, Node
@@ -82,3 +83,19 @@ def test_a_corrupt_chunk_next_to_the_affected_events_does_not_hide_them(tmp_path
     corruption.flip(node.chunk(1), -128)
     assert losses.measure(node.db, after, most=CHUNK)["dropped"]
     assert losses.format_applied(node.ends[1], before, [node.as_source()]) == ["Deletions applied again: none"]
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# After a restore, only the clients that have read dropped events are to be reset.
+
+
+def test_a_restore_into_a_new_cluster_keeps_the_checkpoints_that_the_backup_covers() -> None:
+    said = " ".join(advise_clients(0))
+    assert "checkpoint is after the last event that was kept" in said
+    assert "reset each client that has read from that one" in said
+
+
+def test_a_restore_of_the_same_database_names_the_position() -> None:
+    said = " ".join(advise_clients(512))
+    assert "at or after position 512" in said
+    assert "another database" not in said

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 from tests.doubles.restores import Cluster
 from tests.unit.action.test_restore_from_repository import Original
 from tests.unit.module_utils.recovery.restore import test_offsite
-from tests.unit.module_utils.recovery.restore.test_coordinator_safeguards import LIMITED, Restore
+from tests.unit.module_utils.recovery.restore.test_coordinator import LIMITED, Restore
 
 cluster, original = test_offsite.cluster, test_offsite.original
 ADVICE = {

@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.scaven
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import scavenge
 from tests.doubles import logs
 from tests.unit.module_utils.recovery.restore import test_in_place
-from tests.unit.module_utils.recovery.restore.test_cuts import BEFORE_DELETIONS, real
+from tests.unit.module_utils.recovery.restore.test_cut_task import BEFORE_DELETIONS, real
 from tests.unit.module_utils.recovery.restore.test_in_place import Host, give_own_headers, read_index
 
 host = test_in_place.host

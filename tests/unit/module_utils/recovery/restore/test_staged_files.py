@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import file_checks, staged_files
 from tests.doubles.corruption import flip, point, read_position
 from tests.doubles.database import TABLE, sign
-from tests.unit.module_utils.recovery.restore.test_kept_files import ASIDE, Pair, report, write_index
+from tests.unit.module_utils.recovery.restore.test_file_reuse import ASIDE, Pair, report, write_index
 
 FIRST, LAST, HISTORY = "chunk-000000.000000", "chunk-000002.000000", "log~1@20270101T000000Z"
 

@@ -22,7 +22,7 @@ from tests.doubles import directory_rclone
 from tests.doubles.database import TABLE
 from tests.doubles.restores import Cluster
 from tests.unit.action.test_restore_from_repository import Original, damage, read_chunks
-from tests.unit.module_utils.recovery.restore.test_clone_copy import add_index
+from tests.unit.module_utils.recovery.restore.test_clone import add_index
 
 CHUNKS = [f"db/chunk-{number:06}.000000" for number in range(5)]
 

@@ -30,7 +30,7 @@ from tests.doubles.logs import NOON, SECOND
 from tests.doubles.restores import Cluster
 from tests.unit.action.test_restore_from_repository import CHUNK, Original, damage, read_chunks
 from tests.unit.module_utils.recovery.restore import test_stored_files
-from tests.unit.module_utils.recovery.restore.test_clone_copy import add_index
+from tests.unit.module_utils.recovery.restore.test_clone import add_index
 from tests.unit.module_utils.recovery.restore.test_stored_files import CHUNKS, Stored
 
 stored = test_stored_files.stored

@@ -10,7 +10,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import target_choice
-from tests.unit.module_utils.recovery.restore.test_source_rules import (
+from tests.unit.module_utils.recovery.restore.test_source_choice import (
     ASIDE,
     NOON,
     OLD,

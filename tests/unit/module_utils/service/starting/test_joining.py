@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 from dataclasses import replace
 
@@ -85,3 +86,17 @@ def test_several_nodes_of_a_manager_join_as_clones(monkeypatch: pytest.MonkeyPat
     cluster = ClusterView([node(number, gossip) for number in range(1, 6)], 3)
     own = Stop("es", tuple(frozenset({Endpoint(f"10.0.0.{number}", 2113)}) for number in (4, 5)))
     joining.Joining(own, lambda: cluster, 0.3).wait(str, float)
+
+
+# ----------------------------------------------------------------------------------------------------------------------
+# A node that starts empty need not be among the endpoints: replace asks only the nodes that already run.
+
+
+@pytest.mark.parametrize(("state", "has_joined"), [("Slave", True), ("Slave dead", False), ("Unknown", False)])
+def test_the_gossip_of_the_others_decides(monkeypatch: pytest.MonkeyPatch, state: str, has_joined: bool) -> None:
+    monkeypatch.setattr(joining, "SETTLE_S", 0)
+    said = cluster_of("Master", "Slave", state)
+    cluster = ClusterView([node(1, said), node(2, said)], 2)
+    waiting = joining.Joining(Stop("new", (cluster.nodes[2].addresses,)), lambda: cluster, 0)
+    with contextlib.nullcontext() if has_joined else pytest.raises(ServiceError, match="has not joined"):
+        waiting.wait(str, float)
