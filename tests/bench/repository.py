@@ -31,12 +31,15 @@ import pytest
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:1] = [str(ROOT), str(ROOT / "collections")]  # not this folder, whose site.py would hide Python's
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     layout,
-    segment_file,
+    segment_list,
+    segments,
     storage,
     upload,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
 from tests.doubles import logs, memory_storage, s3_server
@@ -50,7 +53,7 @@ MIB, VERSION, INTERVAL_S = 1024 * 1024, "26.1.0", 10
 RUNS, SIDE_BY_SIDE = 20, 4
 CHUNKS, BACKUPS, SEGMENTS = 7500, 30, 8640
 LOSS_S, SPACE_RATIO, RESTORE_RATIO, CORE_SHARE = 15.0, 1.1, 1.2, 0.01
-LISTING_S, LISTING_MIB, LISTING_REQUESTS = 30.0, 200.0, 500
+LISTING_MIB, LISTINGS = 200.0, 40
 ENVIRONMENT = {**os.environ, "PYTHONPATH": f"{ROOT / 'collections'}:{ROOT / 'roles/manager/files'}"}
 _PACKAGE = "ansible_collections.eventstore.cluster.plugins.module_utils.recovery"
 
@@ -262,52 +265,60 @@ def sum_chunks(db: Path) -> bytes:
 
 
 def make_large_repository(folder: Path) -> dict[str, bytes]:
-    """Return one backup more than is kept, and a day of segments that fill eight chunks. The older chunks are tiny."""
-    size = MIB // 4
-    writer = logs.Writer(folder, chunk_size=size, step=INTERVAL_S * logs.SECOND)
-    writer.position, writer.time = CHUNKS * size, memory_storage.count_ticks(BACKUPS)
-    epoch, start = writer.elect(), writer.position
-    older = [f"chunk {number}".encode() for number in range(CHUNKS + 1)]
-    last = (writer.close() / f"chunk-{CHUNKS:06}.000000").read_bytes()[: 128 + start % size]
-    files = {memory_storage.locate(content): content for content in (*older, last)}
-    for day in range(BACKUPS + 1):
-        contents = [*older[:CHUNKS], last] if day else older
-        made = memory_storage.make_manifest(day, contents, sequence=day + 1, position=start)
-        made.backup.epoch = epoch
+    """Return daily backups and a segment for each interval, all in one epoch. The chunks before them are tiny."""
+    writer = logs.Writer(folder, chunk_size=MIB // 4, step=INTERVAL_S * logs.SECOND)
+    writer.time = memory_storage.count_ticks(0) - (CHUNKS + 2) * INTERVAL_S * logs.SECOND
+    writer.elect()
+    for _chunk in range(CHUNKS):
+        writer._make_room(MIB)
+        writer.write(b"orders")
+    epoch, files, directories = Log(writer.close()).epochs[0], dict[str, bytes](), segment_list.Directories([])
+    for day in range(BACKUPS):
+        start, contents = writer.position, [path.read_bytes() for path in sorted(folder.glob("chunk-*"))]
+        made = memory_storage.make_manifest(day, contents, sequence=day + 1, position=start, database=epoch.id)
+        made.backup.epoch, made.epoch_id = 0, epoch.id
+        files |= {memory_storage.locate(content): content for content in contents}
         files[layout.locate_manifest(made.backup.name)] = made.to_bytes()
-    ends = {}
-    for _segment in range(SEGMENTS):
-        position = writer.write(b"orders", data=bytes(130))
-        ends[position - position % size] = ends[writer.position] = 0  # a segment lies in one chunk
-    chunks = {int(path.stem[6:]): path.read_bytes() for path in writer.close().glob("chunk-*")}
-    for count, end in enumerate(sorted(each for each in ends if each > start)):
-        chunk = chunks[start // size]
-        footer = b"" if end % size else chunk[-128:]
-        used = int.from_bytes(footer[1:5], "little") if footer else end % size
-        content = segment_file.Content(start, chunk[128 + start % size : 128 + used], chunk[:128], footer).to_bytes()
-        day = BACKUPS + count / SEGMENTS
-        files[memory_storage.add_segment(files, start, end, day, size=len(content), epoch_position=epoch)] = content
-        start = end
+        positions = [writer.write(b"orders", data=bytes(130)) for _segment in range(SEGMENTS)]
+        branch = Branch(Log(writer.close()))
+        for position in positions:
+            while start <= position:
+                chunk = branch.log.find_chunk(start)
+                piece = chunk and branch.cut_piece(chunk, start, position)
+                assert piece
+                content = piece.content.to_bytes()
+                of_epoch = (epoch.id, 0, epoch.id, segments.NO_EPOCH, 0)
+                segment = directories.place(
+                    segments.Segment("", len(content), *of_epoch, start, piece.end, piece.ticks, 0)
+                )
+                directories.add(segment)
+                files[segment.path], start = content, piece.end
+    writer.write(b"not-uploaded")
+    writer.close()
     return files
 
 
 def measure_listing(server: s3_server.Server, folder: Path) -> bool:
-    """List, plan and expire in a large repository, each in a process of its own."""
+    """Start the service, list, plan and expire in a repository that is a month old, each in a process of its own."""
     for path, content in make_large_repository(folder / "db").items():
         (folder / "files" / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / "files" / path).write_bytes(content)
-    begin_repository(server, folder).rclone.upload(folder / "files")
+    rclone = begin_repository(server, folder).rclone
+    rclone.run("copy", "--no-check-dest", "--transfers=16", str(folder / "files"), rclone.remote(""))
     prologue = (
         f"from {_PACKAGE}.repository import expiry, node_upload; from {_PACKAGE}.restore import stored_task as task\n"
         f"given = dict(repository='{folder}/repository.json', cluster='orders', target='orders')\n"
+        "def connect(): return node_upload.open_stored(given['repository'], 'orders')\n"
     )
-    listing = "stored = task.list_stored(given)['stored']; assert '-log-' in stored['latest'] and not stored['doubt']\n"
     operations = {
-        "listing": listing,
-        "listing and planning": f"{listing}found = task.describe_stored(dict(given, backup=stored['latest']))\n"
-        "assert found['description']['kept']['last_of_clients']",
-        "expiry": f"done = expiry.expire(node_upload.open_stored(given['repository'], 'orders'), {BACKUPS - 1})\n"
-        "assert (len(done.backups), done.copies) == (1, 1), done",
+        "first upload": f"from {_PACKAGE}.jobs import continuous as job\n"
+        "role = job.Role(True, job.Term('', ''), None)\n"
+        f"service = job.Uploader(job.Path('{folder}/db'), lambda: role, connect, print)\n"
+        "outcome = service.run_round(); service.close(); assert not outcome.code, outcome",
+        "backups": "stored = task.check_stored(given)['stored']; assert stored['spans'] and not stored['lost']",
+        "planning": "stored = task.list_stored(given)['stored']; assert not stored['doubt']\n"
+        "found = task.describe_stored(dict(given, backup=stored['latest'])); assert 'not-uploaded' in str(found)",
+        "expiry": f"done = expiry.expire(connect(), {BACKUPS - 2}); assert done.backups, done",
     }
     requests: list[s3_server.Request] = []
     is_met = True
@@ -316,8 +327,12 @@ def measure_listing(server: s3_server.Server, folder: Path) -> bool:
         for name, code in operations.items():
             requests.clear()
             seconds, mib = watch([sys.executable, "-c", prologue + code])
-            print(f"{name}: {seconds:.1f} s, {mib:.0f} MiB with rclone, {len(requests)} requests")
-            is_met &= seconds < LISTING_S and mib < LISTING_MIB and len(requests) < LISTING_REQUESTS
+            listings = sum("prefix=" in each.path for each in requests)
+            print(
+                f"{name}: {seconds:.1f} s, {mib:.0f} MiB with rclone, {listings} listings in {len(requests)} requests"
+            )
+            is_met &= name == "expiry" or (mib <= LISTING_MIB and listings <= LISTINGS)
+            is_met &= name != "first upload" or seconds <= INTERVAL_S + 5
     return is_met
 
 

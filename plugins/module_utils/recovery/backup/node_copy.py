@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    chunk_files,
     contents,
     emptiness,
     move_aside,
@@ -309,7 +310,8 @@ def plan_chunk_copy(chunk: Chunk, writer: int) -> Wanted:
     """Say how much of a chunk a copy of the log up to ``writer`` needs, and whether the node can still change it."""
     is_final = chunk.end <= writer
     # The node can have completed and shortened the file since the checkpoint was read. In the copy it is still active.
-    size = chunk.active_bytes if chunk.size < chunk.chunk_size + 2 * ENDS_BYTES else chunk.size
+    is_trimmed = not is_final and chunk.size < chunk.active_bytes and chunk_files.describe(chunk.path).is_complete
+    size = chunk.active_bytes if is_trimmed else chunk.size
     return Wanted(chunk.name, contents.count_bytes_to_copy(chunk, writer), is_final, size=0 if is_final else size)
 
 
