@@ -53,6 +53,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
     urlacl,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import Claim
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers
 from es_manager import leases
@@ -193,6 +194,7 @@ def parsers() -> dict[str, Parser]:
     return {
         "access": Parser(lambda text: (acl.is_for_local_service(text), acl.may_local_service_change(text)), [SDDL]),
         "archive": Parser(_archive, [_zip(), _tar(), _deb()]),
+        "claim": Parser(Claim.parse, [Claim("a", 1, {("b", 2, "c"): 3}, frozenset({("b", 2, "*")})).to_bytes()]),
         "first chunk": Parser(
             lambda raw: identity.read_database_id(raw, 5000), [bytes(identity.HEADER_BYTES) + FIRST_EPOCH]
         ),

@@ -126,6 +126,18 @@ def test_a_replica_is_backed_up_when_it_is_current_if_no_voter_has_its_schedule(
     assert [(task["name"], task["current"]) for task in tasks] == [("es4/database", True)] * is_made
 
 
+@pytest.mark.parametrize("is_needed", [False, True])
+def test_a_missing_backup_does_not_wait_for_the_turn_of_other_hosts(
+    tmp_path: Path, settings, monkeypatch, is_needed: bool
+) -> None:
+    wait, data = MagicMock(return_value=""), str(make_log(tmp_path / "data", b"order-1"))
+    monkeypatch.setattr(jobs, "_rank_nodes", lambda _settings: ([], ["es8/a", "es9/a", settings["nodes"][0]["name"]]))
+    monkeypatch.setattr(jobs.signals, "await_backup", wait)
+    jobs.results.note(data, "continuous", "backup-needed" * is_needed, "")
+    jobs.back_up(settings)
+    assert (wait.call_args.args[1] < jobs.TURN_S, settings["done"]) == (is_needed, ["backup"])
+
+
 def test_one_backup_comes_before_all_attempts_at_a_scavenge(tmp_path: Path, settings) -> None:
     make_log(tmp_path / "data", b"order-1")
     jobs.scavenge_nodes({**settings, "schedules": {"scavenge": "04:00"}})
