@@ -110,7 +110,8 @@
     - name: Show the result
       eventstore.cluster.es_report:
         outcome:
-          - "The inventory is in {{ adopt_path }}. Read its first lines, then check {{ 'what' if __adopt_is_unmanaged | bool else 'that nothing' }} would change:"
+          - "The inventory is in {{ adopt_path }}. Read its first lines, then check
+            {{ 'what' if __adopt_is_unmanaged | bool else 'that nothing' }} would change:"
           - ansible-playbook eventstore.cluster.{{ adopt_next }} -i {{ adopt_path }} --check --diff
       vars:
         adopt_next: "{{ 'take_over' if ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten | selectattr('service', 'defined')

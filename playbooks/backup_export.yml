@@ -29,7 +29,7 @@
         dest: "{{ __backup_export_path }}"
         owner: "{{ export_owner | default('') | string }}"
         backup: "{{ backup_name | default('') }}"
-        until: "{{ restore_until | string if restore_until is defined else omit }}"
+        until: "{{ restore_until | string if restore_until is defined else omit }}" # noqa: jinja[spacing]
         as_of: "{{ repository_as_of | default('') | string }}"
         path: "{{ eventstore_backup_dir | default(omit) }}"
         cluster: "{{ preflight_plan.cluster_name }}"

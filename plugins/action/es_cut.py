@@ -47,7 +47,7 @@ class ActionModule(es_restore.ActionModule):
         if self._params["step"] == "check_protection":
             return self._check_protection() if self.host == self._find_newest_log() else {"skipped": True}
         if self._params["step"] in ("choose", "advise"):
-            text = f"The step {self._params['step']} of es_cut is deprecated. Use the playbook restore"
+            text = f"The step {self._params['step']} of es_cut is deprecated, because restores no longer need it"
             Display().deprecated(text, version="4.0.0", collection_name="eventstore.cluster")
         here = {
             "choose": self._choose,

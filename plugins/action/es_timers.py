@@ -56,10 +56,8 @@ class ActionModule(HostAction):
         }
         if (wanted or undefined) and is_complete and machine["nodes"]:
             arguments["settings"] = settings.build_settings(self.plan, self.host, variables, self._find_peers(), wanted)
-            if directory := variables.get(settings.SOURCES["drill_dir"]):
-                arguments["settings"] |= settings.build_drill_settings(
-                    self.plan, self.host, directory, self._find_drill_hosts()
-                )
+            if variables.get(settings.SOURCES["drill_dir"]):
+                arguments["settings"] |= settings.build_drill_settings(self.plan, self.host, self._find_drill_hosts())
         if (wanted or undefined) and "program" not in given and not given.get("inspect"):
             arguments["checksum"] = hashlib.sha256(Path(manager()).read_bytes()).hexdigest()
         return {**arguments, **given, "schedules": wanted}

@@ -218,6 +218,7 @@ def run(module: TimersModule) -> dict[str, t.Any]:
         for name in steps.stop:
             timers.run_systemctl("stop", name)
         _end_notes(params["name"], steps, stored)
+        warnings += _end_drills(jobs, stored)
         _apply(steps, changes, secret=params["config"])
     return {
         "changed": any((changes, steps.stop, steps.enable, steps.start, is_outdated)),
@@ -344,6 +345,15 @@ def _end_notes(name: str, steps: Steps, stored: str | None) -> None:
     if f"{name}-{units.CONTINUOUS}.timer" in steps.disable:
         for data in _list_data_directories(stored):
             _forget_continuous_backup(data)
+
+
+def _end_drills(jobs: Jobs, stored: str | None) -> t.Iterator[str]:
+    """End the alert of a drill whose directory is no longer set, and yield a warning about its copy."""
+    former = _parse_settings(stored).get("drill_dir")
+    if former and former != jobs.settings.get("drill_dir"):
+        for data in _list_data_directories(stored):
+            results.forget_drill(data)
+        yield f"Drills no longer use {former}. Delete the copy of the database that they may have left there"
 
 
 def _forget_continuous_backup(data: str) -> None:

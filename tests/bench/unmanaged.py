@@ -79,7 +79,9 @@ def measure_loss(server: s3_server.Server, folder: Path, program: Path, seed: in
     def scavenge() -> None:
         for _event in range(2):  # so that the active chunk has something to remove
             nodes.write(1, stream=f"waste-{len(acknowledged)}")
-        nodes.ask(1, f"/streams/waste-{len(acknowledged)}", "DELETE")
+        body = json.dumps([{"eventId": str(uuid.uuid4()), "eventType": "$metadata", "data": {"$maxCount": 1}}]).encode()
+        headers = {"Content-Type": "application/vnd.eventstore.events+json"}
+        assert nodes.ask(1, f"/streams/$$waste-{len(acknowledged)}", "POST", body=body, headers=headers).status == 201
         nodes.ask(1, "/admin/scavenge", "POST")
 
     with contextlib.ExitStack() as host:

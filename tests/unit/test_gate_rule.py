@@ -32,6 +32,8 @@ ALLOWED = {
     f"{UTILS}/service/systemd.py": (2, "units"),
     f"{UTILS}/service/upgrade.py": (2, "configuration files"),
     f"{UTILS}/deploy/software/installed.py": (1, "the name of an unpacked version"),
+    f"{UTILS}/database/unmanaged.py": (1, "renames the directory of its own notes"),
+    "playbooks/tasks/remove_unmanaged.yml": (1, "the description of the node, and the copy of its CA"),
     f"{UTILS}/database/history_marker.py": (1, "CONFIG.data"),
     f"{UTILS}/service/starting/holds.py": (2, "CONFIG.hold and CONFIG.restore"),
     "plugins/modules/es_backup_proof.py": (1, "a note"),

@@ -11,14 +11,15 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files, data_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
 
 VARIABLE = "eventstore_managed"
 CODE = "unmanaged"
-TAKE_OVER = f"To let the collection run it, remove {VARIABLE}, and use the playbooks adopt and take_over"
-OTHER_DIRECTORY = "unmanaged-mismatch"
+TAKE_OVER = Remedy(f"To let the collection run it, remove {VARIABLE}. Then", Playbook("adopt"), Playbook("take_over"))
+MISMATCH = "unmanaged-mismatch"
 
 
 def is_unmanaged(db: Path | str) -> bool:
@@ -75,7 +76,7 @@ class Run(t.NamedTuple):
 
 __all__ = [
     "CODE",
-    "OTHER_DIRECTORY",
+    "MISMATCH",
     "TAKE_OVER",
     "VARIABLE",
     "Run",

@@ -9,6 +9,7 @@ Each check calls the code that later does the work, with the variables of the sa
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 from pathlib import Path
 
 from ansible.errors import AnsibleError
@@ -49,7 +50,7 @@ def _check_repository(action: Action) -> t.Iterator[Problem]:
         yield from unresolved
         return
     repository.read_variables(_read(action, repository.VARIABLES))
-    yield from _try_module(action, "es_repository", {"state": "checked"}, repository.STORAGE)
+    yield from _try_module(action, "es_repository", {"state": "checked"}, Problem("backup-storage", "", ""))
 
 
 def _check_timers(action: Action) -> t.Iterator[Problem]:
@@ -59,10 +60,10 @@ def _check_timers(action: Action) -> t.Iterator[Problem]:
     if unresolved := list(_report_unresolved(action, jobs.VARIABLES)):
         yield from unresolved
         return
-    yield from _try_module(action, "es_timers", {}, _CODE)
+    yield from _try_module(action, "es_timers", {}, Problem(_CODE, "", ""))
 
 
-def _try_module(action: Action, name: str, arguments: Result, code: str) -> t.Iterator[Problem]:
+def _try_module(action: Action, name: str, arguments: Result, kind: Problem) -> t.Iterator[Problem]:
     """Yield the failure of a module's dry run. Its warnings are left to the real run."""
     try:
         trial = action.run_step(name, arguments, check=True)
@@ -70,10 +71,10 @@ def _try_module(action: Action, name: str, arguments: Result, code: str) -> t.It
         trial = {**failure.result, "failed": True, "msg": failure.text}
     if trial.get("failed"):
         remedies = [read_remedy(facts) for facts in trial.get("remedies", ())]
-        text = str(trial["msg"]).removesuffix(f" [{code}]")
+        text = str(trial["msg"]).removesuffix(f" [{kind.code}]")
         for remedy in remedies:  # the problem appends them again
             text = text.replace(f" {remedy}", "")
-        yield Problem(code, text.rstrip("."), "", remedies=remedies)
+        yield replace(kind, text=text.rstrip("."), remedies=remedies)
 
 
 def check_first_passwords(action: Action) -> t.Iterator[Problem]:

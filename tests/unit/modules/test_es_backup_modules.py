@@ -143,7 +143,7 @@ def test_a_verification_says_what_it_could_not_do(
 
 
 def test_the_named_backup_of_a_repository_is_verified(monkeypatch: pytest.MonkeyPatch) -> None:
-    def verify(_settings: str, _cluster: str, data: str, backup: str) -> SimpleNamespace:
+    def verify(_settings: str, _cluster: str, data: str, backup: str, _drill: None) -> SimpleNamespace:
         return SimpleNamespace(backup=backup, summarize=lambda: "intact", warnings=data.split())
 
     files: dict[str, bytes] = {}

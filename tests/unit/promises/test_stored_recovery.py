@@ -86,6 +86,7 @@ def test_a_recent_backup_before_a_scavenge_is_not_repeated(
     then = json.loads((stored / "jobs/last-run-backup").read_text())["time"]
     monkeypatch.setattr(time, "time", lambda: then + hours * 3600)
     monkeypatch.setattr(jobs, "back_up", lambda settings, **_options: made.append(settings) or "made")
+    monkeypatch.setattr(jobs, "_check_scavenge", lambda *_given: None)
     jobs._back_up_first({"nodes": [{"data": str(stored / "jobs")}]})
     assert len(made) == backups
 

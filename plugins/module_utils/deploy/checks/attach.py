@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import CODE, TAKE_OVER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import CODE, MISMATCH, TAKE_OVER
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import packaged, process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
@@ -101,22 +101,24 @@ def has_log(db: str, answer: View) -> bool:
 
 def _find_mismatch(node: Node, answer: View) -> Problem | None:
     """Return why the node that answers is not a single one with the directories of the inventory."""
-    address, index, code = answer.target.address, node["index"], unmanaged.OTHER_DIRECTORY
+    address, index = answer.target.address, node["index"]
     if not answer.own:
         hint = (
             "Start it, or set its published port as eventstore_node_port. If it uses TLS, set eventstore_certificates"
         )
-        return Problem(code, f"no node answers at {address}: {answer.text}", hint)
+        return Problem(MISMATCH, f"no node answers at {address}: {answer.text}", hint)
     if len(answer.listed) > 1 or not answer.own.is_master:
         text = f"expected a single node that leads, but {address} is {answer.own.state}, one of {len(answer.listed)}"
-        return Problem(code, text, f"A cluster cannot be unmanaged. {TAKE_OVER}")
+        return Problem(MISMATCH, text, "A cluster cannot be unmanaged", remedies=[TAKE_OVER])
     if not has_log(node["data"], answer):
         known = [packaged.describe_contained_node(pid) for pid in packaged.list_contained_nodes()]
         hint = ". ".join(["Set eventstore_data_dir to the directory on the host. It must not be encrypted", *known])
-        return Problem(code, f"{node['data']} does not have the log of the node at {address}", hint)
+        return Problem(MISMATCH, f"{node['data']} does not have the log of the node at {address}", hint)
     writers = [set(procfs.find_writers(path, procfs.all_pids())) for path in (index, node["data"]) if path]
     if index and not (os.path.isdir(index) and writers[0] <= writers[1]):
-        return Problem(code, f"{index} is not the index of the node at {address}", "Set Index to its path on the host")
+        return Problem(
+            MISMATCH, f"{index} is not the index of the node at {address}", "Set Index to its path on the host"
+        )
     return None
 
 

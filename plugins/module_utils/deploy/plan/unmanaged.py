@@ -23,11 +23,13 @@ def check(plan: Plan, inventory: t.Sequence[HostVariables]) -> t.Iterator[Proble
     """Yield what the inventory asks for, and cannot be done for an unmanaged node."""
     variables, nodes = inventory[0], sum(len(each["nodes"]) for each in inventory)
     if nodes > 1:
-        yield Problem(CODE, f"{VARIABLE}: false is for a single node, but this is a cluster of {nodes}", TAKE_OVER)
+        yield Problem(
+            CODE, f"{VARIABLE}: false is for a single node, but this is a cluster of {nodes}", "", remedies=[TAKE_OVER]
+        )
     elif variables.windows or is_newer(OLDEST_VERSION, plan["version"]):
         found = f"{plan['version']}{' on Windows' * variables.windows}"
         text = f"{VARIABLE}: false needs version {OLDEST_VERSION} or later on Linux, not {found}"
-        yield Problem(CODE, text, f"Check eventstore_version. {TAKE_OVER}")
+        yield Problem(CODE, text, "Check eventstore_version", remedies=[TAKE_OVER])
     for name in ("scavenge_schedule", "certificates_schedule", "clone_of"):
         if variables[name]:
             yield Problem(CODE, f"eventstore_{name} would change the node, but {VARIABLE} is false", "Remove it")
@@ -66,7 +68,9 @@ def check_playbook(plan: Plan, playbook: str) -> Problem | None:
 
 def refuse(what: str) -> Problem:
     """Return the problem of work that only the owner of the node may do."""
-    return Problem(CODE, f"{what} is for a node that the collection runs, but {VARIABLE} is false", TAKE_OVER)
+    return Problem(
+        CODE, f"{what} is for a node that the collection runs, but {VARIABLE} is false", "", remedies=[TAKE_OVER]
+    )
 
 
 __all__ = ["check", "check_playbook", "reduce", "refuse"]

@@ -19,20 +19,46 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_d
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 
 _OPTION = "export_path"
+DRILL_STATE = "drill.json"
+_KEPT_FREE = 0.1  # of a disk that a node's own data are on
 
 
-def require_apart(path: Path, variable: str, repository: str = "") -> None:
-    """Raise ConfigError for a path that is relative, or lies in a database or in a repository that is a directory."""
+def require_apart(path: Path, variable: str, *backups: str) -> None:
+    """Raise ConfigError for a path that is relative, or lies in a database, a drill, or a directory of ``backups``."""
     if not path.is_absolute():
         raise ConfigError(f"expected an absolute path, got {path}", where=variable)
+    if path.is_symlink() and not path.exists():
+        raise ConfigError(f"{path} is a link to {path.resolve()}, which does not exist", where=variable)
+    taken = [Path(each).resolve() for each in backups if each.startswith("/")]
     for parent in path.resolve().parents:
-        if os.path.exists(parent / WRITER) or (repository.startswith("/") and parent == Path(repository).resolve()):
-            hint = "Nothing was changed. Choose a directory outside of it"
-            raise ConfigError(
-                f"{path} is inside {parent}, which has a database or its backups", where=variable, hint=hint
-            )
+        if parent in taken or any(os.path.exists(parent / name) for name in (WRITER, DRILL_STATE)):
+            problem = f"{path} is inside {parent}, which has a database or its backups"
+            raise ConfigError(problem, where=variable, hint="Nothing was changed. Choose a directory outside of it")
+
+
+def require_room(directory: Path, needed: int, size: int, data: t.Iterable[str]) -> None:
+    """Raise NoSpace unless ``needed`` bytes are free, and a node on the same disk can go on growing."""
+    note = ""
+    if any(
+        os.path.exists(each) and os.stat(each).st_dev == directory.stat().st_dev
+        for each in (Path(it, WRITER) for it in data)
+    ):
+        found = os.statvfs(directory)
+        needed += min(int(_KEPT_FREE * found.f_blocks * found.f_frsize), size)
+        note = "This includes room for the node's own data, which are on the same disk. "
+    node_copy.require_space(directory, needed, note=note)
+
+
+def make_parents(path: Path) -> None:
+    """Create the missing directories above a path so that a node's account can pass them, whatever root's umask."""
+    usual = os.umask(0o022)
+    try:
+        atomic.make_directory(path.parent)
+    finally:
+        os.umask(usual)
 
 
 class Destination:
@@ -74,7 +100,7 @@ class Destination:
     @contextlib.contextmanager
     def open(self) -> t.Iterator[None]:
         """Mark the directory as unfinished, and keep other accounts and other exports out of it."""
-        atomic.make_directory(self.path.parent)
+        make_parents(self.path)
         atomic.make_directory(self.path, 0o700)
         with disk.lock_directory(self.path, "another export is writing there"):
             self._require_free()
@@ -98,4 +124,4 @@ class Destination:
         atomic.write(self.work, checkpoints.encode(-1), mode=0o600, owner=self.owner)  # a server would create it too
 
 
-__all__ = ["Destination", "require_apart"]
+__all__ = ["DRILL_STATE", "Destination", "make_parents", "require_apart", "require_room"]

@@ -38,9 +38,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.su
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import confinement
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, node_copy, trial_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, trial_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill_node
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import require_apart
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import (
+    DRILL_STATE,
+    make_parents,
+    require_apart,
+    require_room,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.stored_copy import (
     Stamps,
     StoredCopy,
@@ -51,10 +56,8 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_reader import StoredReader
 
 VARIABLE = "eventstore_backup_drill_dir"
-_STATE = "drill.json"
 # A smaller download mostly measures the start of rclone, so it does not replace the rate of a larger one.
 _ENOUGH_BYTES, _ENOUGH_SEGMENTS = 2 * 1024**3, 500
-_KEPT_FREE = 0.1  # of a disk that the node's own data are on
 
 
 class Setup(t.NamedTuple):
@@ -101,10 +104,14 @@ def require_possible(setup: Setup, location: str) -> None:
         raise ServiceError(
             "the drill needs this program, which is not installed", where=software.executable, remedies=[remedy]
         )
-    names = [name for name in os.listdir(directory) if _STATE not in name] if directory.exists() else []
-    if names and not (directory / _STATE).exists():
+    names = [name for name in os.listdir(directory) if DRILL_STATE not in name] if directory.exists() else []
+    if names and not (directory / DRILL_STATE).exists():
         problem = f"{directory} has {gate.list_names(names)}, which no drill has written"
         raise ConfigError(problem, where=VARIABLE, hint="Nothing was changed. Give the drill a directory of its own")
+    copy = directory / "copy"  # a drill writes no checkpoint there
+    if os.path.lexists(copy / WRITER) or any(each.is_symlink() for each in (copy, copy / "index", directory / "node")):
+        problem = f"{copy} has been used as a database, or replaced by a link, and the drill would overwrite it"
+        raise ConfigError(problem, where=VARIABLE, hint="Nothing was changed. Move it away")
     if (free := confinement.read_available_memory()) < drill_node.MEMORY_BYTES:
         needed, available = map(format_byte_size, (drill_node.MEMORY_BYTES, free))
         problem = f"the drill needs {needed} of memory, but {available} are available"
@@ -115,6 +122,9 @@ def require_possible(setup: Setup, location: str) -> None:
 
 def run(reader: StoredReader, setup: Setup) -> Outcome:
     """Update the copy, and start a node with it. Raise CorruptionError only if the repository is to blame."""
+    if reader.log.manifest.backup.keys:
+        raise ConfigError("a drill cannot read a log that is encrypted at rest", where=VARIABLE, hint="Remove it")
+    make_parents(setup.directory)
     atomic.make_directory(setup.directory)
     with trial_start.reserve_scratch(setup.directory / "node"):
         trial_start.clear(setup.directory / "node")
@@ -139,6 +149,7 @@ def _attempt(reader: StoredReader, setup: Setup, state: _State) -> Outcome:
     trial_start.clear(scratch)
     _require_room(copy, setup)
     atomic.make_directory(copy.directories[DB], 0o700)
+    gate.require_unused(copy.directories[DB])
     files, segments = copy.update(state.stamps)
     state = _State(
         copy.make_stamps(),
@@ -163,14 +174,8 @@ def _require_room(copy: StoredCopy, setup: Setup) -> None:
     """Raise NoSpace unless the copy fits, with room for the node to merge its index, and for production to grow."""
     present = sum(path.lstat().st_size for path in copy.directories[DB].rglob("*"))
     index = sum(piece.size for key, piece in copy.pieces.items() if FileKey.parse(key).is_index)
-    needed, note = max(0, sum(piece.size for piece in copy.pieces.values()) - present) + index, ""
-    if os.path.exists(setup.data) and os.stat(setup.data).st_dev == setup.directory.stat().st_dev:
-        disk = os.statvfs(setup.data)
-        needed += min(
-            int(_KEPT_FREE * disk.f_blocks * disk.f_frsize), sum(piece.size for piece in copy.pieces.values())
-        )
-        note = "This includes room for the node's own data, which are on the same disk. "
-    node_copy.require_space(setup.directory, needed, note=note)
+    size = sum(piece.size for piece in copy.pieces.values())
+    require_room(setup.directory, max(0, size - present) + index, size, [setup.data])
 
 
 def _find_account(setup: Setup) -> tuple[int, int]:
@@ -205,21 +210,21 @@ def _require_working_server(reader: StoredReader, setup: Setup) -> None:
             pass
     except trial_start.Failed as error:
         problem = f"the fault is not in the backup, since the server fails with an empty database too: {error.problem}"
-        hint = f"Check the program, and that the account of the node may enter {setup.directory}"
+        hint = f"Check the program, and that the account of the node may enter {setup.directory.parent}"
         raise ServiceError(problem, where=setup.software.executable, hint=hint) from None
 
 
 def _load_state(directory: Path) -> _State:
     """Read what the last drill has kept. Without it, every file of the copy is verified."""
     with contextlib.suppress(OSError, FormatError, LookupError, TypeError, ValueError):
-        stored = parse_json((directory / _STATE).read_bytes())
+        stored = parse_json((directory / DRILL_STATE).read_bytes())
         return _State(dict(stored["stamps"]), Work(*stored["files"]), Work(*stored["segments"]))
     return _State({})
 
 
 def _store_state(directory: Path, state: _State) -> None:
     """Write the file that also marks the directory as that of a drill."""
-    state_files.write(directory / _STATE, json.dumps(state._asdict()).encode(), removes_leftovers=True)
+    state_files.write(directory / DRILL_STATE, json.dumps(state._asdict()).encode(), removes_leftovers=True)
 
 
 __all__ = ["VARIABLE", "Outcome", "Setup", "require_possible", "run"]

@@ -109,7 +109,8 @@ def require_served(node: Endpoint, sample: Sample) -> bool:
         ids = _read_ids(node, event.stream.decode(), str(event.number))
         if ids == [event.id]:
             return True
-        if ids != []:  # an empty page means that $maxAge or $tb hides it
+        # $maxAge and $tb give an empty page, but so does an index that lacks the event. Only the former have metadata.
+        if ids != [] or _read_ids(node, (deletions.METADATA + event.stream).decode(), "0") is None:
             raise _report_missing(event, "in its stream")
     return False
 

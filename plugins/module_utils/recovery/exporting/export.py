@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import (
     Destination,
     require_apart,
+    require_room,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.stored_copy import StoredCopy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
@@ -63,7 +64,7 @@ def run(given: Params, *, check: bool) -> dict[str, t.Any]:
     params = {**given, "target": given["cluster"], "history": "", "version": ""}
     if not (cut_task.read_point(params) or params["backup"]):
         raise ConfigError("expected backup_name, which can be latest, or restore_until", remedies=[LIST_BACKUPS])
-    require_apart(Path(params["dest"]), "export_path", params["location"] or "")
+    require_apart(Path(params["dest"]), "export_path", params["location"] or "", params["path"])
     target = Destination(Path(params["dest"]), params["owner"], params["data"])
     while True:
         try:
@@ -77,9 +78,8 @@ def run(given: Params, *, check: bool) -> dict[str, t.Any]:
                 if not _open_store(params).find(needed.where):
                     stored_task.receive_from(stored_task.open_repository(params), _open_store(params), needed.where)
     if not target.is_begun:
-        node_copy.require_space(
-            next(each for each in (target.path, *target.path.parents) if each.exists()), source.files.size
-        )
+        existing = next(each for each in (target.path, *target.path.parents) if each.exists())
+        require_room(existing, source.files.size, source.files.size, given["data"])
     if not check:
         with target.open():
             _write(params, source.files, target)

@@ -39,6 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import refuse_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, timers, units
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     continuous_note,
@@ -201,7 +202,7 @@ class Uploader:
         if outcome is None:
             self._has_led = False
             return None
-        is_shared = outcome.code == standing.CONTESTED and self._session and self._session.shipper.is_restorable
+        is_shared = outcome.code == CONTESTED and self._session and self._session.shipper.is_restorable
         self._is_behind = bool(outcome.code) and not is_shared
         if not self._is_behind:
             self._note_time(began)
@@ -243,8 +244,8 @@ class Uploader:
         if not (role and unmanaged.is_unmanaged(self._db)):
             self._held.release()
         elif role.last_commit is not None:
-            hint = "Only a single node can be unmanaged. For a cluster, use the playbook take_over"
-            raise ServiceError("the node has become part of a cluster", hint=hint, codes=[unmanaged.OTHER_DIRECTORY])
+            problem = "the node has become part of a cluster, which cannot be unmanaged"
+            raise ServiceError(problem, codes=[unmanaged.MISMATCH], remedies=[unmanaged.TAKE_OVER])
         elif self._session and self._session.term == role.term:
             self._hold_chunks(self._session)
         else:
@@ -367,9 +368,7 @@ class Uploader:
             self._backup_due_at = 0.0
             return Outcome("", "the committed log is in the repository")
         if not defect.needs_backup:
-            return Outcome(
-                standing.CONTESTED, str(ServiceError.of(defect.report(session.reading.repository.rclone.cluster)))
-            )
+            return Outcome(CONTESTED, str(ServiceError.of(defect.report(session.reading.repository.rclone.cluster))))
         outcome = Outcome(standing.NEEDED, f"{defect.value}. The backup job has been started")
         if time.monotonic() >= self._backup_due_at and session.review_at:
             self._backup_due_at = time.monotonic() + REVIEW_S

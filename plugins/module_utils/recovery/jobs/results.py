@@ -78,6 +78,12 @@ def forget(data: str, job: str) -> None:
         atomic.remove(path)
 
 
+def forget_drill(data: str) -> None:
+    """Empty the note of the last drill when drills are turned off, which ends their metrics and their alert."""
+    if read_drill(data):
+        state_files.write_job_note(Path(data), LAST_DRILL, "", time.time())
+
+
 def _store_result(data: str, result: t.Mapping[str, t.Any]) -> None:
     """Replace a job's stored result, adding the time and the boot ID. Only warn if the disk refuses the write."""
     now = time.time()
@@ -180,6 +186,7 @@ __all__ = [
     "describe_jobs",
     "find_failed_jobs",
     "forget",
+    "forget_drill",
     "is_of_database",
     "is_of_earlier_boot",
     "note",

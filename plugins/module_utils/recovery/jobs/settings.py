@@ -167,13 +167,13 @@ def _build_repository_settings(machine: MachinePlan, variables: Variables) -> _O
     return {"repository": repository_settings.locate(machine), "local": is_local}
 
 
-def build_drill_settings(plan: Plan, host: str, directory: str, hosts: t.Iterable[str]) -> _OptionalSettings:
+def build_drill_settings(plan: Plan, host: str, hosts: t.Iterable[str]) -> _OptionalSettings:
     """Return the settings of a host's restore drill. ``hosts``: all that have a directory and a schedule for one."""
     software, options = plan["hosts"][host]["software"], plan["hosts"][host]["nodes"][0]["options"]
     inherited = {name: value for name, value in options.items() if name.lower() in INDEX_OPTIONS}
     executable = join(software["home"], software["executable"])
     drill = DrillSettings(executable=executable, version=plan["version"], options=inherited, hosts=sorted(hosts))
-    return {"drill_dir": directory, "drill": drill}
+    return {"drill": drill}
 
 
 def locate_program(machine: MachinePlan) -> str:
@@ -247,6 +247,8 @@ def _build_maintenance_settings(plan: Plan, variables: Variables) -> _OptionalSe
         found["scavenge_backup"] = backup_first not in _NO
     if str(variables.get("eventstore_scavenge_verify")).lower() in _NO:
         found["verify"] = False
+    if variables.get(SOURCES["drill_dir"]):
+        found["drill_dir"] = variables[SOURCES["drill_dir"]]
     if variables.get("eventstore_verify_rate"):
         found["verify_rate"] = int(read_size(variables["eventstore_verify_rate"], "MiB") or 0)
     if units.VERIFY in read_schedules(variables):

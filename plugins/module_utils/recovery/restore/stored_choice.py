@@ -18,13 +18,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import competition
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import (
     Claim,
     Rival,
     Stretch,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import CONTESTED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_logs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_logs import StoredLog
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_reader import StoredReader

@@ -71,7 +71,7 @@ def test_a_failed_change_neither_locks_the_data_out_nor_admits_exchanged_ones(
 ) -> None:
     Path(f"{config}.history").write_text("".join(mark.line for mark in noted))
     (tmp_path / "log-history").write_text(present.line)
-    full_disk = mock.Mock(read=state_files.read, write=mock.Mock(side_effect=OSError(errno.ENOSPC, "full")))
+    full_disk = mock.Mock(wraps=state_files, write=mock.Mock(side_effect=OSError(errno.ENOSPC, "full")))
     with mock.patch.object(history_marker, "state_files", full_disk), pytest.raises(StorageError):
         history_marker.record(config, str(tmp_path), NEW)
     assert history_marker.read_noted(config) == accepted

@@ -127,7 +127,7 @@ def test_a_newer_point_helps_unless_the_node_has_begun_the_old_one(tmp_path: Pat
 
 def test_the_scavenge_is_refused_unless_the_loss_is_accepted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     write_log(tmp_path, SOFT, [{}, REOPENED, {}])
-    admin, machine = mock.Mock(version="26.1.0"), mock.MagicMock()
+    admin, machine = mock.MagicMock(version="26.1.0"), mock.MagicMock()
     monkeypatch.setattr(f"{operation.__name__}.Admin.of", lambda *_given: admin)
     machine.open_files.return_value = server_scavenge.NodeFiles(tmp_path, tmp_path, tmp_path)
     machine.find_corruption.return_value = {}

@@ -13,7 +13,8 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import trial_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, trial_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill, drill_node
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof, results
 
@@ -108,7 +109,7 @@ def test_a_host_that_cannot_run_a_drill_downloads_nothing(
     if lack == "of memory":
         monkeypatch.setattr(drill.confinement, "read_available_memory", lambda: 2**29)
     elif lack == "MiB are free":
-        monkeypatch.setattr(drill.node_copy, "RESERVE_BYTES", 2**60)
+        monkeypatch.setattr(node_copy, "RESERVE_BYTES", 2**60)
     changes = {
         "eventstore_archive": {"software": trial_start.Software("/none", "26.1.0")},
         "20.6": {"software": trial_start.Software(sys.executable, "5.0.11")},
@@ -185,3 +186,40 @@ def test_a_verification_passes_if_and_only_if_the_restore_does(bucket: Bucket, s
         assert restored in (None, EVENTS, EVENTS[:-1]), fault  # only status can know that the last segment is lost
         verdicts.add(bool(said))
     assert False in verdicts
+
+
+@pytest.mark.parametrize("is_link", [False, True])
+def test_a_copy_that_has_become_a_database_is_left_alone(site: Site, is_link: bool) -> None:
+    verify(site)
+    copy = set_up(site).directory / "copy"
+    shutil.rmtree(copy)
+    (os.symlink if is_link else shutil.copytree)(site.db, copy)
+    with pytest.raises(EventStoreError, match="would overwrite it"):
+        verify(site)
+    assert (copy / "writer.chk").exists()
+    with pytest.raises(EventStoreError, match="is inside"):
+        drill.require_apart(copy.with_name("node"), "export_path")
+
+
+def test_a_strict_umask_does_not_lock_the_node_out_and_a_forgotten_drill_has_no_result(site: Site) -> None:
+    directory, usual = site.bucket.folder / "new/orders", os.umask(0o077)
+    try:
+        verify(site, set_up(site)._replace(directory=directory))
+    finally:
+        os.umask(usual)
+    assert [each.stat().st_mode & 1 for each in (directory, directory.parent)] == [1, 1]
+    results.forget_drill(str(site.db))
+    assert results.read_drill(site.db) is None
+
+
+def test_an_empty_page_counts_as_expiry_only_in_a_stream_with_metadata(
+    bucket: Bucket, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (site := bucket.deploy("es1")).write("a")
+    sample, node = drill_node.choose_sample(Log(site.db)), t.cast("t.Any", None)
+    pages = {"$all": [sample.last.id], "a": [], "$$a": []}
+    monkeypatch.setattr(drill_node, "_read_ids", lambda _node, stream, _start: pages.get(stream))
+    assert not drill_node.require_served(node, sample)
+    del pages["$$a"]
+    with pytest.raises(trial_start.Faulty, match="in its stream"):
+        drill_node.require_served(node, sample)

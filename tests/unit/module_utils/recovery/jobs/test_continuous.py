@@ -261,9 +261,13 @@ def make_role(last_commit: int | None, term: str = "leader", *, is_leader: bool 
 )
 def test_only_a_single_node_has_committed_all_that_it_has_written(own, size: int, count: int, expected) -> None:
     leader = {"is_alive": True, "is_in_sync": True, "is_master": True, "state": "", "last_commit_position": 7}
-    member = None if own is None else SimpleNamespace(**leader | own, instance_id="process", epoch_id="epoch")
+    member = (
+        None
+        if own is None
+        else SimpleNamespace(**leader | own, instance_id="process", epoch_id="epoch", es_version="v")
+    )
     gossip: t.Any = SimpleNamespace(own=member, members=[member] * count)
-    assert continuous.read_role(gossip, size) == (expected and (expected[0], ("process", "epoch"), expected[1]))
+    assert continuous.read_role(gossip, size) == (expected and (expected[0], ("process", "epoch"), expected[1], "v"))
 
 
 @pytest.mark.parametrize("trust", [None, {"ca": "file"}])
