@@ -20,6 +20,8 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
@@ -147,6 +149,14 @@ class Site:
                 if _read_chunks(db) == _read_chunks(self.files.db):
                     continued.append(stored.backup.name)
         return continued
+
+    def assert_at_risk(self) -> None:
+        """Check that the time at risk begins no later than the first record that the repository lacks."""
+        stored = [each.end for each in segments.list_segments(self.open())]
+        end = max([*stored, *(each.backup.position for each in self.open().list_backups().backups)])
+        lacking = Log(self.files.db).find_next(end) or Log(self.files.db).last
+        assert lacking
+        assert 0 < (continuous_note.read_time(self.files.db) or 0) <= (lacking.time - UNIX_EPOCH) / SECOND
 
     def assert_backed_up(self) -> None:
         name, content = self.read_backups().popitem()
@@ -286,10 +296,11 @@ def test_a_segment_that_the_disk_refuses_leaves_its_events_at_risk(disks: Disks,
     for failure in disks.inject(fault, site.upload_log, on=site.disk):
         assert failure.result.code == settings.STORAGE
         assert str(site.disk) in failure.result.text
-        assert continuous_note.read_time(site.files.db) == YEAR_2023
+        site.assert_at_risk()
+        failed_at = continuous_note.read_time(site.files.db)
         site.upload_log()
         assert site.list_continued()
-        assert continuous_note.read_time(site.files.db) != YEAR_2023
+        assert continuous_note.read_time(site.files.db) != failed_at
 
 
 def test_the_continuous_backup_catches_up_after_an_outage(disks: Disks, site: Site) -> None:
@@ -298,7 +309,8 @@ def test_the_continuous_backup_catches_up_after_an_outage(disks: Disks, site: Si
         with site.fail_after(requests):
             outcome = site.upload_log()
         assert outcome
-        assert (outcome.code, continuous_note.read_time(site.files.db)) == (settings.STORAGE, YEAR_2023)
+        assert outcome.code == settings.STORAGE
+        site.assert_at_risk()
         site.upload_log()
 
     site.write(3)

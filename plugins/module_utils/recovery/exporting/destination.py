@@ -33,7 +33,7 @@ def require_apart(path: Path, variable: str, *backups: str) -> None:
     if path.is_symlink() and not path.exists():
         raise ConfigError(f"{path} is a link to {path.resolve()}, which does not exist", where=variable)
     taken = [Path(each).resolve() for each in backups if each.startswith("/")]
-    for parent in path.resolve().parents:
+    for parent in (*{path.resolve()}.intersection(taken), *path.resolve().parents):
         if parent in taken or any(os.path.exists(parent / name) for name in (WRITER, DRILL_STATE)):
             problem = f"{path} is inside {parent}, which has a database or its backups"
             raise ConfigError(problem, where=variable, hint="Nothing was changed. Choose a directory outside of it")

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import os
 import typing as t
 from pathlib import Path
 
@@ -64,7 +65,9 @@ def run(given: Params, *, check: bool) -> dict[str, t.Any]:
     params = {**given, "target": given["cluster"], "history": "", "version": ""}
     if not (cut_task.read_point(params) or params["backup"]):
         raise ConfigError("expected backup_name, which can be latest, or restore_until", remedies=[LIST_BACKUPS])
-    require_apart(Path(params["dest"]), "export_path", params["location"] or "", params["path"])
+    require_apart(
+        Path(params["dest"]), "export_path", params["location"] or "", os.path.join(params["path"], params["cluster"])
+    )
     target = Destination(Path(params["dest"]), params["owner"], params["data"])
     while True:
         try:

@@ -106,7 +106,7 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
 
 def _record_damage(repository: Repository, damaged: t.Iterable[Stored], report: Report) -> None:
     """Report corrupt files, and mark the copies among them in the repository."""
-    for each in damaged:
+    for each in sorted(damaged, key=lambda each: each.path):
         if isinstance(each, layout.Copy):
             repository.note_damage(each)
         report.damaged.add(each.path)

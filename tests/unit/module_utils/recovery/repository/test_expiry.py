@@ -156,7 +156,7 @@ def test_the_number_of_days_is_optional_and_at_least_one():
     variables = {"eventstore_backup_repository": "/backups", "eventstore_backup_encryption": False}
     assert read_variables(variables).keep_days is None
     assert read_variables({**variables, "eventstore_backup_keep_days": "30"}).keep_days == 30
-    for wrong in (0, -1, True, 1.5, "30d"):
+    for wrong in (0, -1, True, 1.5, "30h"):
         with pytest.raises(ConfigError, match="whole number of days"):
             read_variables({**variables, "eventstore_backup_keep_days": wrong})
 

@@ -457,7 +457,7 @@ def test_a_local_backup_counts_as_sent_only_after_its_upload(
 ) -> None:
     made = back_up(node.db, tmp_path, "20261201T000000Z")
     monkeypatch.setattr(node_backup, "run", lambda *_params, **_how: {"position": 1, "directory": str(made.path)})
-    monkeypatch.setattr(aftercare, "run", lambda _repository, _db: ["expired"])
+    monkeypatch.setattr(aftercare, "run", lambda *_given: ["expired"])
     with mock.patch.object(node.repository.rclone, "settings", Settings(str(node.db / "share"))):
         node.refuse("was not uploaded: is in a directory of a node's data", local=True)
     assert not list(tmp_path.rglob("*.sent"))
