@@ -179,6 +179,8 @@ class ActionModule(ControllerAction):
             version=wait["version"],
         )
         params["gossip"] = gossip
+        if plan.get("is_unmanaged"):
+            gossip["problems"] = [unmanaged.drop_refused_remedies(each) for each in gossip["problems"]]
         params["outcome"] = [*users, *self._note_undeployed(), *told["lines"], *params["outcome"]]
         params["outcome"] += run_notes.read(f"repository lines {ansible_internals.identify_play()}") or []
         params["failure"] = params["failure"] or told["failure"]

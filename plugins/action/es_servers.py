@@ -83,7 +83,9 @@ class ActionModule(HostAction):
         found = unmanaged.inspect(self, registers=False)
         return {
             **found,
-            "problems": [each for key in ("problems", "mismatches", "versions") for each in found.get(key, ())],
+            "problems": [
+                each for key in ("problems", "mismatches", "versions", "outdated") for each in found.get(key, ())
+            ],
         }
 
     def _add_jobs(self, found: Result) -> Result:

@@ -17,6 +17,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import attach
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import units
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 from tests.integration.lab import modern_nodes
 from tests.integration.lab.nodes import until
 
@@ -46,8 +48,12 @@ def test_an_inventory_must_describe_the_node_that_answers(
     right = {"name": "database", "data": str(db), "index": None, "version": VERSION, "config_dir": str(tmp_path)}
 
     def refuse(**changes: object) -> str:
-        found = attach.inspect(t.cast("t.Any", {**right, "cluster": cluster, **changes}), registers=False)
-        return " ".join(each["text"] for key in ("problems", "mismatches", "versions") for each in found[key])
+        found = attach.inspect(
+            t.cast("t.Any", {**right, "cluster": cluster, "units": "es-orders-job", **changes}), registers=False
+        )
+        return " ".join(
+            each["text"] for key in ("problems", "mismatches", "versions", "outdated") for each in found[key]
+        )
 
     assert refuse() == ""
     monkeypatch.setattr(attach, "RESTART_S", 0)
@@ -55,6 +61,16 @@ def test_an_inventory_must_describe_the_node_that_answers(
     assert "no node answers" in refuse(cluster={**cluster, "tls": None})
     assert "is not the index" in refuse(index=str(tmp_path / "typo"))
     assert "does not have the log" in refuse(data=str(shutil.copytree(db, tmp_path / "copy")))
+    (tmp_path / "copy/indexmap").touch()
+    assert "is not the index" in refuse(index=str(tmp_path / "copy"))
+    (tmp_path / "jobs.json").write_text('{"nodes": [{"data": "/former"}]}')
+    assert "still use /former" in refuse()
+    monkeypatch.setattr(systemd, "UNITS", tmp_path)
+    for name, text in units.render_units(
+        "es-orders-job", ["job", "--config", "/other/jobs.json"], {"backup": ""}
+    ).items():
+        (tmp_path / name).write_text(text)
+    assert "which use /other/jobs.json" in refuse()
     (tmp_path / "jobs.json").write_text('{"cluster": {"name": "billing"}}')
     assert "has the jobs of billing" in refuse()
     for name in ("database.yaml", "database.yaml.data"):

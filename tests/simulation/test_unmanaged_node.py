@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     upload,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_task
-from tests.doubles.shared_repository import Bucket, bucket
+from tests.doubles.shared_repository import Bucket, Site, bucket
 from tests.simulation import activity, reader
 from tests.simulation.ledger import State
 from tests.simulation.node import RECENT
@@ -229,3 +229,22 @@ def test_a_node_with_another_volume_or_in_a_cluster_is_not_called_safe(owner: Ow
     assert outcome
     assert outcome.code
     assert text in outcome.text
+
+
+def test_a_test_copy_does_not_become_latest_beside_an_idle_original(
+    bucket: Bucket, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def upload(site: Site) -> None:
+        unmanaged.register(site.db)
+        role = continuous.Role(True, continuous.Term("", Log(site.db).epochs[-1].id), None, "26.1.0")
+        continuous.Uploader(site.db, lambda: role, bucket.open, lambda: None).run_round()
+
+    monkeypatch.setattr(state_files, "UNMANAGED_NOTES", tmp_path / "notes")
+    (original := bucket.deploy("es1")).write("a")
+    original.back_up()
+    upload(original)
+    (copy := original.copy("test")).write("test")
+    upload(copy)
+    assert bucket.restore_latest() == ["a", "test"]  # as after the loss of the original
+    upload(original)
+    assert bucket.ask("list_stored")["doubt"]["code"] == "backup-contested"

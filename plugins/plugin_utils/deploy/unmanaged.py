@@ -38,6 +38,7 @@ def inspect(action: Action, *, registers: bool) -> Result:
         "index": node["options"].get("Index"),
         "version": plan["version"],
         "config_dir": machine["config_dir"],
+        "units": f"{machine['service_name']}-job",
         "cluster": {**plan["cluster"], "tls": plan["tls"] and {"ca": _read_authorities(action)}},
         "registers": registers and not action._task.check_mode,
     }

@@ -9,7 +9,12 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    FormatError,
+    Playbook,
+    Problem,
+    Remedy,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release, parse_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
@@ -22,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import CODE, MISMATCH, TAKE_OVER
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import packaged, process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import packaged, process_tree, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
 
 if t.TYPE_CHECKING:
@@ -32,13 +37,14 @@ RESTART_S = 5.0  # the node may be starting, and its gossip is up to 2 s old
 
 
 class Node(t.TypedDict):
-    """What the inventory says. ``cluster``: as in es_service."""
+    """What the inventory says. ``cluster``: as in es_service. ``units``: the prefix of the jobs' units."""
 
     name: str
     data: str
     index: str | None
     version: str
     config_dir: str
+    units: str
     cluster: dict[str, t.Any]
 
 
@@ -46,7 +52,7 @@ def inspect(node: Node, *, registers: bool) -> dict[str, t.Any]:
     """Return the state of the node. ``registers``: keep the notes out of its directory from now on.
 
     ``problems``: the host belongs to another inventory. ``mismatches``: the node does not run with these directories.
-    ``versions``: it runs another version.
+    ``versions``: it runs another version. ``outdated``: the jobs have another directory than the inventory.
     """
     db, peers = node["data"], Peers(node["cluster"])
     problems = list(_check_host(node))
@@ -66,6 +72,7 @@ def inspect(node: Node, *, registers: bool) -> dict[str, t.Any]:
         "problems": [each.facts() for each in problems],
         "mismatches": [mismatch.facts()] if mismatch and not problems else [],
         "versions": [each.facts() for each in _check_version(node, answer.es_version)],
+        "outdated": [each.facts() for each in _check_directory_of_jobs(node)],
         "notes": list(_warn_of_index(node)) if found else [],
         "nodes": [seen],
     }
@@ -87,6 +94,20 @@ def _check_host(node: Node) -> t.Iterator[Problem]:
         if (name := parse_json(jobs.read_bytes())["cluster"]["name"]) != node["cluster"]["name"]:
             hint = "Correct eventstore_cluster_name, or give each database an eventstore_config_dir of its own"
             yield Problem(CODE, f"{jobs} has the jobs of {name}, not of {node['cluster']['name']}", hint)
+    commands = [systemd.read_installed_command(unit.stem) for unit in systemd.UNITS.glob(f"{node['units']}-*.service")]
+    for other in sorted({word for command in commands for word in command if word.endswith("/jobs.json")}):
+        if Path(other) != jobs:
+            hint = "Correct eventstore_config_dir, or give each database an eventstore_cluster_name of its own"
+            yield Problem(CODE, f"this host already has jobs for {node['cluster']['name']}, which use {other}", hint)
+
+
+def _check_directory_of_jobs(node: Node) -> t.Iterator[Problem]:
+    """Yield a problem if the inventory has followed the node to another volume, and the jobs have not."""
+    with contextlib.suppress(OSError, FormatError, LookupError, TypeError):  # es_timers reports such a file
+        used = parse_json(Path(node["config_dir"], "jobs.json").read_bytes())["nodes"][0]["data"]
+        if os.path.realpath(used) != os.path.realpath(node["data"]):
+            text = f"the jobs still use {used}, so they do not back up {node['data']}"
+            yield Problem(MISMATCH, text, "", remedies=[Remedy("To update them", Playbook("site"))])
 
 
 def has_log(db: str, answer: View) -> bool:
@@ -114,12 +135,22 @@ def _find_mismatch(node: Node, answer: View) -> Problem | None:
         known = [packaged.describe_contained_node(pid) for pid in packaged.list_contained_nodes()]
         hint = ". ".join(["Set eventstore_data_dir to the directory on the host. It must not be encrypted", *known])
         return Problem(MISMATCH, f"{node['data']} does not have the log of the node at {address}", hint)
-    writers = [set(procfs.find_writers(path, procfs.all_pids())) for path in (index, node["data"]) if path]
-    if index and not (os.path.isdir(index) and writers[0] <= writers[1]):
+    if index and not _may_be_index(Path(index), node["data"]):
         return Problem(
             MISMATCH, f"{index} is not the index of the node at {address}", "Set Index to its path on the host"
         )
     return None
+
+
+def _may_be_index(index: Path, db: str) -> bool:
+    """Tell whether a directory has no tables yet, or the node has one of its files open. A stale index hides events."""
+    if not (index / "indexmap").exists():
+        return index.is_dir()
+    writer, inodes = unmanaged.find_writer(db), set()
+    for path in index.rglob("*"):
+        with contextlib.suppress(FileNotFoundError):  # a merge has replaced it
+            inodes.add((path.stat().st_dev, path.stat().st_ino))
+    return bool(writer and any(procfs.open_files(writer.pid, inodes)))
 
 
 def _check_version(node: Node, running: str) -> t.Iterator[Problem]:
@@ -131,9 +162,9 @@ def _check_version(node: Node, running: str) -> t.Iterator[Problem]:
 
 def _warn_of_index(node: Node) -> t.Iterator[str]:
     """Yield a warning if the backups would have no index."""
-    if not node["index"] and not os.path.isdir(os.path.join(node["data"], "index")):
+    if not node["index"] and not _may_be_index(Path(node["data"], "index"), node["data"]):
         yield (
-            f"{node['data']} has no index, so a restored node has to rebuild it. If the index is elsewhere, set its "
+            f"{node['data']} has no index that the node uses. If its index is elsewhere, set that "
             "path on the host as Index in eventstore_database_options"
         )
 

@@ -33,7 +33,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     NodePlan,
     list_machine_servers,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    data_directory,
+    history_marker,
+    unmanaged,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_directory import check_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import (
     last_verification as verification,
@@ -304,6 +308,12 @@ def _report_foreign_files(
     commands = [chown] if uid is not None else [_build_useradd(machine), chown]
     purpose = "To give it to the services" if is_single else "When no service uses them, to give them to the services"
     remedy = Remedy(purpose, *(Shell("", command) for command in commands))
+    if unmanaged.is_unmanaged(directory) or (
+        (node := unmanaged.find_writer(directory)) and procfs.is_of_container(node.pid)
+    ):
+        hint = (
+            f"If a container is to go on running this node, leave the files alone and set {unmanaged.VARIABLE}: false"
+        )
     yield Problem("foreign-data", f"{path} {belong} to {name}, but eventstore_user is {user}", hint, remedies=[remedy])
 
 

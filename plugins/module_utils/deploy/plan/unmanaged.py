@@ -4,13 +4,25 @@
 
 from __future__ import annotations
 
+import dataclasses
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Playbook,
+    Problem,
+    ProblemFacts,
+    Remedy,
+    read_problem,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks import table
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import CODE, TAKE_OVER, VARIABLE
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import (
+    CODE,
+    MISMATCH,
+    TAKE_OVER,
+    VARIABLE,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.continuous_backup import OLDEST_VERSION
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import PACKAGE
 
@@ -66,6 +78,20 @@ def check_playbook(plan: Plan, playbook: str) -> Problem | None:
     return Problem(CODE, refusal.text, "", remedies=[Remedy("To write a data directory for the node", export)])
 
 
+def drop_refused_remedies(facts: ProblemFacts) -> ProblemFacts:
+    """Return a problem without the advice to run playbooks that would refuse an unmanaged node."""
+    problem = read_problem(facts)
+    remedies = [
+        remedy
+        for remedy in problem.remedies
+        if all(table.get_rules(it.name).takes_unmanaged for it in remedy.commands if isinstance(it, Playbook))
+    ]
+    if problem.code in (CODE, MISMATCH) or len(remedies) == len(problem.remedies):
+        return facts
+    hint = problem.hint.partition(str(problem.remedies[0]))[0].rstrip(". ")  # the remedies are appended again
+    return dataclasses.replace(problem, hint=hint, remedies=remedies).facts()
+
+
 def refuse(what: str) -> Problem:
     """Return the problem of work that only the owner of the node may do."""
     return Problem(
@@ -73,4 +99,4 @@ def refuse(what: str) -> Problem:
     )
 
 
-__all__ = ["check", "check_playbook", "reduce", "refuse"]
+__all__ = ["check", "check_playbook", "drop_refused_remedies", "reduce", "refuse"]

@@ -29,7 +29,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     unmanaged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK, LAST_BACKUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
+    ORIGINAL_HISTORY,
+    UNKNOWN_HISTORY,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, LAST_SENT
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup, node_copy, store
@@ -148,7 +151,8 @@ def upload_local(settings_path: str, directory: Path, data: str = "", *, is_sche
         if is_scheduled and not is_imported:
             standing.require_own(repository, backup.database)
         if data and unmanaged.is_unmanaged(data) and not is_imported:
-            own = standing.OwnLog.read(directory / DB)._replace(is_unmanaged=True)
+            recorded = history_marker.read_history(data, if_unmarked=UNKNOWN_HISTORY)
+            own = standing.OwnLog.read(directory / DB)._replace(is_unmanaged=True, history=recorded)
             backup.history = own.settle(Survey(repository)).history.name or backup.history
         warnings: list[str] = []
         with _await_turn(settings_path, lambda: None), node_copy.condemn_if_unreadable(backup):

@@ -104,7 +104,7 @@ class OwnLog(t.NamedTuple):
         """Return this log with its present history, which for an unmanaged node only the repository shows."""
         if not (self.is_unmanaged and self.branch):
             return self
-        return self._replace(history=rollback.find_history(self.branch, survey))
+        return self._replace(history=rollback.find_history(self.branch, survey, self.history))
 
     @property
     def epochs(self) -> set[str]:

@@ -8,9 +8,11 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import PLAYBOOKS
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import adopt_volume
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.unmanaged import drop_refused_remedies
 
 GIVEN = {"eventstore_managed": False, "eventstore_version": "26.0.4", "eventstore_data_dir": "/srv/volume"}
 
@@ -41,6 +43,12 @@ def test_only_playbooks_that_leave_the_node_alone_run() -> None:
 )
 def test_an_inventory_is_refused(more: dict[str, t.Any], words: str) -> None:
     assert words in str(list_problems(**more))
+
+
+def test_no_refused_playbook_is_suggested() -> None:
+    kept, refused = Remedy("To look", Playbook("backups")), Remedy("To start it", Playbook("start"))
+    found = drop_refused_remedies(Problem("no-answer", "it is down", "", remedies=[kept, refused]).facts())
+    assert found == Problem("no-answer", "it is down", "", remedies=[kept]).facts()
 
 
 def test_an_adopted_volume_is_reached_without_tls_unless_a_ca_is_given() -> None:
