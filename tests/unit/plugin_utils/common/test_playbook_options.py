@@ -242,6 +242,11 @@ def test_no_input_causes_a_traceback() -> None:
             Again({"stop_cluster": "c"}),
             "stop -e stop_wait=1 -e stop_cluster=c --limit es1 -i 'my hosts' -b -K",
         ),
+        (
+            "restore -e restore_until=5",
+            Again({"backup_name": "b"}, without="restore_until"),
+            "restore -e backup_name=b",
+        ),
         ("restore --inventory=a -l es1 -C -e @v.yml", Again(without_limit=True), "restore -e @v.yml --check -i a"),
         (
             "stop -i a -l es1 -e @v.yml -e stop_cluster=c -e ansible_password=x",
