@@ -63,7 +63,7 @@ def measure_loss(server: s3_server.Server, folder: Path, program: Path, seed: in
     begin_repository(server, folder)
     rng, db, acknowledged = random.Random(seed), folder / "1/db", list[float]()
     nodes = modern_nodes.ModernNodes(program, folder, [f"127.0.{150 + seed}.1"])
-    nodes.environment |= {"LAB_CHUNK_BYTES": str(MIB), "LAB_SCAVENGE_S": "0.1"}
+    nodes.environment |= {"LAB_CHUNK_BYTES": str(MIB), "LAB_SCAVENGE_S": "0.9"}  # as measured on real servers
 
     def write() -> None:
         event, stream = str(uuid.uuid4()), f"event-{len(acknowledged)}"
@@ -92,6 +92,9 @@ def measure_loss(server: s3_server.Server, folder: Path, program: Path, seed: in
         write()
         service = host.enter_context(start_jobs(folder, nodes.ips[1]))
         host.callback(os.killpg, service.pid, signal.SIGKILL)
+        while "is in the repository" not in (folder / "journal").read_text():
+            assert service.poll() is None
+            write()
         end, steps = time.monotonic() + rng.uniform(35, 45), list[t.Callable[[], None]]()
         while time.monotonic() < end:
             steps += rng.choices([write, restart, scavenge], [96, 1.5, 2.5])

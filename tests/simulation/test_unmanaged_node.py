@@ -194,6 +194,14 @@ def test_a_scavenge_between_two_rounds_leaves_no_gap(owner: Owner) -> None:
     assert len(unmanaged.Run.read(owner.db).rewritten) > 1
 
 
+def test_a_restart_needs_no_reading_of_the_repository(owner: Owner) -> None:
+    owner.upload()
+    owner.restart()
+    with mock.patch.object(continuous.shipper, "list_holdings", side_effect=AssertionError):
+        owner.uploader.run_round()
+    owner.check_latest()
+
+
 def test_a_rollback_outranks_higher_epoch_numbers_also_after_a_take_over(owner: Owner) -> None:
     for _restart in range(3):
         owner.restart()

@@ -48,7 +48,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     standing,
     storage,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.held_chunks import HeldChunks
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.held_chunks import MOST, HeldChunks
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.sender import Sender
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.shipper import Shipper
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect, OwnLog
@@ -71,7 +71,7 @@ REVIEW_WAIT_S = 1.0  # by so much may such a reading delay an upload
 FIRST_READING_S = 5.0
 # So often are only the names of the backups and epochs listed: normally, and while a backup is awaited.
 BACKUP_LOOK_S, _AWAITED_LOOK_S = 60.0, 10.0
-_GOSSIP_S, _HURRY_S = 5.0, 10.0
+_GOSSIP_S, _HURRY_S, _WATCH_S = 5.0, 10.0, 0.2
 _OTHER_DIRECTORY = str(Remedy("If the node uses another directory now", Playbook("site")))
 
 
@@ -223,7 +223,8 @@ class Uploader:
             if role and role.is_leader:
                 outcome = self._lead(role)
             else:
-                self.close()
+                if not unmanaged.is_unmanaged(self._db):
+                    self.close()
                 outcome = role and self._follow(role)
         except (FormatError, FileNotFoundError) as error:
             # Once is normal: a new chunk is missing for a moment, and a scavenge replaces files.
@@ -252,7 +253,16 @@ class Uploader:
             log = Log(self._db)
             if [epoch.id for epoch in log.epochs[-1:]] != [role.term.epoch_id]:
                 raise refuse_log("is not the log of the node that answers", self._db, _OTHER_DIRECTORY)
-            self._held.hold(max(0, log.chunks[-1].last - 2), role.term.epoch_id)
+            self._held.hold(max(0, log.chunks[-1].last - MOST // 2), role.term.epoch_id)
+            # No other node takes over meanwhile, so a restart does not wait for another reading of the repository.
+            session = self._session
+            if session and session.version == role.version and session.shipper.follow_restart(role.term.epoch_id):
+                session.term = role.term
+
+    def watch_chunks(self, ended: threading.Event) -> None:
+        """Open each new chunk of an unmanaged node at once, until the service has ended."""
+        while not ended.wait(_WATCH_S):
+            self._held.open_new()
 
     def _hold_chunks(self, session: _Session) -> None:
         """Keep the next chunks of an unmanaged node open."""
@@ -329,7 +339,7 @@ class Uploader:
         found.holdings.segments.extend(review.sent_meanwhile)
         if found.holdings.history:
             history_marker.record_unmanaged(self._db, found.holdings.history, role.version)
-        self._session = _Session(found, Shipper(self._db, found.holdings, self._node, self._held), self._db, role.term)
+        self._session = _Session(found, Shipper(self._db, found.holdings, self._node, self._held), self._db, role)
         self._note_risk(self._session)
         return self._session
 
@@ -428,9 +438,10 @@ class _Review:
 class _Session:
     """What an uploader keeps while its node leads in one term. ``is_empty``: no client is known to have written."""
 
-    def __init__(self, reading: _Reading, uploads: Shipper, db: Path, term: Term) -> None:
+    def __init__(self, reading: _Reading, uploads: Shipper, db: Path, role: Role) -> None:
         """Set up the uploads for one term in which the node leads, from a listing of the repository."""
-        self.reading, self.term, self.is_empty = reading, term, emptiness.is_empty(db)
+        self.reading, self.term, self.is_empty = reading, role.term, emptiness.is_empty(db)
+        self.version = role.version
         self.shipper, self.sender = uploads, Sender(reading.repository.rclone)
         self.review: _Review | None = None
         self.looked_at = time.monotonic()
@@ -448,8 +459,12 @@ def run(settings: JobSettings, watched: t.Sequence[str]) -> None:
     uploaders = {node["data"]: _make_uploader(settings, node) for node in settings["nodes"]}
     reported: dict[str, Outcome | None] = {}
     with contextlib.ExitStack() as stack:
-        for uploader in uploaders.values():
+        ended = threading.Event()
+        stack.callback(ended.set)
+        for data, uploader in uploaders.items():
             stack.callback(uploader.close)
+            if unmanaged.is_unmanaged(data):
+                threading.Thread(target=uploader.watch_chunks, args=(ended,), daemon=True).start()
         while versions == list(map(_read_version, watched)):
             for data, uploader in uploaders.items():
                 if uploader.compute_pause(interval_s):

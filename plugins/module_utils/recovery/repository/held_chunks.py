@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import copy
 import os
+import threading
 import typing as t
 from pathlib import Path
 
@@ -23,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.link
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch
 
-MOST = 4  # each one keeps its disk space after a scavenge
+MOST = 12  # each one keeps its disk space after a scavenge
 
 
 class _OpenChunk(chunk_files.Chunk):
@@ -55,23 +56,38 @@ class HeldChunks:
         """Prepare to hold chunks of this directory. None is open yet."""
         self._db = db
         self._held: dict[int, _Held] = {}
+        self._numbers, self._epoch_id, self._lock = range(0), "", threading.RLock()
 
     def hold(self, first: int, epoch_id: str) -> None:
         """Hold the chunks from a number on, as far as they exist, and close all others."""
-        numbers = range(first, first + MOST)
-        self._close([number for number in self._held if number not in numbers])
-        for number in numbers:
-            path, held = self._db / chunk_files.format_name(number), self._held.get(number)
-            with contextlib.suppress(OSError, FormatError), open_file(path) as opened:  # not begun, or replaced
-                if not (held and os.path.sameopenfile(held.descriptor, opened)):
+        with self._lock:
+            self._numbers, self._epoch_id = range(first, first + MOST), epoch_id
+            self._close([number for number in self._held if number not in self._numbers or self._is_exchanged(number)])
+            self.open_new()
+
+    def _is_exchanged(self, number: int) -> bool:
+        """Tell whether another file has the name of an open chunk, as after a rollback."""
+        held = self._held[number]
+        try:
+            return not os.path.samestat(os.fstat(held.descriptor), os.lstat(self._db / held.chunk.name))
+        except FileNotFoundError:
+            return False
+
+    def open_new(self) -> None:
+        """Open the chunks that the node has begun since. Another thread calls this, as an upload can take long."""
+        with self._lock:
+            for number in set(self._numbers).difference(self._held):
+                path = self._db / chunk_files.format_name(number)
+                with contextlib.suppress(OSError, FormatError), open_file(path) as opened:  # not begun, or replaced
                     chunk, descriptor = read_chunk(path), os.dup(opened)
-                    self._close([number] if held else [])
                     chunk = chunk._replace(directory=f"{OWN_DESCRIPTORS}/{descriptor}")
-                    self._held[number] = _Held(descriptor, _OpenChunk(*chunk), epoch_id)
+                    self._held[number] = _Held(descriptor, _OpenChunk(*chunk), self._epoch_id)
 
     def release(self) -> None:
         """Close the files that still exist, so that the volume of a stopped node can be unmounted."""
-        self._close([number for number, held in self._held.items() if os.fstat(held.descriptor).st_nlink])
+        with self._lock:
+            self._numbers = range(0)
+            self._close([number for number, held in self._held.items() if os.fstat(held.descriptor).st_nlink])
 
     def _close(self, numbers: t.Iterable[int]) -> None:
         """Close and forget these chunks."""
@@ -100,4 +116,4 @@ class HeldChunks:
         return view
 
 
-__all__ = ["HeldChunks"]
+__all__ = ["MOST", "HeldChunks"]

@@ -137,6 +137,13 @@ class Shipper:
             raise refuse_log("is about to be truncated", self._db)
         return Branch(log)
 
+    def follow_restart(self, epoch_id: str) -> bool:
+        """Go on in the new epoch of a single node. Return False if its log lacks something that is stored."""
+        if not self._read_branch().has(self._epoch_id, max(self.position, self._backup_end)):
+            return False
+        self._epoch_id = epoch_id
+        return True
+
     def _rank_history(self, branch: Branch, tip: Segment | None) -> int:
         """Return the time at which this log's history began. Each segment stores it, so that restores find the newest.
 

@@ -217,7 +217,7 @@ class RestoreCoordinator:
             report.source, report.target_lines = target.source, target.lines
             if target.longest and target.longest.host == run.host:
                 found = self._run_es_cut("compare", data=[target.longest.directory], offer=source)
-                report.comparison = t.cast("Comparison", found)
+                report.comparison = t.cast(Comparison, found)
         if run.plan.source:  # whose files are already listed
             return
         self._describe_source(run.host, target.source)
