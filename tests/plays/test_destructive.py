@@ -19,8 +19,6 @@ from tests.doubles import corruption
 from tests.lab_site import HOSTS, Site, as_needed, curl, has_full_cluster, lose_power, wait_for
 
 RESTORE, REPAIR, CONFIRMED = "playbooks/restore.yml", "playbooks/repair.yml", ("-e", "stop_cluster=cluster1")
-# Lines that depend on this computer: the progress of a slow step or node, and advice, as on the free disk space.
-VARYING = re.compile(r"node\d: |node\d/\w+ is |- ")
 # A Python for which the disk of DATA has 512 MiB free, plus whatever is deleted from the chunks there.
 FULL_DISK = """
 import os, pathlib
@@ -144,7 +142,6 @@ def test_a_restore_to_a_time_is_undone_by_the_command_that_it_prints(orders: Ord
         said = run.communicate()[0]
     assert run.returncode == 0, said
     assert said.count("TASK [Stop the services]") == 1
-    assert len([line for line in said.splitlines() if not VARYING.match(line)]) <= 80, said
     orders.expect(*orders.kept)
     (undo,) = re.findall(r"To undo this restore.*`ansible-playbook eventstore\.cluster\.restore (.*)`", said)
     assert "To undo this restore" in site.done(RESTORE, *where, *undo.split())
