@@ -24,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     node_upload,
+    shipper,
     standing,
     upload,
 )
@@ -197,7 +198,7 @@ def test_a_scavenge_between_two_rounds_leaves_no_gap(owner: Owner) -> None:
 def test_a_restart_needs_no_reading_of_the_repository(owner: Owner) -> None:
     owner.upload()
     owner.restart()
-    with mock.patch.object(continuous.shipper, "list_holdings", side_effect=AssertionError):
+    with mock.patch.object(shipper, "list_holdings", side_effect=AssertionError):
         owner.uploader.run_round()
     owner.check_latest()
 
