@@ -42,8 +42,13 @@ AMENDMENTS = {
     },
     # The collection asks ssh -G for its configuration, which is no login.
     "2.4.0": {"test_through_ssh.py": ("for word; do", 'case " $* " in *" -G "*) exit 0 ;; esac; for word; do')},
-    # A restore has a task for each step, and status one for the repository, so they print more lines.
-    "2.5.0": {"test_destructive.py": ("<= 80", "<= 200"), "test_terminal.py": ("(24, 32, 40)", "(30, 32, 43)")},
+    "2.5.0": {
+        # A restore has a task for each step, and status one for the repository, so they print more lines.
+        "test_destructive.py": ("<= 80", "<= 200"),
+        "test_terminal.py": ("(24, 32, 40)", "(30, 32, 43)"),
+        # A number of days may have its unit.
+        "test_operations.py": ("clean_logs_days=30d", "clean_logs_days=30x"),
+    },
 }
 _NOW_COMMON = ("endpoint", "errors", "http", "releases")
 # The private modules that the tests of a release import, and where they are now.
