@@ -56,7 +56,8 @@ def test_a_confined_replica_serves_the_events_and_writes_none(
     network, require_served = os.readlink("/proc/thread-self/ns/net"), drill_node.require_served
 
     def look(address: t.Any, sample: drill_node.Sample) -> bool:
-        node = next(each for each in psutil.Process().children() if setup.software.executable in each.cmdline())
+        living = [each for each in psutil.Process().children() if each.status() != psutil.STATUS_ZOMBIE]
+        node = next(each for each in living if setup.software.executable in each.cmdline())
         assert os.readlink(f"/proc/{node.pid}/ns/net") != network
         assert (node.nice(), Path(f"/proc/{node.pid}/oom_score_adj").read_text()) == (
             min(19, os.nice(0) + 19),
