@@ -29,6 +29,7 @@
         dest: "{{ __backup_export_path }}"
         owner: "{{ export_owner | default('') | string }}"
         backup: "{{ backup_name | default('') }}"
+        # The linter takes this argument for the keyword until, which has no braces.
         until: "{{ restore_until | string if restore_until is defined else omit }}" # noqa: jinja[spacing]
         as_of: "{{ repository_as_of | default('') | string }}"
         path: "{{ eventstore_backup_dir | default(omit) }}"

@@ -77,7 +77,7 @@ class ActionModule(HostAction):
         state, name = open_run_state(), f"rclone {checksum}"
         with state.lock(name):
             if not state.load(name):
-                directory = Path(tempfile.mkdtemp(dir=constants.DEFAULT_LOCAL_TMP))  # type: ignore[attr-defined]
+                directory = Path(tempfile.mkdtemp(dir=constants.DEFAULT_LOCAL_TMP))  # type: ignore[attr-defined] # set at import
                 state.store(name, [str(directory / "rclone"), rclone_setup.unpack(path, checksum, directory)])
             program, supplied = state.load(name)
         return program, supplied

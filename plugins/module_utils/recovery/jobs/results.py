@@ -144,6 +144,7 @@ def read_drill(data: str | Path) -> Drill | None:
         if stored := state_files.read(Path(state_files.locate_notes(data), LAST_DRILL)):
             found = parse_json(stored.content)
             event = make_printable(str(found["event"]), MAX_TEXT)
+            event += "" if found["has_read_stream"] else ", but its index was not tested"
             return Drill(stored.modified_at, event, float(found["event_time"]), float(found["restore_s"]))
     return None
 

@@ -9,6 +9,7 @@ import random
 import shutil
 import sys
 import typing as t
+from unittest import mock
 
 import pytest
 
@@ -223,3 +224,15 @@ def test_an_empty_page_counts_as_expiry_only_in_a_stream_with_metadata(
     del pages["$$a"]
     with pytest.raises(trial_start.Faulty, match="in its stream"):
         drill_node.require_served(node, sample)
+
+
+def test_an_encrypted_log_is_refused_before_the_download(site: Site) -> None:
+    with pytest.raises(EventStoreError, match="encrypted at rest"):
+        drill.run(mock.Mock(**{"log.manifest.backup.keys": {"1": ""}}), set_up(site))
+    assert not set_up(site).directory.exists()
+
+
+def test_status_says_if_the_index_was_not_tested(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(drill_node, "require_served", lambda _node, _sample: False)
+    verify(site)
+    assert "index was not tested" in results.read_last(str(site.db))["drill"]["name"]
