@@ -16,3 +16,5 @@ bugfixes:
   - The time at risk no longer restarts at an election, and no longer looks safe after the repository has lost its files.
   - A backup that was made just as the node completed a chunk could have too short an active chunk.
   - A restore accepted a segment of another log if it began exactly at the start of a chunk.
+  - A corrupt segment was reported only by the verification that read it. It is now marked in the repository, so ``status`` and later verifications report it
+    until continuous backup has uploaded its events again.

@@ -33,6 +33,13 @@ def test_a_claim_chooses_among_the_segment_directories_of_two_clusters(bucket: B
     assert bucket.ask("list_stored")["doubt"]["code"] == "backup-contested"
 
 
+def test_the_mark_of_a_corrupt_segment_ends_the_restorable_log(bucket: Bucket) -> None:
+    shutil.rmtree(bucket.root)
+    unpack(bucket.root.parent)
+    shutil.copytree(STORED / "damaged", bucket.root / "damaged")
+    assert bucket.restore(bucket.ask("check_stored")["latest"]) == list("ab")
+
+
 def test_the_settings_the_state_and_the_result_of_a_drill() -> None:
     last, state = results.read_drill(STORED / "drill"), drill._load_state(STORED / "drill")
     assert last

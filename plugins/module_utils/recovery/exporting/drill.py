@@ -120,8 +120,11 @@ def require_possible(setup: Setup, location: str) -> None:
         pass  # better refused now than after a download of hours
 
 
-def run(reader: StoredReader, setup: Setup) -> Outcome:
-    """Update the copy, and start a node with it. Raise CorruptionError only if the repository is to blame."""
+def run(reader: StoredReader, setup: Setup, planning_s: float = 0.0) -> Outcome:
+    """Update the copy, and start a node with it. Raise CorruptionError only if the repository is to blame.
+
+    ``planning_s``: how long it has taken to find the log, which a restore has to do too.
+    """
     if reader.log.manifest.backup.keys:
         raise ConfigError("a drill cannot read a log that is encrypted at rest", where=VARIABLE, hint="Remove it")
     make_parents(setup.directory)
@@ -132,10 +135,10 @@ def run(reader: StoredReader, setup: Setup) -> Outcome:
         _store_state(setup.directory, state)
         setup.directory.chmod(0o711)
         with contextlib.suppress(trial_start.Faulty, FormatError):  # the kept copy may have rotted unnoticed
-            return _attempt(reader, setup, state)
+            return _attempt(reader, setup, state, planning_s)
         _require_working_server(reader, setup)
         try:
-            return _attempt(reader, setup, _load_state(setup.directory)._replace(stamps={}))
+            return _attempt(reader, setup, _load_state(setup.directory)._replace(stamps={}), planning_s)
         except trial_start.Faulty as error:
             remedy = Remedy(
                 "To check the data of the nodes, and back them up again", Playbook("verify_data"), Playbook("backup")
@@ -143,7 +146,7 @@ def run(reader: StoredReader, setup: Setup) -> Outcome:
             raise CorruptionError(error.problem, where=reader.log.name, remedies=[remedy]) from None
 
 
-def _attempt(reader: StoredReader, setup: Setup, state: _State) -> Outcome:
+def _attempt(reader: StoredReader, setup: Setup, state: _State, planning_s: float) -> Outcome:
     """Do one drill, and trust the files of the copy that still have their stamps."""
     copy, scratch = StoredCopy(reader, setup.directory / "copy"), setup.directory / "node"
     trial_start.clear(scratch)
@@ -162,7 +165,7 @@ def _attempt(reader: StoredReader, setup: Setup, state: _State) -> Outcome:
     sample = drill_node.choose_sample(Log(scratch / DB))
     with drill_node.run(scratch, reader.log.manifest.backup, setup.software, setup.timeout_s) as node:
         has_read_stream = drill_node.require_served(node, sample)
-        seconds = time.monotonic() - began
+        seconds = planning_s + time.monotonic() - began
     size = sum(piece.used for key, piece in copy.pieces.items() if key not in reader.files.rebuilt)
     for amount, measured in ((size, state.files), (len(reader.log.segments), state.segments)):
         seconds += amount * measured.seconds / max(1, measured.amount)

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import socket
@@ -15,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     CorruptionError,
     GossipError,
+    StorageError,
     read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
@@ -44,7 +46,9 @@ def run(
     ``data``: the directory of a node, next to which a success is recorded for status and the metrics.
     ``setup``: also do a restore drill.
     """
+    began = time.monotonic()
     repository = node_upload.open_stored(settings_path, cluster)
+    opening_s = time.monotonic() - began
     sent = state_files.read(Path(state_files.locate_notes(data), results.LAST_SENT), results.MAX_TEXT) if data else None
     report = verification.verify(repository, socket.gethostname(), LogName.find_backup(backup))
     # A backup from before these settings can have gone to other storage.
@@ -53,14 +57,19 @@ def run(
         report.faults.append(f"every backup is gone, although this host has uploaded {name}")
     report.raise_faults(repository.rclone.location)
     notes = {results.LAST_PROOF: report.backup}
-    reader = _open_restorable(repository, backup, report) if report.backup else None
-    if setup and reader:
-        drill.require_possible(setup, repository.rclone.settings.location)
-        outcome = drill.run(reader, setup)
-        report.drill = outcome.summarize()
-        notes |= {} if backup else {results.LAST_DRILL: json.dumps(outcome._asdict())}
-    elif setup:
-        report.drill = "no node was started, because no backup has events of clients"
+    try:
+        began = time.monotonic()
+        reader = _open_restorable(repository, backup, report) if report.backup else None
+        if setup and reader:
+            drill.require_possible(setup, repository.rclone.settings.location)
+            outcome = drill.run(reader, setup, planning_s=opening_s + time.monotonic() - began)
+            report.drill = outcome.summarize()
+            notes |= {} if backup else {results.LAST_DRILL: json.dumps(outcome._asdict())}
+        elif setup:
+            report.drill = "no node was started, because no backup has events of clients"
+    finally:
+        with contextlib.suppress(StorageError):  # which must not hide the result of the drill
+            verification.verify_suspects(repository, report)
     if report.backup and os.path.isdir(data):
         try:
             for note, text in notes.items():
@@ -84,7 +93,9 @@ def _open_restorable(repository: Repository, backup: str, report: verification.R
         return None
     reader, _listed = stored_task.open_log(repository, str(found["latest"]))
     report.faults += [
-        f"a restore would take {it.path}, which is corrupt" for it in reader.log.segments if it.path in report.damaged
+        f"a restore would take {it.path}, which is corrupt"
+        for it in reader.log.segments
+        if it.is_damaged or it.path in report.damaged
     ]
     report.raise_faults(repository.rclone.location)
     return reader

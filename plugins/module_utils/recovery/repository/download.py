@@ -84,6 +84,8 @@ class Downloader:
                     gate.move(scratch / copy.path, directory / os.path.basename(key))
                     meter.advance(copy.size)
                     arrived.append(key)
+                else:
+                    self.repository.suspects.add(copy.path)
         return arrived
 
     def download_ends(self, key: str, target: Path, head: int, tail: int) -> None:

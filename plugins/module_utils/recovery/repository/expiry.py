@@ -172,7 +172,7 @@ def _delete_copies(repository: Repository, before: Inventory, *, with_unnamed: b
 
 
 def _delete_spent_notes(repository: Repository, before: Inventory, deleted: set[str]) -> None:
-    """Delete the notes of killed expiries and of damage whose copies are all gone."""
+    """Delete the notes of killed expiries and of damage whose files are all gone."""
     expiries = _read_notes(repository, layout.EXPIRIES)
     damage_notes = _list_notes(repository, layout.DAMAGED)
     if not (expiries or damage_notes):
@@ -181,6 +181,8 @@ def _delete_spent_notes(repository: Repository, before: Inventory, deleted: set[
     for copies in before.copies.values():
         stored.update(copy.path for copy in copies if copy.path not in deleted)
     stored.update(repository.rclone.list_files(layout.OBJECTS))
+    if damage_notes:
+        stored.update(repository.rclone.list_files(layout.SEGMENTS))
     spent = set(damage_notes) - {layout.locate_damage_note(path) for path in stored}
     for path, content in expiries.items():
         lines = content.decode("utf-8", "replace").splitlines()

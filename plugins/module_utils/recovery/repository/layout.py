@@ -16,14 +16,16 @@ MARKER = "repository.json"
 ENCRYPTED_SUFFIX = ".bin"
 OBJECTS = "objects"  # SHA256.RUN: a copy of the content of a file
 BACKUPS = "backups"  # NAME: the manifest of a backup
-DAMAGED = "damaged"  # SHA256.RUN: says that the copy of this name has failed a check
+DAMAGED = "damaged"  # NAME: says that the copy or the segment of this name has failed a check
 UPLOADS = "uploads"  # RUN: says that an upload is running, so that no object may be deleted
 EXPIRIES = "expiries"  # RUN: the paths that an expiry is about to delete, on which no upload may rely
 PROBES = "probes"  # RUN: a file by which playbook site proves that a host can write and read
 SEGMENTS = "segments"  # the log since the backups
 CLAIMS = "claims"  # which of several competing logs is the current one; see competition.py
 _COPY = re.compile(rf"{OBJECTS}/([0-9a-f]{{64}})\.[0-9a-f]+")
-_NOTE = re.compile(rf"(?:{UPLOADS}/[^/]+\.|{EXPIRIES}/)[0-9a-f]{{16}}|{DAMAGED}/[0-9a-f]{{64}}\.[0-9a-f]+")
+_NOTE = re.compile(
+    rf"(?:{UPLOADS}/[^/]+\.|{EXPIRIES}/)[0-9a-f]{{16}}|{DAMAGED}/(?:[0-9a-f]{{64}}|\d{{16}}(?:-\d+){{4}})\.[0-9a-f]+"
+)
 
 
 class Copy(t.NamedTuple):
@@ -56,9 +58,9 @@ def parse_copy(path: str, size: int) -> Copy | None:
     return Copy(path, found[1], size) if found else None
 
 
-def locate_damage_note(copy_path: str) -> str:
-    """Return the path of the note which says that a copy is damaged."""
-    return DAMAGED + copy_path.removeprefix(OBJECTS)
+def locate_damage_note(path: str) -> str:
+    """Return the path of the note which says that a copy or a segment is damaged."""
+    return f"{DAMAGED}/{path.rpartition('/')[2]}"
 
 
 def is_note(path: str) -> bool:

@@ -49,6 +49,7 @@ class SegmentList:
         root = f"{layout.SEGMENTS}/{database}".rstrip("/")
         self.directories = rclone.list_directories(root, depth=1 if database else 2)
         epochs = _group_by_epoch(self.directories).values()
+        self._damage_notes = rclone.list_files(layout.DAMAGED) if epochs else {}
         for directories in epochs:
             for own, following in zip(directories, directories[1:]):
                 began = own.history_began if own.ticks else following.history_began
@@ -95,7 +96,7 @@ class SegmentList:
         """Add the complete segments among listed files."""
         for path, size in sizes.items():
             if segment := Segment.parse(path, size):
-                self._listed.append(segment._replace(is_archived=path in self._rclone.archived))
+                self._listed.append(segment.with_state(self._rclone.archived, self._damage_notes))
 
 
 class Directories:

@@ -48,6 +48,7 @@ class Segment(t.NamedTuple):
     ticks: int
     history_began: int = 0
     is_archived: bool = False
+    is_damaged: bool = False
 
     @classmethod
     def parse(cls, path: str, size: int) -> Segment | None:
@@ -64,6 +65,16 @@ class Segment(t.NamedTuple):
         database, epoch_id, previous_id = map(sys.intern, found.group(1, 3, 4))  # an expiry holds all segments
         number, position, start, end, ticks, began, size = map(int, found.group(2, 5, 7, 8, 9, 10, 11))
         return cls(path, size, database, number, epoch_id, previous_id, position, start, end, ticks, began)
+
+    def with_state(self, archived: t.Container[str], damage_notes: t.Container[str]) -> Segment:
+        """Return a listed segment with what the repository says about its file."""
+        is_damaged = layout.locate_damage_note(self.path) in damage_notes
+        return self._replace(is_archived=self.path in archived, is_damaged=is_damaged)
+
+    @property
+    def is_intact(self) -> bool:
+        """True if a restore can rely on this segment."""
+        return not (self.is_archived or self.is_damaged)
 
     @property
     def is_placeholder(self) -> bool:
@@ -110,9 +121,10 @@ def list_segments(repository: Repository, database: str = "") -> list[Segment]:
 def list_uploads(repository: Repository, database: str = "") -> tuple[list[Segment], list[Segment]]:
     """List the complete segments, and apart from them those whose upload is running or was killed."""
     complete, unfinished = [], []
+    damage_notes = repository.rclone.list_files(layout.DAMAGED)
     for path, size in repository.rclone.list_files(f"{layout.SEGMENTS}/{database}".rstrip("/")).items():
         if segment := Segment.parse(path, size):
-            complete.append(segment._replace(is_archived=path in repository.rclone.archived))
+            complete.append(segment.with_state(repository.rclone.archived, damage_notes))
         elif segment := Segment.parse_name(path):
             unfinished.append(segment)
     return complete, unfinished
@@ -183,12 +195,12 @@ def _join_epochs(
 def join(position: int, segments: t.Iterable[Segment]) -> list[Segment]:
     """Return segments of one epoch that continue the log from a position without a gap, as far as possible.
 
-    Archived segments are taken only if the others do not lead as far.
+    Archived and damaged segments are taken only if the others do not lead as far.
     """
     segments = list(segments)
     chain = _join_greedily(position, segments)
-    if any(each.is_archived for each in chain):
-        readable = _join_greedily(position, (each for each in segments if not each.is_archived))
+    if not all(each.is_intact for each in chain):
+        readable = _join_greedily(position, (each for each in segments if each.is_intact))
         if readable and readable[-1].end == chain[-1].end:
             return readable
     return chain

@@ -58,11 +58,15 @@ class Listing(t.NamedTuple):
 
 
 class Repository:
-    """The repository of one cluster. Use ``open_repository`` to get one. ``id``: empty if the marker is lost."""
+    """The repository of one cluster. Use ``open_repository`` to get one. ``id``: empty if the marker is lost.
+
+    ``suspects``: the files whose download has failed its check. A restore only reads, so only a drill records them.
+    """
 
     def __init__(self, rclone: Rclone) -> None:
         """Wrap the files of a repository, without looking at them."""
         self.rclone, self.id = rclone, ""
+        self.suspects: set[str] = set()
 
     def list_names(self) -> list[str]:
         """Return the names of all manifests."""
@@ -166,9 +170,9 @@ class Repository:
                     condemned.update((scratch / note).read_text("utf-8", "replace").splitlines())
         return condemned
 
-    def note_damage(self, copy: layout.Copy) -> None:
-        """Record that a copy has failed a check, so that the next backup stores its content again."""
-        self.rclone.write(layout.locate_damage_note(copy.path), b"damaged\n")
+    def note_damage(self, path: str) -> None:
+        """Record that a copy or a segment has failed a check, so that its content is uploaded again."""
+        self.rclone.write(layout.locate_damage_note(path), b"damaged\n")
 
 
 def _can_decrypt(files: Rclone, path: str) -> bool:

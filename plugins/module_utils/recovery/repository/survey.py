@@ -71,7 +71,8 @@ class Survey:
     def __init__(self, repository: Repository, *, with_archived: bool = True) -> None:
         """List the repository; raise StorageError if that fails.
 
-        ``with_archived``: count archived files as stored. A restore does, because they may have been retrieved for it.
+        ``with_archived``: count archived and damaged segments as stored. A restore does, because it must not end
+        before them unasked, and they may have been retrieved or put back for it.
         """
         self.repository, self._with_archived = repository, with_archived
         self.left_out: set[str] = set()
@@ -87,7 +88,7 @@ class Survey:
     @property
     def segments(self) -> list[Segment]:
         """The segments that count as stored, with placeholders for those that were not listed."""
-        return [each for each in self.segment_list.segments if self._with_archived or not each.is_archived]
+        return [each for each in self.segment_list.segments if self._with_archived or each.is_intact]
 
     def list_stretches(self) -> list[Stretch]:
         """List the stretches of the databases that have a backup. Segments alone cannot be restored."""

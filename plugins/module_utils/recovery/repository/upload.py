@@ -164,7 +164,7 @@ class Upload:
         """
         self._rclone.keep_alive()
         if download.hash_stored(self.repository, left) != left.sha256:
-            self.repository.note_damage(left)
+            self.repository.note_damage(left.path)
             return False
         self._rclone.sync([left.path])
         return True

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import hashlib
+import itertools
 import tempfile
 import typing as t
 from dataclasses import dataclass, field
@@ -72,13 +73,13 @@ class Report:
 
 
 def verify(repository: Repository, reader: str, backup: str = "") -> Report:
-    """Check all backups and segments, or one backup, and mark damaged copies so that the next backup replaces them.
+    """Check all backups and segments, or one backup, and mark damaged files so that they are uploaded again.
 
     ``reader``: the name of this host, which continues where its last run has ended. An outage raises StorageError.
     """
     inventory = _read_selection(repository, backup)
     listed = [] if backup else read_claims(repository).newest.rank_segments(segments.list_segments(repository))
-    files: list[Stored] = [each for each in listed if not each.is_archived]
+    files: list[Stored] = [each for each in listed if each.is_intact]
     for sha256 in inventory.sizes:
         files += inventory.list_intact_copies(sha256)
     place = _Place(repository, f"{reader}.one" if backup else reader)
@@ -94,7 +95,7 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
     if not backup and _has_lost_manifests(repository, inventory):
         report.faults.append(f"the repository has files of backups, but every manifest in {layout.BACKUPS} is gone")
     report.faults += _list_log_faults(
-        inventory, [each for each in listed if not (each.is_archived or each in damaged)], listed
+        inventory, [each for each in listed if each.is_intact and each not in damaged], listed
     )
     if report.read_bytes < report.stored_bytes:
         try:
@@ -104,11 +105,26 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
     return report
 
 
+def verify_suspects(repository: Repository, report: Report) -> None:
+    """Read back the files with which a drill has failed, since the rotation can take a month to reach them."""
+    if repository.suspects:
+        stored: list[Stored] = [
+            *itertools.chain(*repository.list_copies().values()),
+            *segments.list_segments(repository),
+        ]
+        suspects = [each for each in stored if each.path in repository.suspects and not each.is_damaged]
+        _record_damage(repository, _read_back(repository, suspects), report)
+
+
 def _record_damage(repository: Repository, damaged: t.Iterable[Stored], report: Report) -> None:
-    """Report corrupt files, and mark the copies among them in the repository."""
+    """Report corrupt files, and mark them in the repository."""
     for each in sorted(damaged, key=lambda each: each.path):
-        if isinstance(each, layout.Copy):
-            repository.note_damage(each)
+        try:
+            repository.note_damage(each.path)
+        except StorageError as error:
+            if isinstance(each, layout.Copy):  # the backups are judged by these marks
+                raise
+            report.warnings.append(f"status does not learn of a corrupt segment: {error.problem}")
         report.damaged.add(each.path)
         report.warnings.append(f"{each.path} is corrupt")
 
@@ -241,4 +257,4 @@ def _is_intact(file: Stored, local: Path) -> bool:
     return download.hash_file(local) == file.sha256
 
 
-__all__ = ["CHECKS", "Report", "choose_share", "verify"]
+__all__ = ["CHECKS", "Report", "choose_share", "verify", "verify_suspects"]

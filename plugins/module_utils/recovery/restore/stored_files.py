@@ -204,6 +204,7 @@ class StoredFiles:
 
     def _report_segment(self, segment: Segment, problem: str) -> ServiceError:
         """Return the error for an unusable segment, with the command that restores the log before it."""
+        self._repository.suspects.add(segment.path)
         before = StoredLog(self.log.manifest, self.log.segments[: self.log.segments.index(segment)])
         return ServiceError(
             f"the segment from position {segment.start} is unusable: {problem}",

@@ -137,6 +137,7 @@ class StoredReader:
                 return chunk_files.Chunk(
                     key, header.first, header.last, None, header.chunk_size, version=header.version
                 )
+        self._repository.suspects.update(copy.path for copy in copies)
         raise self.report_lost([key])
 
     def report_lost(self, keys: t.Sequence[str]) -> CorruptionError:

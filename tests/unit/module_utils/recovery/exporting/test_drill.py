@@ -18,6 +18,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.re
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, trial_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill, drill_node
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import repository_proof, results
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    expiry,
+    rebuild,
+    verification,
+)
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -236,3 +241,55 @@ def test_status_says_if_the_index_was_not_tested(site: Site, monkeypatch: pytest
     monkeypatch.setattr(drill_node, "require_served", lambda _node, _sample: False)
     verify(site)
     assert "index was not tested" in results.read_last(str(site.db))["drill"]["name"]
+
+
+def corrupt(bucket: Bucket, directory: str) -> None:
+    """Change one byte of an event in a stored file."""
+    path = next(each for each in bucket.list_files() if directory in each.parts and b"..." in each.read_bytes())
+    path.write_bytes(path.read_bytes().replace(b"...", b"!..", 1))
+
+
+@pytest.mark.parametrize("directory", ["segments", "objects"])
+@pytest.mark.parametrize("finder", ["read-back", "drill"])
+def test_corruption_is_reported_until_the_file_is_stored_again(
+    bucket: Bucket, site: Site, monkeypatch: pytest.MonkeyPatch, directory: str, finder: str
+) -> None:
+    def read_only_a_checkpoint() -> None:
+        monkeypatch.setattr(verification, "choose_share", lambda files, _last: [min(files, key=lambda it: it.size)])
+
+    if finder == "drill":
+        read_only_a_checkpoint()
+    else:
+        verify(site)  # the kept copy then hides the corruption from later drills
+    corrupt(bucket, directory)
+    with pytest.raises(EventStoreError):
+        verify(site)
+    read_only_a_checkpoint()
+    assert site.check()["problem"]
+    with pytest.raises(CorruptionError):
+        verify(site)
+    site.upload() if directory == "segments" else site.back_up()
+    assert "a node was started" in verify(site)
+    assert (site.check()["problem"], bucket.restore_latest()) == (None, EVENTS)
+
+
+def test_a_download_that_fails_once_marks_nothing(bucket: Bucket, site: Site) -> None:
+    with (
+        mock.patch.object(rebuild, "append", side_effect=CorruptionError("a bad sector of this host")),
+        pytest.raises(EventStoreError, match="bad sector"),
+    ):
+        verify(site)
+    assert not (bucket.root / "damaged").exists()
+
+
+def test_expiry_keeps_the_mark_of_a_corrupt_segment_as_long_as_the_segment(bucket: Bucket, site: Site) -> None:
+    corrupt(bucket, "segments")
+    with pytest.raises(CorruptionError):
+        verify(site)
+    marks = []
+    for _day in range(3):
+        expiry.expire(bucket.open(), keep_days=1)
+        marks.append(len(list(bucket.root.glob("damaged/*"))))
+        bucket.wait(86400)
+        site.back_up()
+    assert marks == [1, 1, 0]

@@ -132,7 +132,7 @@ def test_an_interrupted_upload_has_no_manifest_and_resumes(real_node: NodeWithRc
 def test_no_backup_relies_on_a_damaged_copy_or_one_that_an_expiry_may_delete(real_node: NodeWithRclone) -> None:
     real_node.back_up()
     damaged, condemned = [copies[0] for copies in real_node.repository.list_copies().values()][:2]
-    real_node.repository.note_damage(damaged)
+    real_node.repository.note_damage(damaged.path)
     real_node.repository.rclone.write("expiries/1", f"{condemned.path}\n".encode())
     made = real_node.back_up()
     for copy in (damaged, condemned):
@@ -504,7 +504,7 @@ def test_a_file_that_the_storage_has_lost_is_stored_again_with_one_warning(
 def test_no_lifecycle_rule_is_blamed_for_damage_or_an_expiry(node: Node) -> None:
     node.run()
     damaged, condemned, *_rest = (copies[0] for copies in node.repository.list_copies().values())
-    node.repository.note_damage(damaged)
+    node.repository.note_damage(damaged.path)
     node.files["expiries/1"] = condemned.path.encode()
     made = node.run()
     assert (made["copied"], made["warnings"]) == (damaged.size + condemned.size, [])

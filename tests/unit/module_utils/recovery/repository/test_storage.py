@@ -206,7 +206,7 @@ def test_content_lasts_only_in_a_whole_copy_that_is_neither_damaged_nor_about_to
     stored["expiries/1"] = f"{locate(b'condemned')}\n{locate(b'twice')}\n".encode()
     requests: list[str] = []
     repository = connect(stored, lambda _kind, path: requests.append(path))
-    repository.note_damage(repository.list_copies()[hashlib.sha256(b"damaged").hexdigest()][0])
+    repository.note_damage(repository.list_copies()[hashlib.sha256(b"damaged").hexdigest()][0].path)
     assert inventory.read_inventory(repository).find_lasting_contents() == {hashlib.sha256(b"twice").hexdigest()}
     assert requests[-1] == "objects", "an expiry that has ended meanwhile has left no note of what it has deleted"
 
