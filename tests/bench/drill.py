@@ -45,10 +45,11 @@ def run_drill(folder: Path) -> tuple[drill.Outcome, int]:
     """Return the outcome of a drill, and the bytes that have passed the loopback interface meanwhile."""
     given = {"repository": f"{folder}/repository.json", "cluster": "orders"}
     before = psutil.net_io_counters(pernic=True)["lo"].bytes_recv
-    reader, _listed = stored_task.open_log(stored_task.open_repository(given), stored_task.require_latest(given))
+    began, repository = time.monotonic(), stored_task.open_repository(given)
+    reader, _listed = stored_task.open_log(repository, stored_task.require_latest(repository))
     setup = drill.Setup(folder / "drill", trial_start.Software("", VERSION), str(folder / "db"))
     with mock.patch.object(drill_node, "run"), mock.patch.object(drill_node, "require_served"):
-        outcome = drill.run(reader, setup)
+        outcome = drill.run(reader, setup, planning_s=time.monotonic() - began)
     return outcome, psutil.net_io_counters(pernic=True)["lo"].bytes_recv - before
 
 

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import typing as t
 from pathlib import Path
@@ -32,6 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.export
     require_room,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.stored_copy import StoredCopy
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
     blueprint,
     cut_task,
@@ -44,16 +46,20 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     LIST_BACKUPS,
     UNCHANGED,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_reader import StoredReader
 
 Params = t.Mapping[str, t.Any]
+# Opens the repository at its first use, so that a backup of this host can be exported during an outage.
+Connect = t.Callable[[], Repository]
 _THIS_HOST = "this host"
 
 
 class Source(t.NamedTuple):
-    """The ``files`` to export, and the ``lines`` of the preview."""
+    """The ``files`` to export, the ``lines`` of the preview, and the ``reader`` of a log in the repository."""
 
     files: Blueprint
     lines: list[str]
+    reader: StoredReader | None = None
 
 
 class _NeedsBackup(ServiceError):
@@ -69,9 +75,10 @@ def run(given: Params, *, check: bool) -> dict[str, t.Any]:
         Path(params["dest"]), "export_path", params["location"] or "", os.path.join(params["path"], params["cluster"])
     )
     target = Destination(Path(params["dest"]), params["owner"], params["data"])
+    connect = functools.cache(lambda: stored_task.open_repository(params))
     while True:
         try:
-            source = _choose_whole(params) if params["until"] is None else _choose_point(params)
+            source = _choose_whole(params, connect) if params["until"] is None else _choose_point(params, connect)
             break
         except _NeedsBackup as needed:
             if check:
@@ -79,13 +86,16 @@ def run(given: Params, *, check: bool) -> dict[str, t.Any]:
             params |= {"path": str(target.work), "data": []}
             with target.open():
                 if not _open_store(params).find(needed.where):
-                    stored_task.receive_from(stored_task.open_repository(params), _open_store(params), needed.where)
+                    stored_task.receive_from(connect(), _open_store(params), needed.where)
     if not target.is_begun:
         existing = next(each for each in (target.path, *target.path.parents) if each.exists())
         require_room(existing, source.files.size, source.files.size, given["data"])
     if not check:
         with target.open():
-            _write(params, source.files, target)
+            if source.reader:
+                StoredCopy(source.reader, target.path).update({})
+            else:
+                _copy_local(source.files, target)
             target.finish(source.files.checkpoints)
     outcome = (
         f"{target.path} {'would have' if check else 'has'} database {source.files.database[:8] or '(encrypted)'} up to "
@@ -100,12 +110,12 @@ def _open_store(params: Params) -> store.Store:
     return store.Store(params["path"], params["cluster"])
 
 
-def _resolve_name(params: Params) -> tuple[str, list[str]]:
+def _resolve_name(params: Params, connect: Connect) -> tuple[str, list[str]]:
     """Return the name that backup_name stands for, and a warning if a backup elsewhere may be newer."""
     if params["backup"] != lookup.LATEST:
         return params["backup"], []
     local = lookup.find_latest(lookup.Places({_THIS_HOST: catalog.describe(_open_store(params))}), move_aside.now())
-    if stored := params["repository"] and stored_task.require_latest(params):
+    if stored := params["repository"] and stored_task.require_latest(connect()):
         return stored, [f"Warning: this host has a later backup, {local}"] if local > stored else []
     if not local:
         where = " and ".join(filter(None, (params["path"], params["location"])))
@@ -120,14 +130,16 @@ def _is_local(params: Params, name: str) -> bool:
     return not params["repository"] or bool(backups.find(name) and not backups.noted(name, store.FAILED))
 
 
-def _choose_whole(params: Params) -> Source:
+def _choose_whole(params: Params, connect: Connect) -> Source:
     """Describe the backup or the log that backup_name means."""
-    name, warnings = _resolve_name(params)
-    source = _describe_local({**params, "backup": name}) if _is_local(params, name) else _describe_stored(params, name)
+    name, warnings = _resolve_name(params, connect)
+    if not _is_local(params, name):
+        return _describe_stored(connect(), name, warnings)
+    source = _describe_local({**params, "backup": name})
     return Source(source.files, [*source.lines, *warnings])
 
 
-def _choose_point(params: Params) -> Source:
+def _choose_point(params: Params, connect: Connect) -> Source:
     """Describe the log up to restore_until: from the repository's segments, or else cut from a log on this host."""
     point, named = cut_task.read_point(params), "" if params["backup"] == lookup.LATEST else params["backup"]
     found, needs = stored_task.FoundPoint(), "it would be downloaded and cut, which needs twice its size"
@@ -136,8 +148,7 @@ def _choose_point(params: Params) -> Source:
     if params["repository"] and point and not (named or point.aside):
         found = stored_task.FoundPoint(**stored_task.find_stored_point(params)["found"])
     if found.exact:
-        source = _describe_stored(params, found.exact)
-        return Source(source.files, [*source.lines, *found.warnings])
+        return _describe_stored(connect(), found.exact, found.warnings)
     try:
         return _describe_local({**params, "backup": named})
     except ServiceError as refusal:
@@ -149,10 +160,10 @@ def _choose_point(params: Params) -> Source:
         raise
 
 
-def _describe_stored(params: Params, name: str) -> Source:
+def _describe_stored(repository: Repository, name: str, warnings: t.Sequence[str]) -> Source:
     """Describe a backup or a log of the repository."""
-    found = stored_task.describe_stored({**params, "backup": name})["description"]
-    return Source(Blueprint.unpack(found["blueprint"]), [*found["lines"], *found["later"]])
+    reader, found = stored_task.describe_log(repository, name, repository.rclone.cluster)
+    return Source(Blueprint.unpack(found["blueprint"]), [*found["lines"], *found["later"], *warnings], reader)
 
 
 def _describe_local(params: Params) -> Source:
@@ -171,12 +182,8 @@ def _describe_local(params: Params) -> Source:
     return Source(files, choice["lines"][:-1])  # the last line is about the data that a restore would replace
 
 
-def _write(params: Params, files: Blueprint, target: Destination) -> None:
-    """Write and verify the chunks and the index."""
-    if files.stored:
-        reader, _listed = stored_task.open_log(stored_task.open_repository(params), files.name)
-        StoredCopy(reader, target.path).update({})
-        return
+def _copy_local(files: Blueprint, target: Destination) -> None:
+    """Copy and verify the chunks and the index of a log on this host."""
     directories = {DB: target.path, INDEX: target.path / INDEX}
     atomic.make_directory(directories[INDEX], 0o700)
     missing = {FileKey.parse(key).locate(directories): piece for key, piece in files.pieces.items()}

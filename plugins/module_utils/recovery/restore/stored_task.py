@@ -217,9 +217,9 @@ def _suggest_restores(problem: Problem, cluster: str) -> ProblemFacts:
     return Problem(problem.code, problem.text, "", remedies=remedies).facts()
 
 
-def require_latest(params: Params) -> str:
+def require_latest(repository: storage.Repository) -> str:
     """Return the name of the latest log, empty if there is none. Raise ServiceError if a restore would be refused."""
-    found = describe_latest(Survey(open_repository(params)))
+    found = describe_latest(Survey(repository))
     if found["doubt"]:
         raise ServiceError.of(read_problem(found["doubt"]))
     return str(found.get("latest", ""))
@@ -297,18 +297,23 @@ def _report_unreadable(unreadable: t.Iterable[storage.Unreadable], latest: Store
 
 def describe_stored(params: Params) -> Result:
     """Return the blueprint and the preview of a backup or a log of the repository."""
-    repository = open_repository(params)
+    _reader, description = describe_log(open_repository(params), params["backup"], params["target"])
+    return {"changed": False, "description": description}
+
+
+def describe_log(repository: storage.Repository, name: str, target: str) -> tuple[StoredReader, Description]:
+    """Open a backup or a log, and describe it for the restore of the cluster ``target``."""
     try:
-        reader, listed = open_log(repository, params["backup"])
-        description = reader.describe(params["backup"], params["target"])
+        reader, listed = open_log(repository, name)
+        description = reader.describe(name, target)
     except CorruptionError as error:
-        remedy = stored_files.suggest_same_log(repository, params["backup"])
+        remedy = stored_files.suggest_same_log(repository, name)
         if remedy is None:
             raise
         raise CorruptionError(
             error.problem, where=error.where, hint=stored_logs.UNCHANGED, codes=error.codes, remedies=[remedy]
         ) from None
-    return {"changed": False, "description": {**description, "later": _describe_later(repository, reader.log, listed)}}
+    return reader, {**description, "later": _describe_later(repository, reader.log, listed)}
 
 
 def _describe_later(repository: storage.Repository, log: StoredLog, listed: t.Sequence[segments.Segment]) -> list[str]:
@@ -459,6 +464,7 @@ __all__ = [
     "check_protection",
     "check_stored",
     "describe_latest",
+    "describe_log",
     "describe_stored",
     "find_stored_point",
     "list_stored",
