@@ -23,4 +23,6 @@ class ActionModule(HostAction):
                 f"{result['position']}{f' and the event {event}' if event else ''}; {result['seconds']:.1f} s"
             )
         elif result.get("backup"):  # in check mode
-            yield f"backup {result['backup']} would be verified"
+            directory = self._task.args.get("drill")
+            drill = f", and a drill would start a node on a copy in {directory}" if directory else ""
+            yield f"backup {result['backup']} would be verified{drill}"

@@ -181,6 +181,12 @@ def test_a_size_has_the_unit_that_fits_it(name, result, said):
     [
         ("es_backup", {}, {"size": 700, "directory": "/b"}, "a backup would copy about 700 B to /b"),
         ("es_backup_proof", {}, {"backup": "B"}, "backup B would be verified"),
+        (
+            "es_backup_proof",
+            {"drill": "/d"},
+            {"backup": "B"},
+            "backup B would be verified, and a drill would start a node on a copy in /d",
+        ),
         ("es_scavenge", {}, {"changed": True, "before": 700, "notes": []}, "scavenge: would run on 700 B"),
         ("es_scavenge", {"state": "stopped"}, {"changed": True, "notes": []}, "scavenge: would be stopped"),
         ("es_scavenge", {"state": "stopped"}, {"changed": False, "notes": []}, "scavenge: none is running"),
