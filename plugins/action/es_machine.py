@@ -35,6 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.ser
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import new_host_diff
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import compute_checksum
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import mismatches, settings
 from ansible_collections.eventstore.cluster.plugins.modules.es_machine import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
@@ -97,7 +98,7 @@ class ActionModule(Action):
                 if name == "files" and not params["suffix"]:  # a wrong passphrase must leave the nodes as they are
                     self._set_up_repository()
                 result.update(parts[name]() or {})
-        except _PartFailed as error:
+        except ModuleFailed as error:
             return self._add_changes({**result, **error.result})
         except TaskFailure as error:  # of an action that works on the controller, as for Windows
             if not self._changes:
@@ -186,7 +187,7 @@ class ActionModule(Action):
         return self._run_alone(name, arguments)
 
     def _run_alone(self, name: str, arguments: Result) -> Result:
-        """Run one module now, and record its result; raise _PartFailed if it fails."""
+        """Run one module now, and record its result; raise ModuleFailed if it fails."""
         result = self.run_step(name, arguments)
         _require_success(result)
         self._record(name, result)
@@ -291,7 +292,7 @@ class ActionModule(Action):
             self._call("es_certificates", {})
 
     def _require_trust(self) -> None:
-        """Raise _PartFailed if no running node would accept the certificate of the node that is about to start."""
+        """Raise ModuleFailed if no running node would accept the certificate of the node that is about to start."""
         look = self.variables.get("preflight_look") or {}
         seen = self.variables.get("ansible_facts", {}).get("es_gossip") or {}
         runs_here = any(node["running"] for node in look.get("nodes", ()))
@@ -310,7 +311,7 @@ class ActionModule(Action):
             )
             renew = Playbook("renew_certificates", limit=others)
             remedy = Remedy("To let these nodes trust the CAs in eventstore_certificates", renew, Again())
-            raise _PartFailed({"failed": True, **ServiceError(text, remedies=[remedy]).facts()})
+            raise ModuleFailed({"failed": True, **ServiceError(text, remedies=[remedy]).facts()})
 
     def _stage_files(self) -> Result:
         self._write_files(STAGED_SUFFIX)
@@ -466,7 +467,7 @@ def _is_new(variables: t.Mapping[str, t.Any]) -> bool:
 
 def _require_success(result: Result) -> None:
     if result.get("failed") or result.get("unreachable"):
-        raise _PartFailed(result)
+        raise ModuleFailed(result)
 
 
 def _combine(results: t.Sequence[Result]) -> Result:
@@ -504,11 +505,3 @@ class _SilentPatch(es_patch.ActionModule):
     def describe(self, result: Result) -> t.Iterator[str]:
         del result
         return iter(())
-
-
-class _PartFailed(Exception):
-    """A module has failed; ``result`` is its own."""
-
-    def __init__(self, result: Result) -> None:
-        super().__init__(result.get("msg"))
-        self.result = result

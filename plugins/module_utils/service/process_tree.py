@@ -249,7 +249,7 @@ def _find_default_file(pid: int) -> str | None:
 
 def parse_config_argument(command: t.Sequence[str]) -> str | None:
     """Return the configuration file that a command line chooses, as it stands there."""
-    words = _skip_program(command)
+    words = skip_program(command)
     if not any("config" in word.lower() for word in words):  # most processes of a machine
         return None
     try:
@@ -276,10 +276,10 @@ _ASKS = frozenset({"--whatif", "-whatif", "--what-if", "-what-if", "--help", "-h
 
 
 def _read_arguments(pid: int) -> list[str]:
-    return _skip_program(procfs.command_line(pid))
+    return skip_program(procfs.command_line(pid))
 
 
-def _skip_program(command: t.Sequence[str]) -> list[str]:
+def skip_program(command: t.Sequence[str]) -> list[str]:
     return list(itertools.dropwhile(lambda word: not word.startswith("-"), command))
 
 
@@ -297,4 +297,5 @@ __all__ = [
     "read_effective",
     "read_process_options",
     "select_nodes",
+    "skip_program",
 ]

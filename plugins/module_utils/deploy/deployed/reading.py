@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import contextlib
-import itertools
 import os
 import re
 import typing as t
@@ -121,11 +120,8 @@ def _list_installed(machine: InspectedMachine, services: t.Sequence[str]) -> t.I
             yield from _list_watched_nodes(manager)
         elif not any(word.endswith(".pyz") for word in command[:2]):  # else the exporter
             is_ours = service == f"{prefix}-{Path(config).stem}"
-            yield _Start("database", config, service, command, _skip_program(command), is_ours, service in units)
-
-
-def _skip_program(command: t.Sequence[str]) -> t.Sequence[str]:
-    return list(itertools.dropwhile(lambda word: not word.startswith("-"), command))
+            arguments = process_tree.skip_program(command)
+            yield _Start("database", config, service, command, arguments, is_ours, service in units)
 
 
 def _list_watched_nodes(manager: _Start) -> t.Iterator[_Start]:
