@@ -165,7 +165,7 @@ def _log(raw: bytes) -> None:
             if record.position % 16 == 0:
                 search.find_cut(log, points.Point(record.time, is_time=True))
         for event in log.read_events():
-            json_export.format_event(event, with_data=True)
+            "".join(json_export.format_pieces(event, with_data=True))
         messages.format_summary(summary.summarize(log, log.start, log.end))
 
 

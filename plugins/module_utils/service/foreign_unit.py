@@ -20,8 +20,6 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 
-Lines = t.Mapping[str, t.Sequence[str]]
-
 OPEN_FILES = 32768  # LimitNOFILE of the collection's units
 SHOWN_PROGRAMS = 5
 # Directives that the plan has as options or variables, or that are read from systemd and the process instead.

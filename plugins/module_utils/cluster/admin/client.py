@@ -198,13 +198,13 @@ class Admin:
             hint = "Set eventstore_admin_password, and eventstore_admin_user if the user is not admin"
         return Unauthorized(text, where=target.label, hint=hint)
 
-    def report_refusal(self, target: Target, asked: str = "") -> Problem:
+    def report_refusal(self, target: Target) -> Problem:
         """Report a node's 401 to a check that goes on without the answer, such as one right after the deployment."""
         is_refused = self.user in USERS and self.get([target], CURRENT)[0].status == 401
         if is_refused and accepts_default_password(target, self._tls, self.user, TIMEOUT_S):
             text = f"not asked, because user {self.user} still has the default password"
             return Problem("options-unknown", text, "", target.label, [Remedy("To set it", Playbook("users"))])
-        return self.refusal(target, asked).as_problem("options-unknown")
+        return self.refusal(target).as_problem("options-unknown")
 
 
 def fetch_versions(nodes: t.Sequence[Target], tls: ssl.SSLContext | None) -> list[str]:

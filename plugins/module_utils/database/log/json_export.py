@@ -23,11 +23,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.re
 PIECE_LENGTH = 256 * 1024  # escaping can make a text six times as long
 
 
-def format_event(event: Record, *, with_data: bool = False) -> str:
-    """Format an event as one line, without the line break."""
-    return "".join(format_pieces(event, with_data=with_data))[:-1]
-
-
 def format_pieces(event: Record, *, with_data: bool) -> t.Iterable[str]:
     """Return the line of an event in pieces of bounded size. Data that are not UTF-8 come in ``data_base64``."""
     flags, (second, fraction) = event.flags, divmod(event.time, SECOND)
@@ -93,4 +88,4 @@ def _choose_text_field(key: str, content: bytes) -> tuple[str, str]:
         return f"{key}_base64", base64.b64encode(content).decode()
 
 
-__all__ = ["explain_empty", "format_event", "format_pieces"]
+__all__ = ["explain_empty", "format_pieces"]

@@ -4,14 +4,9 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import undo
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.coordinator import RestoreCoordinator
-
-if t.TYPE_CHECKING:
-    pass
 
 
 class WindowsCoordinator(RestoreCoordinator):

@@ -17,7 +17,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Kind
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages, search, summary
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.json_export import format_event
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.json_export import format_pieces
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Cache, Log, open_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import COMMITTED, DELETES, ENDS
@@ -35,7 +35,8 @@ each_copy = pytest.mark.parametrize(("server", "copy"), list(itertools.product(l
 def test_the_events_are_those_that_the_server_gave(server: str, copy: str) -> None:
     given = logs.read_lines(logs.unpack(server) / copy / "all.jsonl")
     events = list(open_log(logs.unpack(server) / copy).read_events())
-    assert [json.loads(format_event(event)) for event in events] == [{key: e[key] for key in KEYS} for e in given]
+    lines = ["".join(format_pieces(event, with_data=False)) for event in events]
+    assert [json.loads(line) for line in lines] == [{key: e[key] for key in KEYS} for e in given]
     assert [hashlib.sha256(event.data).hexdigest() for event in events] == [event["sha256"] for event in given]
 
 
@@ -84,7 +85,7 @@ def test_files_that_a_scavenge_has_replaced_are_left_out(tmp_path: Path) -> None
 def test_a_redacted_event_has_no_data(tmp_path: Path) -> None:
     writer = logs.Writer(tmp_path)
     writer.write(b"person-1", data=b"\xff\xff", flags=0x227)
-    line = json.loads(format_event(next(Log(writer.close()).read_events()), with_data=True))
+    line = json.loads("".join(format_pieces(next(Log(writer.close()).read_events()), with_data=True)))
     assert (line["size"], line["data"]) == (0, "")
 
 
