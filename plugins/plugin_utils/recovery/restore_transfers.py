@@ -122,7 +122,10 @@ class RestoreTransfers:
         raise self._report_no_intact_copy(node, corrupt_paths)
 
     def _stage_locally(self, node: NodePlan, source_host: str, blueprint: str, mode: _Mode) -> Staged | None:
-        """Let a node stage what its own host has, after DELETING its data if the mode says so. None: it is restored."""
+        """Let a node stage what its own host or the repository has. Return None if it is already restored.
+
+        If the mode says so, its data are DELETED first.
+        """
         delta = self._run.build_delta_option(node, source_host, blueprint)
         delta.update(only_kept=mode.only_kept, discard=mode.deletes_old_data, discard_index=self._deletes_old_index)
         return self._run.run_es_restore(node, "copied", delta=delta).get("progress")

@@ -52,6 +52,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.plan import RestorePlan
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.resumption import Nodes
 
+# The choices of the option step of es_restore_step. Only a clone has draft; see clone_steps.py.
 PLANNING_STEPS = ("look", "decide", "survey", "download", "describe", "measure", "approve")
 EXECUTING_STEPS = (
     "draft",
@@ -70,7 +71,7 @@ EXECUTING_STEPS = (
 
 
 class Transfers(t.Protocol):
-    """Moves files between the hosts and the controller, for the host of one task."""
+    """Gets the files from any source to the host of one task. See plugin_utils/recovery/restore_transfers.py."""
 
     def require_relay_space(self, needed: int) -> None:
         """Raise ServiceError if so many bytes have to pass through the controller's disk, and do not fit there."""
@@ -134,7 +135,7 @@ class RestoreCoordinator:
             report.backups = listed["backups"]
 
     def decide(self) -> Result:
-        """Find the backup, download it if it is off-site, and draft the plan of a new or resumed restore."""
+        """Find the backup, draft the plan of a new or resumed restore, and make an off-site backup a source."""
         run, request = self._run, self._request
         planner.check_request(request, self._observations.read_gossip())
         backup, named = self._find_backup()

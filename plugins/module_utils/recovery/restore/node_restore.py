@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Replaces the data of one stopped node with a backup; this is the work of es_restore."""
+"""The work of es_restore on one node: stages a backup (state copied), and puts it in place (state restored)."""
 
 from __future__ import annotations
 

@@ -5,6 +5,14 @@
 A log of the repository needs no copy on a host: its files are listed in the report of REPOSITORY, and each node
 downloads those that it lacks. A backup is downloaded to this host if a point has to be found inside it, or if only the
 operator's own command can get it. It is then a local backup like any other.
+
+A restore of ``latest`` from the repository goes as follows. The module es_cut runs stored_task.py on the host.
+
+1. In the step decide, ``find_backup`` gets the name of the repository's latest log, which is a backup and any segments
+   that continue it (stored_task.list_stored). action/es_backup_find.py chooses between that and the other backups.
+2. ``provide_backup`` then lists its files as a blueprint (stored_task.describe_stored), and makes it the plan's source.
+   The step download is only for restore_until, and describe only counts the dropped events.
+3. In the step stage, es_restore (node_restore.py) downloads the files on each host (stored_files.RepositoryStager).
 """
 
 from __future__ import annotations

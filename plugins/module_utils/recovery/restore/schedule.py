@@ -3,7 +3,8 @@
 """A restore on one page: its steps in order, and when each is needed.
 
 Each step is one task of the playbook, so none begins before the last has ended on all hosts. A step is the method of
-that name in coordinator.py, or, if it concerns services and not data, in plugin_utils/recovery/restore_steps.py.
+that name in plugin_utils/recovery/restore_steps.py (checks of hosts, stop and start), or else in coordinator.py (data).
+The step inspect comes before all these, in playbooks/tasks/restore_steps.yml. For the repository, see offsite.py.
 """
 
 from __future__ import annotations
