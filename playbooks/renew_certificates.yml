@@ -3,7 +3,7 @@
 # Replaces the certificates of a running cluster with those in eventstore_certificates, without a restart. Clients can keep writing. After an interruption, run
 # it again.
 #   -e renew_days=<days>   also replaces certificates signed by your own CA that are valid for fewer days (default: 30)
-# To change the CA, put its new root certificate next to the old one and run this. Then remove the old one and run this again.
+# To change the CA, put its new root certificate next to the old one, make all clients trust it, and run this. Then remove the old one and run this again.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
