@@ -43,9 +43,8 @@ class Downloader:
 
     @functools.cached_property
     def _copies(self) -> dict[str, list[Copy]]:
-        """The stored copies of each content, by its SHA-256. Failed checks matter only where there is a choice."""
-        copies = self.repository.list_copies(with_damage=False)
-        return self.repository.list_copies() if any(same[1:] for same in copies.values()) else copies
+        """The stored copies of each content, by its SHA-256."""
+        return self.repository.list_copies()
 
     @contextlib.contextmanager
     def open_preview(self) -> t.Iterator[Path]:

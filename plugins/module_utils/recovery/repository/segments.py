@@ -8,6 +8,7 @@ restores and promotions make a tree of them. A restore follows one branch. Segme
 
 from __future__ import annotations
 
+import collections
 import re
 import sys
 import typing as t
@@ -103,26 +104,25 @@ class Segment(t.NamedTuple):
 
 
 class Chain(t.NamedTuple):
-    """The segments that continue a backup, in order. Without ``is_complete``, they end at a gap before ``tip``.
+    """The segments that continue a backup, in order. Without ``is_complete``, they end at a gap.
 
     Where the next epoch has replaced the rest of a segment, its ``end`` is lowered to the fork.
     """
 
     segments: list[Segment]
-    tip: Segment | None
     is_complete: bool
 
 
-def list_segments(repository: Repository, database: str = "") -> list[Segment]:
-    """List the complete segments of one database, by default of all."""
-    return list_uploads(repository, database)[0]
+def list_segments(repository: Repository) -> list[Segment]:
+    """List the complete segments of all databases."""
+    return list_uploads(repository)[0]
 
 
-def list_uploads(repository: Repository, database: str = "") -> tuple[list[Segment], list[Segment]]:
+def list_uploads(repository: Repository) -> tuple[list[Segment], list[Segment]]:
     """List the complete segments, and apart from them those whose upload is running or was killed."""
     complete, unfinished = [], []
     damage_notes = repository.rclone.list_files(layout.DAMAGED)
-    for path, size in repository.rclone.list_files(f"{layout.SEGMENTS}/{database}".rstrip("/")).items():
+    for path, size in repository.rclone.list_files(layout.SEGMENTS).items():
         if segment := Segment.parse(path, size):
             complete.append(segment.with_state(repository.rclone.archived, damage_notes))
         elif segment := Segment.parse_name(path):
@@ -146,7 +146,7 @@ def find_chain(position: int, epoch_id: str, segments: t.Sequence[Segment], tip:
     """
     tip = tip or find_tip(segments)
     if tip is None:
-        return Chain([], None, is_complete=True)
+        return Chain([], is_complete=True)
     by_epoch: dict[str, list[Segment]] = {}
     for segment in sorted(segments, key=lambda each: each.start):
         by_epoch.setdefault(segment.epoch_id, []).append(segment)
@@ -154,7 +154,7 @@ def find_chain(position: int, epoch_id: str, segments: t.Sequence[Segment], tip:
     current = tip.epoch_id
     while current != epoch_id:
         if current not in by_epoch or by_epoch[current][0] in later:
-            return Chain(_follow_to_gap(position, epoch_id, by_epoch), tip, is_complete=False)
+            return Chain(_follow_to_gap(position, epoch_id, by_epoch), is_complete=False)
         later.append(by_epoch[current][0])
         if later[-1].fork < position:
             return None
@@ -162,7 +162,7 @@ def find_chain(position: int, epoch_id: str, segments: t.Sequence[Segment], tip:
     chain = _join_epochs(position, epoch_id, later[::-1], by_epoch)
     chain = [each for each in chain if each.start < tip.end]
     is_reached = (chain[-1].end if chain else position) >= tip.end
-    return Chain(chain, tip, is_reached)
+    return Chain(chain, is_reached)
 
 
 def _follow_to_gap(position: int, epoch_id: str, by_epoch: t.Mapping[str, list[Segment]]) -> list[Segment]:
@@ -195,25 +195,24 @@ def _join_epochs(
 def join(position: int, segments: t.Iterable[Segment]) -> list[Segment]:
     """Return segments of one epoch that continue the log from a position without a gap, as far as possible.
 
-    Archived and damaged segments are taken only if the others do not lead as far.
+    An archived or damaged segment is taken only where no other one has the position.
     """
-    segments = list(segments)
-    chain = _join_greedily(position, segments)
-    if not all(each.is_intact for each in chain):
-        readable = _join_greedily(position, (each for each in segments if each.is_intact))
-        if readable and readable[-1].end == chain[-1].end:
-            return readable
-    return chain
-
-
-def _join_greedily(position: int, segments: t.Iterable[Segment]) -> list[Segment]:
-    """Take each segment, in the order of their starts, that has the position reached so far."""
+    ordered = sorted(segments, key=lambda each: (each.start, -each.end, each.path))
+    intact = collections.deque(each for each in ordered if each.is_intact)
+    others = collections.deque(each for each in ordered if not each.is_intact)
     chain = []
-    for segment in sorted(segments, key=lambda each: (each.start, -each.end, each.path)):
-        if segment.start <= position < segment.end:
-            chain.append(segment)
-            position = segment.end
+    while segment := _take_next(position, intact) or _take_next(position, others):
+        chain.append(segment)
+        position = segment.end
     return chain
+
+
+def _take_next(position: int, ordered: collections.deque[Segment]) -> Segment | None:
+    """Remove segments up to the first that has a position, and return that one; None at a gap."""
+    while ordered and ordered[0].start <= position:
+        if position < (segment := ordered.popleft()).end:
+            return segment
+    return None
 
 
 __all__ = [

@@ -140,12 +140,9 @@ class Repository:
             return found
         return None
 
-    def list_copies(self, *, with_damage: bool = True) -> dict[str, list[layout.Copy]]:
-        """Map the SHA-256 of each stored content to its copies. Damaged and archived ones come last.
-
-        Without ``with_damage``, the notes of failed checks are not read, and no copy counts as damaged.
-        """
-        notes = self.rclone.list_files(layout.DAMAGED) if with_damage else {}
+    def list_copies(self) -> dict[str, list[layout.Copy]]:
+        """Map the SHA-256 of each stored content to its copies. Damaged and archived ones come last."""
+        notes = self.rclone.list_files(layout.DAMAGED)
         copies: dict[str, list[layout.Copy]] = {}
         for path, size in sorted(self.rclone.list_files(layout.OBJECTS).items()):
             if copy := layout.parse_copy(path, size):

@@ -74,7 +74,7 @@ class Survey:
         ``with_archived``: count archived and damaged segments as stored. A restore does, because it must not end
         before them unasked, and they may have been retrieved or put back for it.
         """
-        self.repository, self._with_archived = repository, with_archived
+        self.repository, self.with_archived = repository, with_archived
         self.left_out: set[str] = set()
         self.names = repository.list_names()
         backups, self.unreadable = repository.list_backups(self.names)
@@ -88,7 +88,7 @@ class Survey:
     @property
     def segments(self) -> list[Segment]:
         """The segments that count as stored, with placeholders for those that were not listed."""
-        return [each for each in self.segment_list.segments if self._with_archived or each.is_intact]
+        return [each for each in self.segment_list.segments if self.with_archived or each.is_intact]
 
     def list_stretches(self) -> list[Stretch]:
         """List the stretches of the databases that have a backup. Segments alone cannot be restored."""

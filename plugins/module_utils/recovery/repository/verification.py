@@ -85,7 +85,10 @@ def verify(repository: Repository, reader: str, backup: str = "") -> Report:
     place = _Place(repository, f"{reader}.one" if backup else reader)
     share = choose_share(files, place.last)
     report = Report(read_bytes=sum(each.size for each in share), stored_bytes=sum(each.size for each in files))
-    damaged = _read_back(repository, share)
+    suspects = read_back(repository, share)
+    damaged = read_back(repository, suspects)  # one bad download must not condemn a file
+    if len(damaged) < len(suspects):
+        report.warnings.append("a file was corrupt only in its first download. Check the network, and this host's disk")
     _record_damage(repository, damaged, report)
     if damaged or _list_backup_faults(inventory):
         # An expiry may have deleted a backup and its files meanwhile.
@@ -113,7 +116,7 @@ def verify_suspects(repository: Repository, report: Report) -> None:
             *segments.list_segments(repository),
         ]
         suspects = [each for each in stored if each.path in repository.suspects and not each.is_damaged]
-        _record_damage(repository, _read_back(repository, suspects), report)
+        _record_damage(repository, read_back(repository, suspects), report)
 
 
 def _record_damage(repository: Repository, damaged: t.Iterable[Stored], report: Report) -> None:
@@ -213,7 +216,7 @@ class _Place:
         self._rclone.delete(self._notes)
 
 
-def _read_back(repository: Repository, files: t.Sequence[Stored]) -> list[Stored]:
+def read_back(repository: Repository, files: t.Sequence[Stored]) -> list[Stored]:
     """Download files in batches, and return the damaged ones. One that an expiry has just deleted is not damaged."""
     batches: list[list[Stored]] = []
     room = 0
@@ -257,4 +260,4 @@ def _is_intact(file: Stored, local: Path) -> bool:
     return download.hash_file(local) == file.sha256
 
 
-__all__ = ["CHECKS", "Report", "choose_share", "verify", "verify_suspects"]
+__all__ = ["CHECKS", "Report", "choose_share", "read_back", "verify", "verify_suspects"]

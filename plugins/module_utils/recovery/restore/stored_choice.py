@@ -73,11 +73,17 @@ class View(t.NamedTuple):
 
     def find_latest(self) -> StoredLog | None:
         """Return the newest log that has events of clients, so never that of a new cluster; None if there is none."""
-        for log in stored_logs.list_newest_logs(self.backups, self.segments):
+        listed = (each for each in self.survey.segment_list.segments if each.database in self.databases)
+        for whole in stored_logs.list_newest_logs(self.backups, self.claim.rank_segments(listed)):
+            log = whole if self.survey.with_archived else whole.keep_intact()
             backup = log.manifest.backup
             if self.survey.segment_list.open_range(backup.database, backup.position):
                 return self.find_latest()
-            if not backup.is_empty or (log.segments and StoredReader(self.survey.repository, log).has_events()):
+            if (
+                log is not whole
+                or not backup.is_empty
+                or (log.segments and StoredReader(self.survey.repository, log).has_events())
+            ):
                 return log
         return None
 

@@ -35,6 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     segment_file,
     settings,
     storage,
+    verification,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import (
@@ -128,6 +129,12 @@ class StoredFiles:
         """Do as ``fetch``, but keep no file. The directory ``scratch`` holds a chunk or two meanwhile."""
         lost = [key for key in keys if key not in self.rebuilt and not self.downloader.is_intact(key)]
         return lost + self._rebuild(keys, scratch, gate.remove_file)
+
+    def require_no_known_damage(self) -> None:
+        """Raise ServiceError for a segment that has failed a verification, unless an intact file has been put back."""
+        for segment in (each for each in self.log.segments if each.is_damaged):
+            if verification.read_back(self._repository, [segment]):
+                raise self._report_segment(segment, "it is corrupt")
 
     def fetch_tail(self, directory: Path) -> Path | None:
         """Write only the end of the last chunk, after a hole, and return its path. This is for showing the last event.

@@ -91,6 +91,13 @@ class StoredLog(t.NamedTuple):
                 began = segment.history_began
         return False
 
+    def keep_intact(self) -> StoredLog:
+        """Return this log, or a shorter one with a gap at its first archived or damaged segment."""
+        for number, segment in enumerate(self.segments):
+            if not segment.is_intact:
+                return StoredLog(self.manifest, self.segments[:number], self.beyond_gap or self.segments[-1])
+        return self
+
     def cut(self, end: int) -> StoredLog:
         """Return this log up to a position, which must not be before the end of the backup."""
         if end <= self.manifest.backup.position:

@@ -102,10 +102,13 @@ class StoredReader:
             ) from None
 
     def list_lost_chunks(self) -> list[str]:
-        """List the chunks and checkpoints of the backup that the repository lacks."""
-        return [
-            key for key in self._backup.files if not self._downloader.list_copies(key) and FileKey.parse(key).is_log
-        ]
+        """List the chunks and checkpoints of the backup that the repository lacks, or has only with known damage."""
+        lost = []
+        for key in self._backup.files:
+            is_in_doubt = all(copy.is_damaged for copy in self._downloader.list_copies(key))
+            if is_in_doubt and FileKey.parse(key).is_log and not self._downloader.is_intact(key):
+                lost.append(key)
+        return lost
 
     def find_last_client_event(self) -> Record | None:
         """Return the last event of a client, if the last chunks have one. Raise FormatError for an encrypted log."""
@@ -242,6 +245,7 @@ class StoredReader:
         lost = [key for key in backup.files if not downloader.list_copies(key)]
         if chunks := self.list_lost_chunks():
             raise self.report_lost(chunks)
+        self.files.require_no_known_damage()
         with self._download_last_event() as (db, positions):
             kept, last_event = self._describe_kept(db)
             has_index = _INDEX_MAP in pieces and not (lost or downloader.download([_INDEX_MAP], db))

@@ -72,7 +72,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     stored_logs,
     stored_spans,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.source_choice import NOT_IN_LOG
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.source_choice import (
+    NOT_IN_LOG,
+    pick_download,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_choice import View
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_logs import StoredLog
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_reader import (
@@ -217,6 +220,15 @@ def _suggest_restores(problem: Problem, cluster: str) -> ProblemFacts:
     return Problem(problem.code, problem.text, "", remedies=remedies).facts()
 
 
+def _advise_running_cluster(problem: Problem, cluster: str) -> ProblemFacts:
+    """Return a refusal of a restore as playbook status shows it. The nodes still have what the repository lacks."""
+    if problem.code == standing.CONTESTED:
+        return _suggest_restores(problem, cluster)
+    return Problem(
+        problem.code, problem.text, "", remedies=[Remedy("To make a new backup", Playbook("backup"))]
+    ).facts()
+
+
 def require_latest(repository: storage.Repository) -> str:
     """Return the name of the latest log, empty if there is none. Raise ServiceError if a restore would be refused."""
     found = describe_latest(Survey(repository))
@@ -265,7 +277,7 @@ def check_protection(params: Params) -> Result:
             if uploads.is_restorable:
                 found["at_risk_s"] = time.time() - oldest if oldest else 0.0
         if not (defect or found["is_empty"]) and (doubt := describe_latest(survey)["doubt"]):
-            found["problem"] = _suggest_restores(read_problem(doubt), params["cluster"])
+            found["problem"] = _advise_running_cluster(read_problem(doubt), params["cluster"])
     except EventStoreError as error:
         return {"changed": False, "protection": {**found, "problem": error.as_problem(STORAGE).facts()}}
     if base and defect is not Defect.LOST_FILES:
@@ -384,6 +396,8 @@ def _find_point(view: View, point: Point) -> FoundPoint:
             continue
         if view.survey.segment_list.open_range(backup.database, backup.position, log.end):
             return _find_point(view, point)
+        if any(each.is_damaged for each in log.segments) and pick_download([NOT_IN_LOG], point, found.backups, ()):
+            continue  # the next backup has those events
         try:
             reader = StoredReader(view.survey.repository, log)
             if lost := reader.list_lost_chunks():

@@ -18,7 +18,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_task
+from tests.doubles import directory_rclone
 
 if t.TYPE_CHECKING:
     from tests.doubles.shared_repository import Bucket, Site
@@ -136,3 +138,73 @@ def test_an_interrupted_export_keeps_its_intact_files_only(
     site.store("q")
     run(bucket)
     assert (read_files(copy), (copy / "chunk-000000.000000").stat().st_mtime_ns) == (read_files(site.db), kept)
+
+
+def list_stored(bucket: Bucket, directory: str = "segments") -> list[Path]:
+    """List the segments, in order, or the objects that have events."""
+    return [path for path in bucket.list_files() if directory in path.parts and b"..." in path.read_bytes()]
+
+
+def corrupt_and_verify(bucket: Bucket, path: Path) -> None:
+    path.write_bytes(path.read_bytes().replace(b"...", b"!..", 1))
+    assert verification.verify(bucket.open(), "es1").faults
+
+
+@pytest.mark.parametrize("number", [0, -1])
+def test_status_asks_for_a_backup_after_any_corrupt_segment(bucket: Bucket, site: Site, number: int) -> None:
+    corrupt_and_verify(bucket, list_stored(bucket)[number])
+    assert bucket.ask("check_stored")["doubt"]
+    assert [remedy["commands"][0]["playbook"] for remedy in site.check()["problem"]["remedies"]] == ["backup"]
+
+
+def test_a_replacement_is_preferred_to_its_corrupt_segment_although_a_later_one_has_none(
+    bucket: Bucket, site: Site
+) -> None:
+    last = list_stored(bucket)[-1]
+    corrupt_and_verify(bucket, last.rename(last.with_suffix(".0")))  # which sorts before its replacement
+    site.upload()
+    site.store("k")
+    corrupt_and_verify(bucket, list_stored(bucket)[-1])
+    run(bucket, backup=bucket.ask("check_stored")["latest"])
+    assert read_events(bucket) == "abcdefghij"
+
+
+def test_a_time_after_a_corrupt_segment_comes_from_the_next_backup(bucket: Bucket, site: Site) -> None:
+    time = bucket.tell_time()
+    site.store("k")
+    corrupt_and_verify(bucket, list_stored(bucket)[0])
+    site.back_up()
+    run(bucket, backup="", until=time)
+    assert read_events(bucket) == "abcdefghij"
+
+
+@pytest.mark.parametrize("directory", ["segments", "objects"])
+def test_a_dry_run_refuses_known_corruption_until_the_file_is_put_back(
+    bucket: Bucket, site: Site, directory: str
+) -> None:
+    site.store(*"klmnopqrstuvw")  # the preview reads only the last chunks
+    path = list_stored(bucket, directory)[0]
+    intact = path.read_bytes()
+    corrupt_and_verify(bucket, path)
+    with pytest.raises(EventStoreError) as refusal:
+        run(bucket, check=True)
+    assert "restore-corrupt" in refusal.value.codes
+    path.write_bytes(intact)
+    run(bucket)
+    assert read_files(bucket.folder / "copy") == read_files(site.db)
+
+
+@pytest.mark.usefixtures("site")
+def test_one_bad_download_marks_no_file(bucket: Bucket, monkeypatch: pytest.MonkeyPatch) -> None:
+    copy_file, unread = directory_rclone._copy_file, {*list_stored(bucket), *list_stored(bucket, "objects")}
+
+    def copy_badly_once(source: Path, target: Path) -> None:
+        copy_file(source, target)
+        if source in unread:
+            unread.remove(source)
+            target.write_bytes(b"garbled")
+
+    monkeypatch.setattr(directory_rclone, "_copy_file", copy_badly_once)
+    report = verification.verify(bucket.open(), "es1")
+    assert (unread, report.faults, (bucket.root / "damaged").exists()) == (set(), [], False)
+    assert report.warnings

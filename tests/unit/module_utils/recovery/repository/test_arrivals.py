@@ -88,11 +88,10 @@ def test_rclone_delivers_the_intact_copy_and_only_a_preview_is_not_synced(tmp_pa
             assert (path.stat().st_ino in synced) == (directory != preview)
 
 
-def test_the_notes_of_damage_are_listed_only_to_choose_between_copies():
-    files, requests = {locate(CONTENT): CONTENT, layout.locate_damage_note(locate(CONTENT)): b""}, []
-    repository, manifest = connect(files, lambda *request: requests.append(request)), make_manifest(0, [CONTENT])
+def test_a_damaged_copy_is_tried_last():
+    files = {locate(CONTENT): CONTENT, layout.locate_damage_note(locate(CONTENT)): b""}
+    repository, manifest = connect(files), make_manifest(0, [CONTENT])
     assert download.Downloader(repository, manifest).list_copies(KEY)
-    assert requests == [("list", layout.OBJECTS)]
     files |= {locate(CONTENT, "bb"): CONTENT, locate(b"single"): b"single"}
     assert download.Downloader(repository, manifest).list_copies(KEY)[0].path == locate(CONTENT, "bb")
 

@@ -39,4 +39,4 @@ def test_a_chain_neither_mixes_branches_nor_hides_a_gap(
 
 
 def test_a_chain_ends_with_the_requested_segment() -> None:
-    assert find_chain(10, "e0", [FIRST, SECOND], FIRST) == ([FIRST], FIRST, True)
+    assert find_chain(10, "e0", [FIRST, SECOND], FIRST) == ([FIRST], True)

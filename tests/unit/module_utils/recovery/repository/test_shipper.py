@@ -102,7 +102,7 @@ def test_format_1_stays_readable(tmp_path: Path) -> None:
     (tmp_path / "segment").write_bytes(STORED)
     assert segment_file.read(tmp_path / "segment") == (7, b"records", b"\2\3", b"\3", "original", "26.1.0", "")
     path = "segments/0a-1/3_0c-3_0b-2_4096/0000000000004096-0000000000005000-639-600-1300.00ff"
-    assert segments.Segment.parse(path, 1300) == (
+    assert segments.Segment.parse(path, 1300) == segments.Segment(
         path,
         1300,
         "0a-1",

@@ -140,14 +140,14 @@ def test_the_next_backup_replaces_a_damaged_file(tmp_path, passphrase):
     assert results.read_last(str(filled.database.path))["verified"]["name"] == newer.name
 
 
-def test_only_a_corrupt_copy_is_marked_and_a_second_copy_keeps_the_backup_whole() -> None:
+def test_only_corrupt_files_are_marked_and_a_second_copy_keeps_the_backup_whole() -> None:
     files = {locate(b"shared", "bb"): b"sharex"}
     add_backup(files, 0)
     segment, before = add_segment(files, 0, 100, 0), dict(files)
     report = verification.verify(connect(files), "es1")
     report.raise_faults("there")
     assert report.warnings == [f"{locate(b'shared', 'bb')} is corrupt", f"{segment} is corrupt"]
-    assert files.keys() - before.keys() == {locate(b"shared", "bb").replace("objects", "damaged")}
+    assert files.keys() - before.keys() == {f"damaged/{it.split('/')[-1]}" for it in (locate(b"shared", "bb"), segment)}
     assert before.items() < files.items()
 
 
