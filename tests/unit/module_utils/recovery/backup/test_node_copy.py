@@ -406,6 +406,14 @@ def test_a_truncation_during_the_copy_starts_it_over(node: Node, moment: str, ch
     node.refuse(node_copy.Moved, "truncate")
 
 
+def test_a_truncation_while_the_log_is_described_starts_the_copy_over(
+    node: Node, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """An upload reads its manifest's epoch from the node at that moment, and could get the one of another log."""
+    monkeypatch.setattr(node_copy.emptiness, "is_empty", lambda _db: point(node.path / "writer.chk", 2400))
+    node.refuse(node_copy.Moved, "truncate")
+
+
 def test_the_index_is_copied_before_the_checkpoints_and_those_before_the_log(node: Node) -> None:
     """In any other order, one of them can refer to events that the backup lacks."""
     node.back_up()

@@ -43,6 +43,7 @@ from tests.doubles.database import back_up
 from tests.doubles.gossip.picture import member
 from tests.doubles.logs import Writer
 from tests.doubles.memory_storage import DATABASE, add_backup, connect, count_ticks, format_day, make_manifest
+from tests.doubles.shared_repository import Bucket
 
 # ----------------------------------------------------------------------------------------------------------------------
 # Segments of real servers' logs, stored with the real rclone, and the chunks that are rebuilt from them.
@@ -506,3 +507,21 @@ def test_nothing_is_read_after_an_election_or_before_a_truncation(tmp_path: Path
     (db / "truncate.chk").write_bytes((300).to_bytes(8, "little"))
     with pytest.raises(FormatError, match="is about to be truncated"):
         running.read_next(9000)
+
+
+@pytest.mark.parametrize("is_rolled_back", [False, True])
+def test_uploads_go_on_after_a_restart_only_if_the_log_still_has_all_segments(
+    bucket: Bucket, is_rolled_back: bool
+) -> None:
+    site = bucket.deploy("es1")
+    site.write("in the backup")
+    site.back_up()
+    older = site.copy("es1", "original", starts=False)
+    site.store("in a segment")
+    uploads = Shipper(site.db, shipper.list_holdings(bucket.open(), OwnLog.read(site.db)))
+    if is_rolled_back:
+        older.elect()
+        shutil.copytree(older.db, site.db, dirs_exist_ok=True)
+    else:
+        site.elect()
+    assert uploads.follow_restart(Log(site.db).epochs[-1].id) == (not is_rolled_back)

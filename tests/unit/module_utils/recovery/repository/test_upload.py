@@ -6,6 +6,7 @@ from __future__ import annotations
 import dataclasses
 import hashlib
 import json
+import os
 import typing as t
 from unittest import mock
 
@@ -321,3 +322,15 @@ def test_a_wrong_passphrase_is_named_and_changes_nothing(tmp_path: Path) -> None
     with pytest.raises(storage.WrongPassphrase, match="encrypted, but no passphrase is set"):
         storage.open_repository(make_settings(tmp_path, ""), "orders", creates=True)
     assert read_tree(tmp_path / "repository") == before
+
+
+def test_a_file_that_is_overwritten_while_it_is_sent_leaves_no_copy(source: Path) -> None:
+    def overwrite(kind: str, path: str) -> None:
+        if kind == "put" and path.startswith(layout.OBJECTS):
+            source.write_bytes(CONTENT.upper())
+            os.utime(source, (1, 1))  # as cp -a does
+
+    repository = connect({}, overwrite)
+    with pytest.raises(StorageError, match="overwritten"):
+        send(repository, source)
+    assert not repository.list_copies()
