@@ -89,6 +89,21 @@ def test_an_old_site_competes_only_if_clients_write_to_it_after_the_failover(buc
     assert len(restore_each(bucket, bucket.ask("list_stored")["doubt"])) == 2
 
 
+def test_an_old_site_competes_if_a_lost_segment_hides_what_was_written_to_it(bucket: Bucket) -> None:
+    old = bucket.deploy("es1")
+    old.write("first")
+    old.back_up()
+    old.copy("standby", history=PROMOTION).store("second")
+    before = set(bucket.root.glob("segments/*/*/*"))
+    old.store("lost")
+    (lost,) = set(bucket.root.glob("segments/*/*/*")) - before
+    old.store("beyond the gap")
+    lost.unlink()
+    doubt = bucket.ask("list_stored")["doubt"]
+    assert doubt
+    assert restore_each(bucket, doubt) == [["first"], ["first", "second"]]
+
+
 def test_a_claim_holds_until_the_other_cluster_writes_again_or_a_restore_follows(
     bucket: Bucket, production: Site
 ) -> None:

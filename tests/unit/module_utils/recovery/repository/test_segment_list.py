@@ -93,6 +93,16 @@ def test_a_directory_that_was_emptied_is_refilled_in_place(bucket: Bucket) -> No
     assert (site.upload().code, bucket.restore_latest()) == ("", list("abcdefghijkl"))
 
 
+def test_a_segment_that_refills_a_gap_in_a_full_directory_begins_no_new_one() -> None:
+    """Only the last directory is listed at first, so the log would seem to end with that segment."""
+    directories, placed = segment_list.Directories([]), {}
+    for start in (0, 2, 1, 3):
+        segment = segments.Segment("", 1, memory_storage.DATABASE, 0, "e", "none", 0, start, start + 1, 9)
+        placed[start] = directories.place(segment)
+        directories.add(placed[start])
+    assert placed[1].directory == placed[2].directory != placed[3].directory
+
+
 @backup_repository.needs_rclone
 def test_rclone_lists_chosen_directories_through_the_encryption(tmp_path: Path) -> None:
     rclone, directories = backup_repository.create(tmp_path).rclone, segment_list.Directories([])

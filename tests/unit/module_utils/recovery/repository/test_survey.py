@@ -75,6 +75,22 @@ def test_a_lost_segment_ends_the_span_and_counts_as_at_risk_until_it_is_refilled
     assert (site.check()["at_risk_s"], bucket.restore_latest()) == (0, EVENTS)
 
 
+def test_an_intact_backup_of_an_abandoned_log_does_not_hide_a_lost_file(bucket: Bucket) -> None:
+    abandoned = bucket.deploy("es1")
+    abandoned.write("kept")
+    abandoned.back_up()
+    needed, restored = find_chunk(bucket), abandoned.copy("es1", starts=False)
+    abandoned.write("dropped")
+    abandoned.back_up()
+    restored.elect()
+    restored.store("new")
+    assert restored.check()["at_risk_s"] == 0
+    needed.unlink()
+    status = restored.check()
+    assert status["at_risk_s"] is None
+    assert status["problem"]["code"] == "backup-needed"
+
+
 def test_a_restore_asks_once_for_all_archived_files_and_takes_them_when_they_are_retrieved(
     bucket: Bucket, site: Site
 ) -> None:

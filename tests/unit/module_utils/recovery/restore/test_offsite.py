@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
 from tests.doubles import directory_rclone
-from tests.doubles.logs import NOON, SECOND
+from tests.doubles.logs import NOON, SECOND, Writer
 from tests.doubles.restores import Cluster
 from tests.unit.action import test_restore_from_repository
 from tests.unit.action.test_restore_from_repository import (
@@ -116,6 +116,18 @@ def test_a_backup_fills_the_gap_that_a_restore_left_in_the_segments(
     drop_events_that_have_no_segments(original, lambda: back_up_at(original, second))
     cluster.restore(until=UNTIL)
     expect(cluster, *range(1, 10))
+
+
+def test_the_log_of_another_database_does_not_fill_that_gap(cluster: Cluster, original: Original) -> None:
+    """Rebuilt hosts have a new database until the restore, and a client writes to it."""
+    interim = Original(cluster, "interim")
+    interim.writer = Writer(cluster.folder / "rebuilt", chunk_size=4096)
+    interim.writer.time = NOON + 9 * SECOND
+    interim.writer.elect()
+    interim.write("stray")
+    drop_events_that_have_no_segments(original, interim.back_up)
+    cluster.restore(until=UNTIL)
+    expect(cluster, *range(1, 8))
 
 
 @pytest.mark.parametrize(("remedy", "last"), [(0, 9), (1, 7)])
