@@ -6,14 +6,13 @@ from __future__ import annotations
 import os
 import shutil
 import struct
-import typing as t
 import uuid
 from pathlib import Path
 from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     chunk_files,
     data_directory,
@@ -22,80 +21,20 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     index_rewind,
     scavenge_note,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import (
-    last_verification,
-    scanner,
-    structure,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification, structure
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import (
-    examination,
-    executor,
-    planner,
-    task,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Plan, Safety, Transfer
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import examination, executor, planner
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Plan, Safety
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from tests.doubles import logs
 from tests.doubles.corruption import flip, point, read_position, renew_checksum, tear
 from tests.doubles.database import sign
-from tests.simulation import reader
+from tests.doubles.repaired_node import ACTIVE, FIRST, SECOND, Node
 from tests.unit.module_utils.database.test_gate import opened_by_another_process
 from tests.unit.module_utils.recovery.restore.test_file_reuse import write_index
-
-FIRST, SECOND, ACTIVE = (f"chunk-00000{number}.000000" for number in range(3))
-
-
-class Node:
-    """A node with event-0 to event-8, three in each chunk, and an intact ``peer``. ``at``: where each event begins."""
-
-    def __init__(self, folder: Path) -> None:
-        writer = logs.Writer(folder / "db", chunk_size=4096)
-        writer.elect()
-        self.at = [writer.write(f"event-{number}".encode(), data=b"." * 1100) for number in range(9)]
-        self.db, self.end, self.config = writer.close(), writer.position, str(folder / "node.yaml")
-        (self.db / "index").mkdir()
-        self.peer = Path(shutil.copytree(self.db, folder / "peer"))
-        self.tag = ""
-
-    def run(self, step: str, plan: Plan | None = None, *, check: bool = False, **given: object) -> dict[str, t.Any]:
-        request = {"host": "es1", "name": "db", "db": str(self.db), "index": "index", "config": self.config, "log": ""}
-        request |= {"hold_owner": "", "tag": self.tag, "plan": plan.encode() if plan else ""}
-        return task.run(step, {**request, "has_archive": False, "is_urgent": False, **given}, check=check)
-
-    def stage(self, plan: Plan) -> Plan:
-        begun = self.run("plan", plan)
-        self.tag = begun["tag"]
-        for file in plan.transfers:
-            shutil.copy(file.path, Path(begun["staging"]["db"], file.key.name))
-        self.run("stage", plan)
-        return plan
-
-    def plan_cut(self, cut: int, safety: Safety = Safety.CONFIRMED) -> Plan:
-        return Plan(cut=cut, safety=safety, written=self.end)
-
-    def plan_replacement(self, name: str, **fields: t.Any) -> Plan:
-        theirs, own = (scanner.verify_chunk(db, chunk_files.describe(db / name)) for db in (self.peer, self.db))
-        transfer = Transfer(FileKey("db", name), "es2", str(theirs.path), theirs.size, theirs.digest)
-        return Plan(transfers=[transfer], replaced=[own], written=self.end, **fields)
-
-    def read(self) -> dict[str, bytes]:
-        return {path.name: path.read_bytes() for path in self.db.iterdir() if path.is_file()}
-
-    def count_events(self) -> int:
-        """Count the events in the files, which the simulation's reader must accept as a log."""
-        reader.read_database(str(self.db))
-        return sum(path.read_bytes().count(b"event-") for path in self.db.glob("chunk-*"))
-
-    def refuse(self, plan: Plan, reason: str, **given: t.Any) -> None:
-        before = self.read()
-        with pytest.raises(EventStoreError, match=reason):
-            self.run("apply", plan, **given)
-        assert self.read() == before
 
 
 @pytest.fixture

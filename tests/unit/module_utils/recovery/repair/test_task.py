@@ -19,8 +19,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 from ansible_collections.eventstore.cluster.plugins.modules import es_repair
 from tests.conftest import RunModule
 from tests.doubles.corruption import flip
+from tests.doubles.repaired_node import SECOND, Node
 from tests.unit.module_utils.recovery.repair import test_executor
-from tests.unit.module_utils.recovery.repair.test_executor import SECOND, Node
 
 node = test_executor.node  # a fixture
 

@@ -33,8 +33,8 @@ from ansible_collections.eventstore.cluster.plugins.modules import es_cut
 from tests.conftest import RunModule
 from tests.doubles import logs
 from tests.doubles.logs import NOON, SECOND
+from tests.doubles.timed_node import Node
 from tests.unit.module_utils.recovery.restore import test_candidates, test_sources
-from tests.unit.module_utils.recovery.restore.test_candidates import Node
 from tests.unit.module_utils.recovery.restore.test_sources import TAG, add
 
 BEFORE_DELETIONS = {

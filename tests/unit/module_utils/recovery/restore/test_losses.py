@@ -13,7 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.losses import advise_clients
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import Source
 from tests.doubles import corruption, logs
-from tests.unit.module_utils.recovery.restore.test_candidates import CHUNK, Node
+from tests.doubles.timed_node import CHUNK, Node
 
 BEFORE, AFTER = (logs.unpack("26.1.0") / copy / "db" for copy in ("before", "after"))
 

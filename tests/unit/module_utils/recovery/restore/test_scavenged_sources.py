@@ -7,7 +7,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import scavenged_sources
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.pieces import sample
-from tests.unit.module_utils.recovery.restore.test_candidates import Node
+from tests.doubles.timed_node import Node
 
 
 def test_only_a_missing_chunk_of_a_node_with_a_scavenged_successor_was_replaced(tmp_path: Path) -> None:

@@ -11,8 +11,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.sources import Source
 from tests.doubles import corruption, logs
 from tests.doubles.logs import NOON, SECOND
+from tests.doubles.timed_node import CHUNK, Node
 from tests.unit.module_utils.recovery.restore import test_candidates
-from tests.unit.module_utils.recovery.restore.test_candidates import CHUNK, Node
 
 node = test_candidates.node
 

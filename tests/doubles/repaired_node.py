@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A node with three small chunks, on which the tests run the steps of es_repair."""
+
+from __future__ import annotations
+
+import shutil
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import chunk_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import scanner
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair import task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Plan, Safety, Transfer
+from tests.doubles import logs
+from tests.simulation import reader
+
+FIRST, SECOND, ACTIVE = (f"chunk-00000{number}.000000" for number in range(3))
+
+
+class Node:
+    """A node with event-0 to event-8, three in each chunk, and an intact ``peer``. ``at``: where each event begins."""
+
+    def __init__(self, folder: Path) -> None:
+        writer = logs.Writer(folder / "db", chunk_size=4096)
+        writer.elect()
+        self.at = [writer.write(f"event-{number}".encode(), data=b"." * 1100) for number in range(9)]
+        self.db, self.end, self.config = writer.close(), writer.position, str(folder / "node.yaml")
+        (self.db / "index").mkdir()
+        self.peer = Path(shutil.copytree(self.db, folder / "peer"))
+        self.tag = ""
+
+    def run(self, step: str, plan: Plan | None = None, *, check: bool = False, **given: object) -> dict[str, t.Any]:
+        request = {"host": "es1", "name": "db", "db": str(self.db), "index": "index", "config": self.config, "log": ""}
+        request |= {"hold_owner": "", "tag": self.tag, "plan": plan.encode() if plan else ""}
+        return task.run(step, {**request, "has_archive": False, "is_urgent": False, **given}, check=check)
+
+    def stage(self, plan: Plan) -> Plan:
+        begun = self.run("plan", plan)
+        self.tag = begun["tag"]
+        for file in plan.transfers:
+            shutil.copy(file.path, Path(begun["staging"]["db"], file.key.name))
+        self.run("stage", plan)
+        return plan
+
+    def plan_cut(self, cut: int, safety: Safety = Safety.CONFIRMED) -> Plan:
+        return Plan(cut=cut, safety=safety, written=self.end)
+
+    def plan_replacement(self, name: str, **fields: t.Any) -> Plan:
+        theirs, own = (scanner.verify_chunk(db, chunk_files.describe(db / name)) for db in (self.peer, self.db))
+        transfer = Transfer(FileKey("db", name), "es2", str(theirs.path), theirs.size, theirs.digest)
+        return Plan(transfers=[transfer], replaced=[own], written=self.end, **fields)
+
+    def read(self) -> dict[str, bytes]:
+        return {path.name: path.read_bytes() for path in self.db.iterdir() if path.is_file()}
+
+    def count_events(self) -> int:
+        """Count the events in the files, which the simulation's reader must accept as a log."""
+        reader.read_database(str(self.db))
+        return sum(path.read_bytes().count(b"event-") for path in self.db.glob("chunk-*"))
+
+    def refuse(self, plan: Plan, reason: str, **given: t.Any) -> None:
+        before = self.read()
+        with pytest.raises(EventStoreError, match=reason):
+            self.run("apply", plan, **given)
+        assert self.read() == before
