@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import itertools
 import json
 import os
@@ -18,13 +17,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import download, node_backup, store
 from tests.crash.disks import Disks, Fault
 from tests.doubles.node_files import NodeFiles, describe_error, read_content
+from tests.doubles.running_node import RunningNode
 
 YEAR_2023 = 1_700_000_000
-
-
-class RunningNode(node_backup.LocalMachine):
-    def find_activity(self, _data_dirs: object) -> tuple[bool, bool]:
-        return True, False
 
 
 class Host:
@@ -41,10 +36,7 @@ class Host:
         self.contents.append(self.files.write(2))
 
     def back_up(self, **given: object) -> dict[str, t.Any]:
-        stops = mock.Mock(warnings=[], held=lambda _node: contextlib.nullcontext(lambda: None))
-        stops.target().name, stops.version.return_value = "es1/database", "26.1.0"
-        data_dirs = {"db": self.files.db, "index": self.files.index}
-        source = node_backup.Source(data_dirs, store.Store(str(self.disk), "orders"), stops, RunningNode())
+        source = RunningNode(self.files.db, self.disk).source
         params = {"name": "es1/database", "cluster": {"name": "orders"}, "event": "", "keep": 1, **given}
         return node_backup.run(params, check=False, source=source)
 

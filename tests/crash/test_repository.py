@@ -22,7 +22,6 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, UNIX_EPOCH
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     continuous_note,
@@ -34,9 +33,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     settings,
 )
 from tests.crash.disks import Disks, Fault
-from tests.crash.test_backup import YEAR_2023, RunningNode
+from tests.crash.test_backup import YEAR_2023
 from tests.doubles import directory_rclone
 from tests.doubles.node_files import Content, NodeFiles, read_content
+from tests.doubles.running_node import RunningNode
 
 DAY_S = 86400
 WRITE_FAULTS = [Fault.FULL, Fault.UNWRITABLE]
@@ -75,10 +75,7 @@ class Site:
         self.contents.append(self.files.write(events))
 
     def back_up(self) -> dict[str, t.Any]:
-        stops = mock.Mock(warnings=[], held=lambda _node: contextlib.nullcontext(lambda: None))
-        stops.target().name, stops.version.return_value = "es1/database", "26.1.0"
-        data_dirs = {"db": self.files.db, "index": self.files.index}
-        source = node_backup.Source(data_dirs, store.Store(str(self.scratch), "orders"), stops, RunningNode())
+        source = RunningNode(self.files.db, self.scratch).source
         params = {"name": "es1/database", "cluster": {"name": "orders"}, "event": ""}
         self.now += 1
         return node_upload.back_up_directly(self.open(), params, source, check=False)

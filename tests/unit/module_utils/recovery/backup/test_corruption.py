@@ -23,38 +23,32 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     download,
     node_backup,
     node_copy,
-    store,
     trial_start,
 )
 from tests.doubles import logs
 from tests.doubles.database import TABLE, Database, back_up, complete, header
+from tests.doubles.running_node import RunningNode
 from tests.kills import each_kill
 
 CHUNK = "db/chunk-000001.000000"
 
 
-class Node:
+class Node(RunningNode):
     """A database with two complete chunks and an index, and the work of es_backup for it."""
 
     def __init__(self, path: Path) -> None:
-        self.database = Database(path / "db")
+        super().__init__(path / "db", path / "backups", "24.10.4")
+        self.database = Database(self.db)
         self.database.write(2500)
         self.database.add_table()
-        self.backups = store.Store(str(path / "backups"), "orders")
-        stops, self.machine = MagicMock(warnings=[]), MagicMock()
-        stops.target().name, stops.version.return_value = "es1/database", "24.10.4"
-        self.machine.overlaps.return_value, self.machine.find_activity.return_value = False, (True, False)
-        self.machine.note.return_value, self.machine.has_archive.return_value = [], False
-        self._source = node_backup.Source(
-            {"db": path / "db", "index": path / "db/index"}, self.backups, stops, self.machine
-        )
+        self.machine.note = MagicMock(return_value=[])
 
     def locate(self, name: str) -> Path:
         return self.database.path / name.removeprefix("db/")
 
     def back_up(self, alive=int, **given):
         params = {"name": "es1/database", "cluster": {"name": "orders"}, "event": "", "keep": 1, **given}
-        return node_backup.run(params, check=False, source=self._source, alive=alive)
+        return node_backup.run(params, check=False, source=self.source, alive=alive)
 
     def list_damage(self) -> list[list[str]]:
         return [self.backups.damaged_files(entry.name) for entry in self.backups.all()]
@@ -96,7 +90,7 @@ def test_a_node_that_lacks_a_chunk_is_skipped(node: Node) -> None:
 
 
 def test_a_gap_beside_an_archive_is_no_corruption(node: Node) -> None:
-    node.machine.has_archive.return_value = True
+    node.machine.is_archived = True
     node.locate(CHUNK).unlink()
     with pytest.raises(ServiceError, match=r"chunk 1 is missing on this host.*in the archive only") as error:
         node.back_up(skip_corrupt=True)
@@ -118,7 +112,7 @@ def test_a_node_known_to_be_corrupt_is_the_last_choice_even_if_the_file_would_be
 
 
 def test_a_complete_encrypted_chunk_is_checked(node: Node) -> None:
-    node.machine.read_keys.return_value = {}
+    node.machine.read_keys = MagicMock(return_value={})
     for number in range(3):
         path = node.database.chunk(number)
         content = header(number, number, 1000, encryption=1) + os.urandom(1000)

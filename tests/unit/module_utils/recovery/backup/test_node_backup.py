@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import errno
 import itertools
 import os
@@ -29,32 +28,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     store,
 )
 from tests.doubles.database import TABLE, Database, complete, header
+from tests.doubles.running_node import Stops
 
 COMPLETE, ACTIVE = "chunk-000000.000000", "chunk-000001.000000"
 VERSION = "25.0.1"
-
-
-class Stops:
-    """The lock against stops. ``steps``: what was asked of it."""
-
-    def __init__(self) -> None:
-        self.warnings: list[str] = []
-        self.steps: list[str] = []
-
-    def target(self, name: str) -> SimpleNamespace:
-        return SimpleNamespace(name=name)
-
-    def version(self, _node: object) -> str:
-        return VERSION
-
-    def require_current(self, _node: object) -> None:
-        self.steps.append("catch up")
-
-    @contextlib.contextmanager
-    def held(self, _node: object) -> t.Iterator[t.Callable[[], None]]:
-        self.steps.append("lock")
-        yield lambda: self.steps.append("renew")
-        self.steps.append("unlock")
 
 
 class Host:
@@ -64,7 +41,7 @@ class Host:
         self.database, self.db = Database(path / "db"), path / "db"
         self.database.write(1500)
         self.backups = store.Store(str(path / "backups"), "orders", disk.LocalDisk())
-        self.stops: t.Any = Stops()
+        self.stops: t.Any = Stops(VERSION)
         self.pids, self.arguments = [os.getpid()], ["kurrentd", "--config", "node.yaml"]
         self.config = path / "node.yaml"
         self.config.touch()
@@ -182,7 +159,7 @@ def test_a_full_disk_loses_only_what_killed_runs_have_left(host: Host, is_local:
 
 @pytest.mark.parametrize(("index", "expected"), [(None, "/data/index"), ("/fast", "/fast")])
 def test_the_arguments_name_the_directories(index: str | None, expected: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(node_backup.job_lock, "Exclusive", lambda *_given: Stops())
+    monkeypatch.setattr(node_backup.job_lock, "Exclusive", lambda *_given: Stops(VERSION))
     params = {"name": "n", "data": "/data", "index": index, "path": expected, "cluster": {"name": "orders"}}
     assert node_backup.open_source(params).data_dirs == {"db": Path("/data"), "index": Path(expected)}
     with pytest.raises(ServiceError, match=f"{expected}/orders: is in a directory of the node's data"):

@@ -10,7 +10,6 @@ import os
 import time
 import typing as t
 from pathlib import Path
-from types import SimpleNamespace
 from unittest import mock
 
 import pytest
@@ -20,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import LAST_BACKUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.upload import Outbox
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     aftercare,
@@ -34,34 +33,23 @@ from tests.doubles import memory_storage
 from tests.doubles.backup_repository import create, needs_rclone
 from tests.doubles.corruption import point, shorten
 from tests.doubles.database import TABLE, Database, back_up
+from tests.doubles.running_node import RunningNode
 from tests.unit.module_utils.database.listings import sort_listings
 
 
-class NodeWithRclone:
-    """A database, its repository, and the lock against stops. ``when_locked`` runs once the lock is taken."""
+class NodeWithRclone(RunningNode):
+    """A node whose repository is a directory."""
 
     def __init__(self, path: Path) -> None:
-        self.database, self.repository = Database(path / "data"), create(path, "")
+        super().__init__(path / "data", path / "backups", "5.0.11")
+        self.database, self.repository = Database(self.db), create(path, "")
         self.objects, self.local = path / "repository/orders/objects", path / "backups"
         self.database.write(3500)
         self.database.add_table()
-        self.when_locked: t.Callable[[], object] = lambda: None
-
-    @contextlib.contextmanager
-    def _lock(self, _node: object) -> t.Iterator[t.Callable[[], None]]:
-        self.when_locked()
-        yield lambda: None
 
     def back_up(self, **more: object) -> dict[str, t.Any]:
-        stops: t.Any = SimpleNamespace(
-            target=lambda name: SimpleNamespace(name=name), version=lambda _node: "5.0.11", held=self._lock, warnings=[]
-        )
-        machine: t.Any = SimpleNamespace(find_activity=lambda _dirs: (True, False), has_archive=lambda *_: False)
-        machine.overlaps = node_backup.LocalMachine().overlaps
-        data_dirs = move_aside.locate_data_directories(str(self.database.path), "index")
-        source = node_backup.Source(data_dirs, store.Store(str(self.local), "orders"), stops, machine)
         params = {"name": "es2/database", "event": "", "cluster": {"name": "orders"}, **more}
-        return node_upload.back_up_directly(self.repository, params, source, check=False)
+        return node_upload.back_up_directly(self.repository, params, self.source, check=False)
 
     def read_backup(self, name: str) -> dict[str, bytes]:
         """Read a backup as the format is documented."""
@@ -90,7 +78,7 @@ def test_complete_chunks_go_before_the_lock_and_later_changes_under_it(real_node
         real_node.database.scavenge(1)
         real_node.database.write(900)
 
-    real_node.when_locked = change
+    real_node.stops.when_locked = change
     made = real_node.back_up()
     assert real_node.read_backup(made["uploaded"]) == real_node.read_live()
     assert made["position"] == 4400
@@ -115,13 +103,13 @@ def test_an_interrupted_upload_has_no_manifest_and_resumes(real_node: NodeWithRc
     def fail() -> None:
         raise StorageError("the network is down")
 
-    real_node.when_locked = fail
+    real_node.stops.when_locked = fail
     with pytest.raises(StorageError):
         real_node.back_up()
     assert real_node.repository.list_names() == []
     torn, *whole = sorted(real_node.objects.iterdir())
     torn.write_bytes(torn.read_bytes()[:100])
-    real_node.when_locked = lambda: None
+    real_node.stops.when_locked = lambda: None
     made = real_node.back_up()
     assert real_node.read_backup(made["uploaded"]) == real_node.read_live()
     assert [len(list(real_node.objects.glob(f"{path.stem}.*"))) for path in (torn, *whole)] == [2, 1, 1]
@@ -147,7 +135,7 @@ def test_no_backup_relies_on_a_damaged_copy_or_one_that_an_expiry_may_delete(rea
 def test_an_upload_that_loses_its_note_or_a_file_leaves_no_backup(
     real_node: NodeWithRclone, folder: str, problem: str
 ) -> None:
-    real_node.when_locked = lambda: next((real_node.objects.parent / folder).iterdir()).unlink()
+    real_node.stops.when_locked = lambda: next((real_node.objects.parent / folder).iterdir()).unlink()
     with pytest.raises(StorageError, match=problem):
         real_node.back_up()
     assert real_node.repository.list_names() == []
@@ -246,19 +234,20 @@ FILTER, OTHER_TABLE = f"{TABLE}.bloomfilter", TABLE.replace("e", "a")
 COMPLETE, ACTIVE = "chunk-000000.000000", "chunk-000001.000000"
 
 
-class Node:
-    """A node, its machine and its lock against stops. ``changes``: what happens once after a file is queued."""
+class Node(RunningNode):
+    """A node whose repository is in memory. ``changes``: what happens once after a file is queued."""
 
     def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.database, self.db, self.index = Database(folder / "db"), folder / "db", folder / "db/index"
+        super().__init__(folder / "db", folder, "5.0.11")
+        self.database = Database(self.db)
         self.database.write(1500)
         self.database.add_table()
-        self.files, self.events, self.warnings = dict[str, bytes](), list[str](), list[str]()
+        self.files, self.events = dict[str, bytes](), self.stops.steps
         self.changes: dict[str, t.Callable[[], object]] = {}
         self.repository = memory_storage.connect(self.files, self._note_request)
-        self.settings, self.is_scavenged, self.is_archived, self.answers = folder / "settings", False, False, True
+        self.settings = folder / "settings"
         self.settings.touch()
-        self.overlaps, add = node_backup.LocalMachine().overlaps, upload.Upload.add
+        add = upload.Upload.add
 
         def add_and_change(running: upload.Upload, path: Path, *more: int, is_final: bool) -> upload.Content:
             content = add(running, path, *more, is_final=is_final)
@@ -266,38 +255,14 @@ class Node:
             self.changes.pop(path.name, list)()
             return content
 
-        data_dirs, itself = move_aside.locate_data_directories(str(self.db), "index"), t.cast("t.Any", self)
-        source = node_backup.Source(data_dirs, store.Store(str(folder), "orders"), itself, itself)
         monkeypatch.setattr(upload.Upload, "add", add_and_change)
-        monkeypatch.setattr(node_backup, "open_source", lambda _params: source)
+        monkeypatch.setattr(node_backup, "open_source", lambda _params: self.source)
         monkeypatch.setattr(node_upload, "open_stored", lambda *_where: self.repository)
 
     def _note_request(self, kind: str, path: str) -> None:
         self.repository.rclone.keep_alive()
         if kind == "put" and path.startswith("objects"):
             self.events.append("sent")
-
-    def target(self, name: str) -> SimpleNamespace:
-        return SimpleNamespace(name=name)
-
-    def version(self, _node: object) -> str:
-        if not self.answers:
-            raise ServiceError("no answer")
-        return "5.0.11"
-
-    def require_current(self, _node: object) -> None:
-        raise ServiceError("is behind")
-
-    @contextlib.contextmanager
-    def held(self, _node: object) -> t.Iterator[t.Callable[[], None]]:
-        self.events.append("locked")
-        yield lambda: self.events.append("renewed")
-
-    def find_activity(self, _dirs: object) -> tuple[bool, bool]:
-        return True, self.is_scavenged
-
-    def has_archive(self, _db: Path, _version: str) -> bool:
-        return self.is_archived
 
     def run(self, *, check: bool = False, alive: disk.Keep = lambda: None, **more: object) -> dict[str, t.Any]:
         params = {"name": "es2/database", "event": "", "cluster": {"name": "orders"}, "data": str(self.db)}
@@ -335,7 +300,7 @@ def test_a_backup_has_each_file_as_it_was_when_it_was_read(node: Node) -> None:
         assert node.back_up() == before
     spooled = b"".join(call.args[1] for call in spool.call_args_list)
     assert not any(before[name] in spooled for name in (COMPLETE, TABLE, FILTER)), "they could fill the system disk"
-    assert node.events[:3] == [COMPLETE, "sent", "locked"]
+    assert node.events[:3] == [COMPLETE, "sent", "lock"]
     assert (
         (node.db / LAST_BACKUP).read_text().split()
         == (node.db / move_aside.LAST_SENT).read_text().split()
@@ -356,8 +321,8 @@ def test_full_batches_are_sent_at_once_and_the_lock_is_renewed_meanwhile(
     node.run(alive=lambda: node.events.append("alive"))
     events = " ".join(node.events)
     assert f"{COMPLETE} alive sent" in events
-    assert events.index(ACTIVE) < events.index("locked")
-    assert all(f"{name} renewed alive sent" in events for name in (TABLE, "chunk-000002.000000"))
+    assert events.index(ACTIVE) < events.index("lock")
+    assert all(f"{name} renew alive sent" in events for name in (TABLE, "chunk-000002.000000"))
     assert node.events[-2:] == ["alive", "alive"]
 
 
@@ -376,17 +341,18 @@ def test_a_dry_run_refuses_what_a_real_run_would(node: Node, monkeypatch: pytest
     node.repository.rclone.settings = Settings(str(node.db.parent / "share"))
     (node.db / COMPLETE).unlink()
     node.refuse("begins with chunk 1", check=True)
-    node.is_scavenged = True
+    node.machine.is_scavenging = True
     node.refuse("being scavenged", check=True)
-    node.answers = False
+    node.stops.answers = False
     node.refuse("no answer", check=True)
     node.repository.rclone.settings = Settings(str(node.db / "share"))
     node.refuse("in a directory of the node's data", check=True)
 
 
 def test_the_node_is_checked_again_after_the_first_pass(node: Node) -> None:
+    node.stops.require_current = mock.Mock(side_effect=ServiceError("is behind"))
     node.refuse("is behind", current=True)
-    node.changes[COMPLETE] = lambda: setattr(node, "is_scavenged", True)
+    node.changes[COMPLETE] = lambda: setattr(node.machine, "is_scavenging", True)
     node.refuse("being scavenged")
 
 
@@ -413,7 +379,7 @@ def test_a_table_that_is_merged_away_during_the_backup_is_left_out(node: Node) -
 
 def test_a_log_that_is_about_to_be_truncated_is_not_backed_up(node: Node) -> None:
     point(node.db / "truncate.chk", 1200)
-    node.is_archived = True
+    node.machine.is_archived = True
     node.refuse("did not fit together.*about to truncate")
 
 
@@ -421,7 +387,7 @@ def test_a_missing_chunk_is_corruption_unless_the_node_has_an_archive(node: Node
     node.database.write(1000)
     (node.db / ACTIVE).unlink()
     assert isinstance(node.refuse("chunk"), disk.Corrupt)
-    node.is_archived = True
+    node.machine.is_archived = True
     node.refuse("in the archive only")
 
 
@@ -527,7 +493,7 @@ def test_progress_counts_neither_stored_files_nor_the_unused_end_of_the_log(
 
 
 def test_a_follower_that_stays_behind_gets_no_manifest(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(node, "require_current", lambda _node: 700)
+    monkeypatch.setattr(node.stops, "require_current", lambda _node: 700)
     assert node.run(current=True, skip_lagging=True)["is_lagging"]
     assert node.repository.list_names() == []
 
