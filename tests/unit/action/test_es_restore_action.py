@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import r
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import restore
 from tests.doubles.database import back_up
-from tests.unit.module_utils.recovery.restore.test_candidates import Node
+from tests.doubles.timed_node import Node
 from tests.unit.module_utils.recovery.restore.test_coordinator import Restore
 
 Result = dict[str, t.Any]
