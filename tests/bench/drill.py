@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import os
 import shutil
+import statistics
 import sys
 import tempfile
 import time
@@ -30,7 +31,7 @@ from tests.doubles import logs, s3_server
 from tests.doubles.database import back_up
 from tests.doubles.restores import HOSTS
 
-CHUNK_BYTES, RATIO, ESTIMATE = 102 * MIB, 1.2, 0.3
+CHUNK_BYTES, RATIO, ESTIMATE, RUNS = 102 * MIB, 1.2, 0.3, 3
 
 
 def export_latest(folder: Path) -> Path:
@@ -44,6 +45,7 @@ def export_latest(folder: Path) -> Path:
 def run_drill(folder: Path) -> tuple[drill.Outcome, int]:
     """Return the outcome of a drill, and the bytes that have passed the loopback interface meanwhile."""
     given = {"repository": f"{folder}/repository.json", "cluster": "orders"}
+    os.sync()
     before = psutil.net_io_counters(pernic=True)["lo"].bytes_recv
     began, repository = time.monotonic(), stored_task.open_repository(given)
     reader, _listed = stored_task.open_log(repository, stored_task.require_latest(repository))
@@ -72,11 +74,17 @@ def measure(server: s3_server.Server, folder: Path, chunks: int) -> bool:
 
     grow_to((chunks - 0.5) * CHUNK_BYTES, 18)
     size, objects = writer.position, repository.rclone.remote(f"{layout.OBJECTS}/")
-    copied = measure_seconds(lambda: repository.rclone.run("copy", objects, f"{folder}/plain"))
-    shutil.rmtree(folder / "plain")
-    exported = measure_seconds(lambda: export_latest(folder))
-    assert sum_chunks(folder / "export") == sum_chunks(writer.directory)
-    shutil.rmtree(folder / "export")
+    copies, synced, exports = [], [], []
+    for _run in range(RUNS):
+        copies.append(measure_seconds(lambda: repository.rclone.run("copy", objects, f"{folder}/plain")))
+        began = time.monotonic()
+        os.sync()
+        synced.append(copies[-1] + time.monotonic() - began)
+        shutil.rmtree(folder / "plain")
+        exports.append(measure_seconds(lambda: export_latest(folder)))
+        assert sum_chunks(folder / "export") == sum_chunks(writer.directory)
+        shutil.rmtree(folder / "export")
+    copied, exported = statistics.median(copies), statistics.median(exports)
     with open_empty_hosts(folder, repository) as cluster:
         restored = measure_seconds(
             lambda: [cluster.plan(backup="latest"), *(cluster.run(it, HOSTS[:1]) for it in ("stage", "replace"))]
@@ -87,6 +95,7 @@ def measure(server: s3_server.Server, folder: Path, chunks: int) -> bool:
     # Each byte passes the interface more than once, because the parts of SeaweedFS use it too.
     downloaded, allowed = traffic * size / whole, RATIO * (writer.position - size) + writer.position % CHUNK_BYTES
     print(f"{chunks} chunks: export {exported:.1f} s, rclone {copied:.1f} s, {exported / copied:.2f} times")
+    print(f"  rclone and sync {statistics.median(synced):.1f} s, {exported / statistics.median(synced):.2f} times")
     print(f"  second drill {downloaded / MIB:.0f} MiB of {size / MIB:.0f} (at most {allowed / MIB:.0f})")
     print(f"  estimate {outcome.restore_s:.1f} s, restore {restored:.1f} s", flush=True)
     is_fast = exported <= RATIO * copied or chunks < 20

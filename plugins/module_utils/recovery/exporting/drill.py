@@ -160,9 +160,9 @@ def _attempt(reader: StoredReader, setup: Setup, state: _State, planning_s: floa
         segments if segments.amount >= min(_ENOUGH_SEGMENTS, state.segments.amount) else state.segments,
     )
     _store_state(setup.directory, state)
-    began = time.monotonic()
     _fill_scratch(reader, copy, scratch, _find_account(setup))
     sample = drill_node.choose_sample(Log(scratch / DB))
+    began = time.monotonic()
     with drill_node.run(scratch, reader.log.manifest.backup, setup.software, setup.timeout_s) as node:
         has_read_stream = drill_node.require_served(node, sample)
         seconds = planning_s + time.monotonic() - began

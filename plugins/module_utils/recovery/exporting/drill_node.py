@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import deletions, messages, records
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import confinement
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import trial_start
@@ -32,7 +33,6 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
     from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
     from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-    from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import Record
 
 MEMORY_BYTES = 1024**3
 # These halve the memory. The chunks have been verified, so the node need not read them all.
@@ -61,17 +61,17 @@ def choose_sample(log: Log) -> Sample:
     walked = itertools.islice(log.walk_back(log.end), _SEARCHED_RECORDS)
     # A backup can end in the middle of a batch, which no server serves.
     whole = itertools.dropwhile(lambda each: not each.flags & records.ENDS, walked)
-    events = [each for each in log.select_events(whole) if each.flags & records.COMMITTED]
-    last = next((each for each in events if each.stream != records.EPOCH_INFORMATION), None)
+    events = (each for each in log.select_events(whole) if each.flags & records.COMMITTED)
+    last = next(events, None)
     if last is None:
         raise FormatError(f"the last {_SEARCHED_RECORDS:,} records of the log have no event")
-    recent, seen = [], set()
-    for event in events:
+    recent, seen = list[Record](), set()
+    for event in itertools.chain([last], events):
         is_readable = event.type != _LINK and not event.flags & records.DELETES and _PLAIN_NAME.fullmatch(event.stream)
         if is_readable and event.stream not in seen and not event.stream.startswith(deletions.METADATA):
-            recent.append(event)
+            recent = sorted([*recent, event], key=records.is_generated)[:_TRIED_STREAMS]  # each can have megabytes
         seen.add(event.stream.removeprefix(deletions.METADATA))
-    return Sample(last, sorted(recent, key=records.is_generated)[:_TRIED_STREAMS])
+    return Sample(last, recent)
 
 
 def adjust_options(version: str, options: isolated.Options) -> isolated.Options:

@@ -8,6 +8,7 @@ import os
 import random
 import shutil
 import sys
+import tracemalloc
 import typing as t
 from unittest import mock
 
@@ -23,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     rebuild,
     verification,
 )
+from tests.doubles import logs
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -293,3 +295,18 @@ def test_expiry_keeps_the_mark_of_a_corrupt_segment_as_long_as_the_segment(bucke
         bucket.wait(86400)
         site.back_up()
     assert marks == [1, 1, 0]
+
+
+def test_large_events_are_not_all_held_in_memory(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path, chunk_size=2**20)
+    writer.elect()
+    for number in range(200):
+        writer.write(b"stream-%d" % number, data=bytes(2**17))
+    writer.close()
+    tracemalloc.start()
+    try:
+        sample, (_now, peak) = drill_node.choose_sample(Log(tmp_path)), tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert [each.stream for each in sample.recent] == [b"stream-%d" % number for number in range(199, 189, -1)]
+    assert peak < writer.position / 4
