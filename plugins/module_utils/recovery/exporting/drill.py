@@ -123,7 +123,7 @@ def require_possible(setup: Setup, location: str) -> None:
 def run(reader: StoredReader, setup: Setup, planning_s: float = 0.0) -> Outcome:
     """Update the copy, and start a node with it. Raise CorruptionError only if the repository is to blame.
 
-    ``planning_s``: how long it has taken to find the log, which a restore has to do too.
+    ``planning_s``: how long it has taken to find the log, which a restore does twice: to plan, and to download.
     """
     if reader.log.manifest.backup.keys:
         raise ConfigError("a drill cannot read a log that is encrypted at rest", where=VARIABLE, hint="Remove it")
@@ -165,7 +165,7 @@ def _attempt(reader: StoredReader, setup: Setup, state: _State, planning_s: floa
     began = time.monotonic()
     with drill_node.run(scratch, reader.log.manifest.backup, setup.software, setup.timeout_s) as node:
         has_read_stream = drill_node.require_served(node, sample)
-        seconds = planning_s + time.monotonic() - began
+        seconds = 2 * planning_s + time.monotonic() - began
     size = sum(piece.used for key, piece in copy.pieces.items() if key not in reader.files.rebuilt)
     for amount, measured in ((size, state.files), (len(reader.log.segments), state.segments)):
         seconds += amount * measured.seconds / max(1, measured.amount)

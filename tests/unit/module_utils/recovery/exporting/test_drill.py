@@ -246,8 +246,8 @@ def test_status_says_if_the_index_was_not_tested(site: Site, monkeypatch: pytest
 
 
 def corrupt(bucket: Bucket, directory: str) -> None:
-    """Change one byte of an event in a stored file."""
-    path = next(each for each in bucket.list_files() if directory in each.parts and b"..." in each.read_bytes())
+    """Change one byte of an event in the largest file, so not in an active chunk, which no later backup has."""
+    path = max((each for each in bucket.list_files() if directory in each.parts), key=os.path.getsize)
     path.write_bytes(path.read_bytes().replace(b"...", b"!..", 1))
 
 
