@@ -21,8 +21,6 @@ SKIPPED = 77
 
 PYTEST = "python -m pytest -m 'not slow'"
 IN_FILES = "--durations 10 --dist loadfile --no-loadscope-reorder"
-# pytest lists all temporary directories to make the next one, which is slow once there are thousands.
-TIDY = "-o tmp_path_retention_policy=failed"
 # One deployment and one roll.
 ROLL = "tests/plays/test_rolling.py::test_a_changed_option_is_rolled_out_under_appends_with_the_master_last"
 LIFE_CYCLE = "tests/plays/test_life_cycle.py"
@@ -63,7 +61,7 @@ CHECKS = {
     "licences": "reuse lint --lines",
     "changelog": "python scripts/clean_tree.py antsibull-changelog lint",
     "types": "mypy",
-    "unit": f"{PYTEST} tests/unit {NOT_QUICK} {TIDY} -n 2 --dist worksteal --durations 5",
+    "unit": f"{PYTEST} tests/unit {NOT_QUICK} -n 2 --dist worksteal --durations 5",
     "roll": f"{PYTEST} {ROLL}",
     "simulation": f"{PYTEST} tests/simulation",
     "crash": f"{PYTEST} tests/crash {KILLS}",
