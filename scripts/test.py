@@ -61,7 +61,7 @@ CHECKS = {
     "licences": "reuse lint --lines",
     "changelog": "python scripts/clean_tree.py antsibull-changelog lint",
     "types": "mypy",
-    "unit": f"{PYTEST} tests/unit {NOT_QUICK} -n 2 --dist worksteal --durations 5",
+    "unit": f"{PYTEST} tests/unit {NOT_QUICK} -n 3 --dist worksteal --durations 5",
     "roll": f"{PYTEST} {ROLL}",
     "simulation": f"{PYTEST} tests/simulation",
     "crash": f"{PYTEST} tests/crash {KILLS}",

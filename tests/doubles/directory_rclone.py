@@ -81,7 +81,8 @@ class _Program:
 
     def _cat(self, path: Path) -> bytes:
         self._before("get", str(path))
-        return b"" if "--discard" in self._options else path.read_bytes()[: int(self._options.get("--count", 2**40))]
+        content = b"" if "--discard" in self._options else path.read_bytes()[int(self._options.get("--offset", 0)) :]
+        return content[: int(self._options.get("--count", 2**40))]
 
     def _copy(self, source: Path, target: Path) -> None:
         if "--files-from-raw" not in self._options:
@@ -135,9 +136,11 @@ def install(before: Before = lambda _kind, _path: None, archived: t.Container[st
     ``archived``: the full paths of the files that are listed as in Glacier. ``before`` decides if they can be read.
     """
 
-    def start(files: rclone.Rclone, *arguments: str, **_options: object) -> _Program:
-        assert files.settings.is_directory
-        assert not files.settings.passphrase
+    start_program = rclone.Rclone.start
+
+    def start(files: rclone.Rclone, *arguments: str, **options: object) -> object:
+        if files.settings.passphrase or not files.settings.is_directory:  # which only the program can do
+            return start_program(files, *arguments, **options)
         return _Program(before, arguments, archived)
 
     def copy(sending: sender.Sender, source: Path, path: str) -> None:

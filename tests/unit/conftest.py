@@ -11,6 +11,7 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from tests.doubles import directory_rclone
 
 PROC = procfs.PROC
 
@@ -36,3 +37,10 @@ def _no_open_chunks() -> None:
                 gc.unfreeze()  # the action plugins freeze all objects
                 gc.collect()
                 return
+
+
+@pytest.fixture(params=["stand-in", pytest.param("rclone", marks=pytest.mark.slow)])
+def either_rclone(request: pytest.FixtureRequest) -> t.Iterator[None]:
+    """Run a test with the stand-in for rclone in CI, and with the program among the slow tests."""
+    with directory_rclone.install() if request.param == "stand-in" else contextlib.nullcontext():
+        yield

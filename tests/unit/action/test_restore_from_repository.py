@@ -46,11 +46,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups, transfer
-from tests.doubles import backup_repository, directory_rclone, logs
+from tests.doubles import backup_repository, logs
 from tests.doubles.logs import NOON, SECOND
 from tests.doubles.restores import HOSTS, Cluster, Failed
 
-pytestmark = backup_repository.needs_rclone
+pytestmark = [backup_repository.needs_rclone, pytest.mark.usefixtures("either_rclone")]
 CHUNK, COPY_PIECES = 4096, transfer.copy_pieces
 
 
@@ -183,7 +183,6 @@ def test_events_that_follow_an_empty_backup_are_the_latest(cluster: Cluster) -> 
     assert (stored["error"], stored["until"][:19]) == (None, "2026-12-18T12:00:02")
 
 
-@pytest.mark.slow
 def test_a_node_keeps_its_intact_chunks_and_downloads_the_others(cluster: Cluster, original: Original) -> None:
     name = original.back_up()
     original.ship(7)
@@ -224,7 +223,6 @@ def test_a_wrong_passphrase_or_an_outage_does_not_make_a_local_backup_the_latest
     cluster.plan(backup=name)
 
 
-@pytest.mark.slow
 def test_a_gap_is_refused_with_the_latest_time_that_can_be_restored(cluster: Cluster, original: Original) -> None:
     original.back_up()
     original.ship(7)
@@ -236,7 +234,6 @@ def test_a_gap_is_refused_with_the_latest_time_that_can_be_restored(cluster: Clu
     expect(cluster, *range(1, 8))
 
 
-@pytest.mark.slow
 def test_a_damaged_segment_is_refused_with_the_log_before_it(cluster: Cluster, original: Original) -> None:
     original.back_up()
     original.ship(7)
@@ -270,7 +267,6 @@ def test_an_unreadable_newest_manifest_is_not_passed_over(cluster: Cluster, orig
         cluster.plan(backup="latest")
 
 
-@pytest.mark.slow
 def test_a_time_inside_a_segment_is_restored_from_the_backup_before_it(cluster: Cluster, original: Original) -> None:
     original.back_up()
     original.ship(*range(7, 15))
@@ -283,7 +279,6 @@ def test_a_time_inside_a_segment_is_restored_from_the_backup_before_it(cluster: 
     assert not any(cluster.open_store(host).path.exists() for host in HOSTS)
 
 
-@pytest.mark.slow
 def test_a_time_without_segments_is_cut_from_the_next_backup(cluster: Cluster, original: Original) -> None:
     name = original.back_up()
     cluster.plan(until="2026-12-18T12:00:03Z")
@@ -317,7 +312,6 @@ def test_a_time_after_the_last_upload_of_lost_hosts_is_restored_with_a_warning(
     assert "has no record between" not in "".join(cluster.said)
 
 
-@pytest.mark.slow
 def test_latest_follows_the_branch_of_the_last_restore(cluster: Cluster, original: Original) -> None:
     name = original.back_up()
     original.ship(7)
@@ -334,7 +328,6 @@ def test_latest_follows_the_branch_of_the_last_restore(cluster: Cluster, origina
         cluster.plan(until="2026-12-18T12:00:15Z")
 
 
-@pytest.mark.slow
 def test_an_interrupted_download_goes_on(cluster: Cluster, original: Original, monkeypatch: pytest.MonkeyPatch) -> None:
     original.back_up()
     original.ship(*range(7, 19))
@@ -412,7 +405,6 @@ def test_each_host_of_a_clone_downloads_its_files_and_gets_only_the_new_end_from
     assert not any(cluster.open_store(host).path.exists() or list(cluster.db[host].glob(".*-*")) for host in HOSTS)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("full", "worker"), [(("es1",), "es2"), (HOSTS, "es1")])
 def test_a_clone_changes_the_users_where_there_is_room_or_else_in_a_local_backup(
     cluster: Cluster, original: Original, monkeypatch: pytest.MonkeyPatch, full: tuple[str, ...], worker: str
@@ -453,7 +445,6 @@ def test_a_host_that_still_has_another_repository_is_not_asked_for_the_latest(
         cluster.plan(backup="latest")
 
 
-@pytest.mark.slow
 def test_a_damaged_backup_is_refused_with_the_same_log_from_an_earlier_one(
     cluster: Cluster, original: Original
 ) -> None:
@@ -529,19 +520,18 @@ def test_the_preview_downloads_the_whole_last_chunk_only_if_its_end_has_no_event
 
 
 def test_corruption_that_only_the_download_finds_gets_the_same_remedy(cluster: Cluster) -> None:
-    with directory_rclone.install():
-        original = Original(cluster, passphrase="")
-        original.write(1)
-        older = original.back_up()
-        original.ship(*range(2, 11))
-        manifest = original.repository.load_manifest(original.back_up())
-        assert manifest
-        damage(next((original.root / "objects").glob(manifest.objects["db/chunk-000000.000000"].sha256 + "*")))
-        cluster.plan(backup=manifest.backup.name)
-        with pytest.raises(Failed, match=f"same events.*without `restore_until`.*-after-{older}") as refusal:
-            cluster.stage()
-        assert not any(list(db.rglob("*chunk*")) for db in cluster.db.values())
-        cluster.restore(backup=str(refusal.value).split("backup_name=")[1].split("`")[0].split()[0])
+    original = Original(cluster, passphrase="")
+    original.write(1)
+    older = original.back_up()
+    original.ship(*range(2, 11))
+    manifest = original.repository.load_manifest(original.back_up())
+    assert manifest
+    damage(next((original.root / "objects").glob(manifest.objects["db/chunk-000000.000000"].sha256 + "*")))
+    cluster.plan(backup=manifest.backup.name)
+    with pytest.raises(Failed, match=f"same events.*without `restore_until`.*-after-{older}") as refusal:
+        cluster.stage()
+    assert not any(list(db.rglob("*chunk*")) for db in cluster.db.values())
+    cluster.restore(backup=str(refusal.value).split("backup_name=")[1].split("`")[0].split()[0])
     expect(cluster, *range(1, 11))
 
 
@@ -549,9 +539,8 @@ DROPPED_TIME = "2026-12-18T12:00:08.5Z"
 
 
 @pytest.fixture
-def twice_restored(cluster: Cluster) -> t.Iterator[Original]:
-    with directory_rclone.install():
-        yield deploy_after_two_restores(cluster)
+def twice_restored(cluster: Cluster) -> Original:
+    return deploy_after_two_restores(cluster)
 
 
 def deploy_after_two_restores(cluster: Cluster, *, is_promoted: bool = False) -> Original:
@@ -588,9 +577,8 @@ def test_events_that_only_the_repository_has_come_back(cluster: Cluster) -> None
 
 
 def test_the_uploads_of_an_old_site_do_not_replace_the_events_of_the_promoted_one(cluster: Cluster) -> None:
-    with directory_rclone.install():
-        deploy_after_two_restores(cluster, is_promoted=True)
-        cluster.restore(until="2026-12-18T12:00:14.5Z")
+    deploy_after_two_restores(cluster, is_promoted=True)
+    cluster.restore(until="2026-12-18T12:00:14.5Z")
     expect(cluster, *range(1, 8), "new")
     assert "possibly of the old site" in str(cluster.said)
 
@@ -657,16 +645,15 @@ def deploy_restored(original: Original, fork: logs.Writer) -> None:
 
 @pytest.mark.parametrize("has_event", [False, True])
 def test_the_repository_replaces_a_lagging_old_log_only_for_an_event(cluster: Cluster, has_event: bool) -> None:
-    with directory_rclone.install():
-        original = Original(cluster)
-        original.write(*range(1, 8))
-        original.back_up()
-        shutil.copytree(original.writer.close(), cluster.db["es3"] / "before-restore-20261218T120020Z")
-        fork = original.writer.fork(cluster.folder / "fork")
-        original.write(8) if has_event else original.writer.elect()
-        original.ship(9)
-        deploy_restored(original, fork)
-        cluster.restore(until=DROPPED_TIME)
+    original = Original(cluster)
+    original.write(*range(1, 8))
+    original.back_up()
+    shutil.copytree(original.writer.close(), cluster.db["es3"] / "before-restore-20261218T120020Z")
+    fork = original.writer.fork(cluster.folder / "fork")
+    original.write(8) if has_event else original.writer.elect()
+    original.ship(9)
+    deploy_restored(original, fork)
+    cluster.restore(until=DROPPED_TIME)
     expect(cluster, *range(1, 8 + has_event))
     assert ("To restore only what they have" in str(cluster.said)) == has_event
 
@@ -696,25 +683,24 @@ def test_the_repository_finishes_a_restore_from_a_deleted_log_only_with_the_same
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, until: str
 ) -> None:
     monkeypatch.setattr(transfer, "copy_pieces", COPY_PIECES)
-    with directory_rclone.install():
-        original = Original(cluster)
-        original.write(*range(1, 8))
-        original.back_up()
-        fork = original.writer.fork(cluster.folder / "fork")
-        original.ship(8)
-        lagging = shutil.copytree(original.writer.close(), cluster.db["es3"] / "before-restore-20261218T120020Z")
-        original.ship(9, 10)
-        deploy_restored(original, fork)
-        location, cluster.repository = cluster.repository, ""
-        interrupt_and_lose_staged_files(cluster, until)
-        shutil.rmtree(lagging)
-        cluster.repository = location
-        if until.endswith("09.5Z"):
-            with pytest.raises(ServiceError, match="nodes would get different events"):
-                cluster.plan(until=until)
-        else:
-            cluster.restore(until=until)
-            expect(cluster, *range(1, 9))
+    original = Original(cluster)
+    original.write(*range(1, 8))
+    original.back_up()
+    fork = original.writer.fork(cluster.folder / "fork")
+    original.ship(8)
+    lagging = shutil.copytree(original.writer.close(), cluster.db["es3"] / "before-restore-20261218T120020Z")
+    original.ship(9, 10)
+    deploy_restored(original, fork)
+    location, cluster.repository = cluster.repository, ""
+    interrupt_and_lose_staged_files(cluster, until)
+    shutil.rmtree(lagging)
+    cluster.repository = location
+    if until.endswith("09.5Z"):
+        with pytest.raises(ServiceError, match="nodes would get different events"):
+            cluster.plan(until=until)
+    else:
+        cluster.restore(until=until)
+        expect(cluster, *range(1, 9))
 
 
 @pytest.mark.usefixtures("twice_restored")
@@ -727,9 +713,8 @@ def test_the_suggested_time_restores_only_what_the_hosts_have(cluster: Cluster) 
 
 
 def test_the_suggested_name_restores_the_other_events_of_the_repository(cluster: Cluster) -> None:
-    with directory_rclone.install():
-        deploy_after_two_restores(cluster, is_promoted=True)
-        cluster.plan(until="2026-12-18T12:00:14.5Z")
-        (name,) = re.findall(r"instead, use backup_name=(\S+)", " ".join(cluster.said))
-        cluster.restore(backup=name)
+    deploy_after_two_restores(cluster, is_promoted=True)
+    cluster.plan(until="2026-12-18T12:00:14.5Z")
+    (name,) = re.findall(r"instead, use backup_name=(\S+)", " ".join(cluster.said))
+    cluster.restore(backup=name)
     expect(cluster, *range(1, 9))

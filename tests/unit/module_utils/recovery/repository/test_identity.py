@@ -26,7 +26,7 @@ from tests.doubles.memory_storage import locate
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-pytestmark = needs_rclone
+pytestmark = [needs_rclone, pytest.mark.usefixtures("either_rclone")]
 Result = dict[str, t.Any]
 
 
