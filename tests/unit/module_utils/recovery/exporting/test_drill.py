@@ -310,3 +310,10 @@ def test_large_events_are_not_all_held_in_memory(tmp_path: Path) -> None:
         tracemalloc.stop()
     assert [each.stream for each in sample.recent] == [b"stream-%d" % number for number in range(199, 189, -1)]
     assert peak < writer.position / 4
+
+
+def test_the_drill_of_a_named_backup_is_not_recorded_as_one_of_the_latest_state(bucket: Bucket, site: Site) -> None:
+    (name,) = os.listdir(bucket.root / "backups")
+    report = repository_proof.run(bucket.settings, "orders", str(site.db), name, set_up(site))
+    assert "a node was started" in report.drill
+    assert results.read_drill(site.db) is None

@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import verification
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import manifest, verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_task
 from tests.doubles import directory_rclone
 
@@ -208,3 +208,24 @@ def test_one_bad_download_marks_no_file(bucket: Bucket, monkeypatch: pytest.Monk
     report = verification.verify(bucket.open(), "es1")
     assert (unread, report.faults, (bucket.root / "damaged").exists()) == (set(), [], False)
     assert report.warnings
+
+
+def test_a_database_that_appears_while_the_export_is_planned_is_left_alone(tmp_path: Path) -> None:
+    destination = export.Destination(tmp_path, "", [])
+    (tmp_path / "writer.chk").write_bytes(bytes(8))
+    with pytest.raises(ServiceError, match="has a database"), destination.open():
+        pass
+    assert os.listdir(tmp_path) == ["writer.chk"]
+
+
+@pytest.mark.usefixtures("site")
+@pytest.mark.parametrize("is_corrupt", [False, True])
+def test_an_index_that_was_corrupt_on_the_node_is_left_out(bucket: Bucket, is_corrupt: bool) -> None:
+    (path,) = bucket.root.glob("backups/*")
+    stored = manifest.parse(path.read_bytes())
+    table, content = "index/11111111-2222-3333-4444-555555555555", "db/chunk-000000.000000"  # any content will do
+    stored.backup.files[table], stored.objects[table] = stored.backup.files[content], stored.objects[content]
+    stored.backup.corrupt = [table] if is_corrupt else []
+    path.write_bytes(stored.to_bytes())
+    run(bucket)
+    assert (read_events(bucket), (bucket.folder / "copy" / table).exists()) == ("abcdefghij", not is_corrupt)

@@ -430,3 +430,11 @@ def test_a_database_that_has_had_events_is_not_taken_for_a_new_one(
     monkeypatch.setattr(continuous.emptiness, "is_empty", lambda _db: True)
     cluster.write()
     assert service.run_at(1)[0] == "backup-needed"
+
+
+def test_a_log_that_the_repository_does_not_take_stays_at_risk(bucket) -> None:
+    (production := bucket.deploy("es1")).write("first")
+    production.back_up()
+    (other := bucket.deploy("staging")).write("stray")
+    assert other.upload().code == "backup-contested"
+    assert (other.db / "last-uploaded").stat().st_mtime == shipper.date_position(Log(other.db), 0)

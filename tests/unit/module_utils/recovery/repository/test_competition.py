@@ -357,3 +357,34 @@ def test_a_node_that_lags_cannot_claim(monkeypatch: pytest.MonkeyPatch) -> None:
         node_upload.run(
             {"claim": "orders", "cluster": {"name": "orders"}, "repository": "file", "name": "es2/db"}, check=False
         )
+
+
+def test_a_database_that_was_given_up_is_current_again_after_its_restore(bucket: Bucket, production: Site) -> None:
+    (staging := bucket.deploy("staging")).write("stray")
+    staging.back_up()
+    staging.claim()
+    (restored := production.copy("new")).store("second")
+    assert (bucket.restore_latest(), restored.check()["problem"]) == (["first", "second"], None)
+
+
+def test_an_old_site_competes_if_its_last_event_cannot_be_read(bucket: Bucket) -> None:
+    (old := bucket.deploy("es1")).write("first")
+    old.back_up()
+    old.copy("standby", history=PROMOTION).store("second")
+    old.store("split")
+    (segment,) = (path for path in bucket.list_files() if b"split" in path.read_bytes())
+    segment.write_bytes(segment.read_bytes().replace(b"...", b"!..", 1))
+    doubt = bucket.ask("list_stored")["doubt"]
+    assert doubt
+    assert doubt["code"] == "backup-contested"
+
+
+def test_an_old_site_does_not_extend_the_times_that_can_be_restored(bucket: Bucket) -> None:
+    (old := bucket.deploy("es1")).write("first")
+    old.back_up()
+    old.store("second")
+    old.copy("standby", history=PROMOTION).store("third")
+    end = bucket.now
+    bucket.wait(60)
+    old.store("$stats")
+    assert max(span["until"] for span in bucket.ask("check_stored")["spans"]) < end

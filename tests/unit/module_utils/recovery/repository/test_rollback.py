@@ -57,3 +57,15 @@ def test_a_restart_does_not_decide_between_two_nodes_that_have_both_uploaded(
     copy.elect()
     history = rollback.find_history(Branch(Log(copy.db)), Survey(bucket.open()), ORIGINAL_HISTORY)
     assert (history == ORIGINAL_HISTORY) == ran_side_by_side
+
+
+def test_a_rollback_outranks_a_history_that_was_named_by_a_clock_that_is_ahead(bucket: Bucket) -> None:
+    abandoned = bucket.deploy("es1").copy("es1", "backup@20261219T000000Z")
+    abandoned.write("a")
+    abandoned.back_up()
+    current = abandoned.copy("es1", abandoned.history, starts=False)
+    abandoned.store("dropped")
+    current.elect()
+    survey = Survey(bucket.open())
+    history = rollback.find_history(Branch(Log(current.db)), survey, ORIGINAL_HISTORY)
+    assert history.began > survey.backups[-1].history_began > bucket.now

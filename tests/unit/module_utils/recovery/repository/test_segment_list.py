@@ -117,3 +117,24 @@ def test_rclone_lists_chosen_directories_through_the_encryption(tmp_path: Path) 
     listed = segment_list.SegmentList(rclone)
     listed.open_range(memory_storage.DATABASE, 3)
     assert sorted(each.start for each in listed.segments if not each.is_placeholder) == [2, 3, 4, 5, 6]
+
+
+def test_the_time_of_an_upload_that_was_killed_is_not_taken_for_the_end_of_the_log(bucket: Bucket) -> None:
+    (site := bucket.deploy("es1")).write("a")
+    site.back_up()
+    for event in "bc":
+        site.store(event)
+    end = bucket.now
+    bucket.wait(60)
+    site.store("d")
+    max(bucket.root.glob("segments/*/*/*")).write_bytes(b"torn")
+    assert max(each.ticks for each in segment_list.SegmentList(bucket.open().rclone).segments) < end
+
+
+def test_a_gap_of_several_segments_is_refilled_in_one_directory() -> None:
+    directories, used = segment_list.Directories([]), set()
+    for start in (0, 3, 1, 2):
+        segment = segments.Segment("", 1, memory_storage.DATABASE, 0, "e", "none", 0, start, start + 1, 9)
+        directories.add(placed := directories.place(segment))
+        used.add(placed.directory)
+    assert len(used) == 1

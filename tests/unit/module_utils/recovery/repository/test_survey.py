@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import UNIX_EPOCH, format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import manifest
 from tests.doubles.logs import NOON, SECOND
 
 if t.TYPE_CHECKING:
@@ -123,3 +124,20 @@ def test_a_restore_is_told_of_the_later_records_that_it_leaves_out(bucket: Bucke
     found = bucket.ask("list_stored")
     assert bucket.ask("describe_stored", backup=found["latest"])["later"] == []
     assert found["until"] in bucket.ask("describe_stored", backup=found["backups"][0]["name"])["later"][0]
+
+
+def test_a_later_backup_of_corrupt_files_does_not_hide_a_lost_file(bucket: Bucket) -> None:
+    (site := bucket.deploy("es1")).write("a")
+    site.back_up()
+    needed = find_chunk(bucket)
+    site.store("b")
+    site.back_up()
+    path = max(bucket.root.glob("backups/*"))
+    later = manifest.parse(path.read_bytes())
+    later.backup.corrupt = ["db/chunk-000000.000000"]
+    path.write_bytes(later.to_bytes())
+    assert site.check()["at_risk_s"] == 0
+    needed.unlink()
+    status = site.check()
+    assert status["at_risk_s"] is None
+    assert status["problem"]["code"] == "backup-needed"

@@ -269,3 +269,14 @@ def test_a_run_reads_its_share_in_batches_that_fit_the_spool(monkeypatch, size: 
     monkeypatch.setattr(repository, "download_readable", download)
     assert verification.verify(repository, "es1").faults == []
     assert [len(call.args[0]) for call in download.call_args_list if "objects/" in str(call.args[0])] == batches
+
+
+def test_a_rehearsal_that_was_given_up_does_not_hide_a_gap(bucket) -> None:
+    (production := bucket.deploy("es1")).write("first")
+    production.back_up()
+    production.copy("spare").store("test")
+    production.claim()
+    for event in ("second", "third"):
+        production.store(event)
+    next(path for path in bucket.root.glob("segments/*/*/*") if b"second" in path.read_bytes()).unlink()
+    assert "missing or corrupt segment" in str(verification.verify(bucket.open(), "es1").faults)

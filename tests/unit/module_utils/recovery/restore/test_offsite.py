@@ -9,6 +9,7 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.offsite import Offsite
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
@@ -161,3 +162,28 @@ def test_a_second_backup_is_fetched_with_the_commands_of_the_operator(
     monkeypatch.setattr(Offsite, "download_backup", receive)
     cluster.restore(until=UNTIL, list="list", receive="get")
     expect(cluster, *range(1, 12))
+
+
+def test_a_backup_that_was_begun_before_the_time_and_ends_after_it_is_never_restored_whole(
+    cluster: Cluster, original: Original
+) -> None:
+    """Its manifest has no times, as in release 2.5, and its copy on a host cannot be read."""
+    back_up_at(original, 15, "es2")
+    original.write(*range(8, 14))
+    name = back_up_at(original, 10, "es3")
+    shutil.rmtree(cluster.open_store("es3").path / name / "db")
+    path = original.root / "backups" / name
+    stored = manifest.parse(path.read_bytes())
+    stored.times = manifest.LogTimes()
+    path.write_bytes(stored.to_bytes())
+    cluster.restore(until=UNTIL)
+    assert "event-7" in cluster.read_streams("es1")
+    assert "event-12" not in cluster.read_streams("es1")
+
+
+def test_no_node_of_a_clone_can_start_before_the_passwords_are_changed(cluster: Cluster, original: Original) -> None:
+    original.back_up()
+    cluster.plan(backup="latest", clone_of="orders")
+    assert cluster.draft()
+    for db in cluster.db.values():
+        assert (any(db.rglob("chunk-*")), any(db.rglob("*.chk"))) == (True, False)
