@@ -18,3 +18,4 @@ bugfixes:
   - A restore accepted a segment of another log if it began exactly at the start of a chunk.
   - A corrupt segment was reported only by the verification that read it. It is now marked in the repository, so ``status`` and later verifications report it
     until continuous backup has uploaded its events again.
+  - A corrupt backup on a host kept ``restore_until`` from using the intact copy in the repository, so it could take an earlier state from another backup.

@@ -211,7 +211,8 @@ class Offsite:
 
     def _pick_longer_backup(self, point: Point, kept: CutFacts, *, reaches_point: bool) -> str:
         """Return a backup of the repository that may have more events before a time than a log; empty if none may."""
-        local = self._list_local_backups()
+        offers = source_choice.collect_offers(self._run.surveys)  # a corrupt backup must not hide its intact copy
+        local = [*self.downloaded, *(offer["name"] for offer in offers if not offer["faults"])]
         backups = [backup for backup in self._stored.backups if backup["name"] not in local]
         longer = [it["name"] for it in backups if it["database"] == kept["database"] and it["position"] > kept["end"]]
         begun = max((name for name in longer if (BackupName.parse(name).ticks or 0) < point.value), default="")

@@ -70,6 +70,8 @@ def choose_target(
             lines += _check_continuation(surveys, point, source, is_resumed=is_resumed)
         if point.is_time:
             may_lack_events = not source["reaches"] or any(_warn_of_missing_events(surveys, point, choice.chosen))
+        if may_lack_events:
+            lines += _warn_of_unread_logs(surveys)
         lines += _warn_of_doubts(surveys, point, source)
     elif copies := source_choice.collect_offers(surveys):
         source = copies[0]
@@ -163,7 +165,7 @@ def _check_continuation(surveys: t.Mapping[str, Survey], point: Point, source: O
 
 
 def _warn_of_unread_logs(surveys: t.Mapping[str, Survey]) -> t.Iterator[str]:
-    """Name the logs that cannot be read. They may be longer than the one that an undo takes."""
+    """Name the logs that cannot be read. They may be longer than the chosen one."""
     for host, survey in surveys.items():
         for error in survey["unread"]:
             place = host or "the controller"

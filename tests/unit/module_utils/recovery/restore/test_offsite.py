@@ -181,6 +181,28 @@ def test_a_backup_that_was_begun_before_the_time_and_ends_after_it_is_never_rest
     assert "event-12" not in cluster.read_streams("es1")
 
 
+@pytest.mark.parametrize(("host", "has_failed"), [("es3", False), ("es3", True), ("es1", True)])
+def test_an_unusable_backup_of_a_host_does_not_hide_its_copy_in_the_repository(
+    cluster: Cluster, original: Original, host: str, has_failed: bool
+) -> None:
+    back_up_at(original, 15, "es2")
+    original.write(*range(8, 14))
+    name, backups = back_up_at(original, 16, host), cluster.open_store(host)
+    shutil.rmtree(backups.path / name / "db")
+    if has_failed:
+        backups.note_failure(name, ["db/chunk-000000.000000"])
+    cluster.restore(until=UNTIL)
+    expect(cluster, *range(1, 12))
+
+
+def test_an_unreadable_backup_that_may_have_more_events_is_named(cluster: Cluster, original: Original) -> None:
+    back_up_at(original, 15, "es2")
+    original.write(*range(8, 14))
+    shutil.rmtree(cluster.open_store("es1").path / back_up_at(original, 16, "es1") / "db")
+    cluster.plan(until=UNTIL)
+    assert "a log on es1 cannot be read" in " ".join(cluster.said)
+
+
 def test_no_node_of_a_clone_can_start_before_the_passwords_are_changed(cluster: Cluster, original: Original) -> None:
     original.back_up()
     cluster.plan(backup="latest", clone_of="orders")
