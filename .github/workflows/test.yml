@@ -59,6 +59,8 @@ jobs:
       - run: sudo tests/doubles/hosts/install
       - run: sudo apt-get install -qq -y rclone # else the tests of the backup repository are skipped
       - run: sudo env LAB_HOSTS_REQUIRED=1 SOAK_TESTS=full SHARD=${{ matrix.shard }}/12 make test-slow
+      - if: matrix.shard == 1
+        run: sudo env LAB_HOSTS_REQUIRED=1 make molecule T="--power-cuts take-over"
   ubuntu: # the slow tests do the same on Debian
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04

@@ -165,6 +165,7 @@ def test_a_damaged_database_goes_aside_when_its_machine_is_named(cluster: Site, 
 
 
 @pytest.mark.usefixtures("event")
+@pytest.mark.slow
 @IN_BOTH_MODES
 def test_a_node_that_does_not_start_empty_stays_guarded(cluster: Site) -> None:
     lose_power(cluster, "node2")

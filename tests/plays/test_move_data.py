@@ -7,12 +7,15 @@ import json
 import shutil
 import uuid
 
+import pytest
+
 from tests.lab_site import HOSTS, Site, append, changed, has_full_cluster, kill_controller, stored, wait_for
 
 MOVE = "playbooks/move_data.yml"
 MOVED = {"eventstore_data_dir": "{{ lab_machine }}/moved"}
 
 
+@pytest.mark.slow  # the unit and crash tests have its steps
 def test_data_move_to_the_planned_directories_also_after_a_kill(cluster: Site) -> None:
     moved = ("-e", json.dumps(MOVED))
     other = ("-e", json.dumps({**MOVED, "eventstore_database_options": {"StatsPeriodSec": 77}}))
