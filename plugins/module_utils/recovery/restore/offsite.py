@@ -135,7 +135,7 @@ class Offsite:
             return False
         if self._run.plan.is_resumed and self._choose_log_of_interrupted_run():
             return False
-        found, local = self._stored.at, self._list_local_backups()
+        found, local = self._stored.at, self._list_local_backups(with_failed=False)
         if found.exact:
             return self._provide_stored_point(point)
         offsite = [*found.backups, *(self._list_offsite_backups()["away"] if request.list_command else ())]
@@ -303,11 +303,11 @@ class Offsite:
                 return None
         return self._read_repository("list_stored").get("stored")  # Windows has none
 
-    def _list_local_backups(self) -> list[str]:
+    def _list_local_backups(self, *, with_failed: bool = True) -> list[str]:
         """List the names of the backups that any host had when the run began, or has got since."""
         names = list(self.downloaded)
         for report in self._run.read_reports().values():
-            names += [backup["name"] for backup in report.backups or ()]
+            names += [backup["name"] for backup in report.backups or () if with_failed or not backup["failed"]]
         return names
 
     def _list_offsite_backups(self) -> Result:

@@ -57,6 +57,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     shipper,
     standing,
     storage,
+    verification,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import GIVEN_UP
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
@@ -396,8 +397,8 @@ def _find_point(view: View, point: Point) -> FoundPoint:
             continue
         if view.survey.segment_list.open_range(backup.database, backup.position, log.end):
             return _find_point(view, point)
-        if any(each.is_damaged for each in log.segments) and pick_download([NOT_IN_LOG], point, found.backups, ()):
-            continue  # the next backup has those events
+        if _is_replaced(view, log, pick_download([NOT_IN_LOG], point, found.backups, ())):
+            continue
         try:
             reader = StoredReader(view.survey.repository, log)
             if lost := reader.list_lost_chunks():
@@ -412,6 +413,13 @@ def _find_point(view: View, point: Point) -> FoundPoint:
             found = found._replace(database=backup.database, time_before=cut.time_before)
             return found._replace(history_began=log.segments[-1].history_began, epochs=logs[-1].list_epochs())
     return found._replace(problem=stored_logs.report_missing_point(point, view.find_latest()).facts())
+
+
+def _is_replaced(view: View, log: StoredLog, next_backup: str) -> bool:
+    """Tell whether a log has a segment that is still corrupt, and whose events the backup of this name has."""
+    histories = [competition.describe_backup(each).history for each in view.backups if each.backup.name == next_backup]
+    marked = [each for each in log.segments if each.is_damaged]
+    return log.stretch.history in histories and bool(verification.read_back(view.survey.repository, marked))
 
 
 def _find_cut(reader: StoredReader, point: Point, listed: t.Sequence[segments.Segment]) -> _Cut | None:

@@ -169,6 +169,30 @@ def test_a_replacement_is_preferred_to_its_corrupt_segment_although_a_later_one_
     assert read_events(bucket) == "abcdefghij"
 
 
+def test_a_corrupt_segment_is_named_if_the_next_backup_has_another_history(bucket: Bucket, site: Site) -> None:
+    snapshot = site.writer.fork(bucket.make_directory() / "db")
+    site.store("k")
+    time = bucket.tell_time()
+    site.store("l")
+    corrupt_and_verify(bucket, list_stored(bucket)[0])
+    site.writer = snapshot
+    restored = site.copy("es1")
+    restored.write(*"xyz")
+    restored.back_up()
+    with pytest.raises(ServiceError, match="is unusable"):
+        run(bucket, backup="", until=time, check=True)
+
+
+def test_a_segment_that_was_put_back_is_preferred_to_the_next_backup(bucket: Bucket, site: Site) -> None:
+    time, path = bucket.tell_time(), list_stored(bucket)[0]
+    site.store("k")
+    intact = path.read_bytes()
+    corrupt_and_verify(bucket, path)
+    site.back_up()
+    path.write_bytes(intact)
+    assert "segments from the repository" in run(bucket, backup="", until=time, check=True)
+
+
 def test_a_time_after_a_corrupt_segment_comes_from_the_next_backup(bucket: Bucket, site: Site) -> None:
     time = bucket.tell_time()
     site.store("k")

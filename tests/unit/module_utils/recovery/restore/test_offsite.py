@@ -195,6 +195,13 @@ def test_an_unusable_backup_of_a_host_does_not_hide_its_copy_in_the_repository(
     expect(cluster, *range(1, 12))
 
 
+def test_the_only_backup_is_downloaded_if_its_local_copy_has_failed(cluster: Cluster, original: Original) -> None:
+    original.write(*range(8, 14))
+    cluster.open_store("es3").note_failure(back_up_at(original, 16, "es3"), ["db/chunk-000000.000000"])
+    cluster.restore(until=UNTIL)
+    expect(cluster, *range(1, 12))
+
+
 def test_an_unreadable_backup_that_may_have_more_events_is_named(cluster: Cluster, original: Original) -> None:
     back_up_at(original, 15, "es2")
     original.write(*range(8, 14))
