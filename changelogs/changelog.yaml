@@ -1580,3 +1580,285 @@ releases:
         name: es_restore_tasks
         namespace: null
     release_date: '2026-12-29'
+  2.6.0:
+    changes:
+      bugfixes:
+      - A backup that was made just as the node completed a chunk could have too short
+        an active chunk.
+      - A corrupt backup on a host kept ``restore_until`` from using the intact copy
+        in the repository, so it could take an earlier state from another backup.
+      - A corrupt segment was reported only by the verification that read it. It is
+        now marked in the repository, so ``status`` and later verifications report
+        it until continuous backup has uploaded its events again.
+      - A host without the ICU library, such as a new Debian 13, is refused before
+        the first change (``no-runtime``), with the command that installs the library.
+        Before, the dry run passed and ``site`` left a service that aborted at each
+        start.
+      - A persistent subscription group on ``$all`` without a filter no longer prevents
+        a restart. With ``EnableAtomPubOverHttp``, filters are read from the server.
+        Otherwise, list such groups in ``eventstore_unfiltered_subscriptions``.
+      - A playbook that is denied access because it does not run as root advises ``--become``.
+        Before, ``site`` could fail with the bare message ``'problems'``.
+      - A rehearsal, a staging cluster or a rebuilt cluster that shared the repository
+        could become ``latest``. Competing logs are now refused until one is named
+        or claimed with ``claim_repository``.
+      - A restore accepted a segment of another log if it began exactly at the start
+        of a chunk.
+      - A run without the variables of a scheduled job keeps that job and its settings,
+        and warns, so that a forgotten file of variables does not end the backups.
+        To remove a job, set its schedule to an empty string. Only the timer of the
+        scavenge is still removed when its variable is not defined.
+      - A timeout at sudo's password prompt names the setting that sudo-rs, the default
+        on Ubuntu 26.04, needs.
+      - Advice names ``eventstore_advertise_host`` or ``eventstore_nodes`` where a
+        server option comes from there.
+      - If systemd-resolved withholds a name under ``.local``, the error says so and
+        gives the command that routes the domain.
+      - On a busy server, a slow projection is watched for longer before it is restarted,
+        and a command that times out is judged by the projection's state.
+      - The dry run refuses an archive on the controller that was built for another
+        processor or C library.
+      - The plugins no longer need ``/proc`` or Python's Linux-only names on the controller.
+        No playbook worked from macOS.
+      - The scavenge timer no longer skips its backup if the first scheduled backup
+        since the previous scavenge is still running or was killed. It took the backup
+        from before the previous scavenge for a new one.
+      - The time at risk no longer restarts at an election, and no longer looks safe
+        after the repository has lost its files.
+      - With the provider ``process``, a node is started again if it exits because
+        an empty node has proposed its election with too low an epoch number.
+      - Without a backup repository, a variable such as ``as_of`` that resembles an
+        option of the repository causes only a warning. So does ``report`` in ``backups``
+        and ``verify_data``.
+      - adopt - a leading ``~`` in ``adopt_inventory`` now means the home directory.
+      - backup - a follower is now given 60 seconds to catch up with the leader, after
+        which another node is backed up.
+      - backup - a new backup relied on objects that the storage had archived. Files
+        that were archived, deleted or emptied are now stored again, with a warning.
+      - backup - if ``/var/tmp`` was full, the error named another directory.
+      - backup - if the node completed its active chunk during a backup to a directory,
+        the copy of that chunk lacked its room for new events.
+      - backup - the progress no longer counts the unused end of the active chunk,
+        or chunks and tables that are already stored.
+      - backup - with rclone 1.60, an upload to a versioned bucket no longer needs
+        the right to read versions.
+      - backup_import - given an archive, the error now says to unpack it.
+      - backups, verify_data - Replace the HTML report of the cluster's status only
+        if ``eventstore_report`` is on the command line.
+      - certificates - ``new_ca`` overwrote ``ca/ca.key`` if there was no ``ca/ca.crt``,
+        as when the CA's certificate is named ``ca.pem``. The key is now kept in the
+        same directory, with the date and time as its name.
+      - clone - temporary backups stayed on the controller if ``eventstore_backup_fetch``
+        began with ``~``.
+      - clone - with ``restore_until``, the trial start lacked licence and encryption
+        settings from environment variables.
+      - es_certificates - replacing the certificates of a host deleted a CA's private
+        key in their ``ca`` directory. The module now asks you to move the key first,
+        as it does for other files, and says so in a dry run too.
+      - es_distribution - if ``config_dir`` was writable by another group and closed
+        to other users, as with mode 0770, the service account could write to it until
+        the next run. The first run now removes that permission.
+      - es_plan - a directory given as ``/.`` is now refused, as ``/`` already was.
+      - es_service - a leader that ``--limit`` excludes is now also checked for known
+        corruption if ``start_empty`` is a string such as ``"true"``.
+      - es_service - on Windows, the rollback of a failed upgrade now reads the restored
+        configuration file by the rules of the previous version. If the new version
+        refused that file, as 25.1 does with a small ``MaxAppendSize``, the node was
+        left stopped and disabled. If the file had a former name such as ``ExtIp``,
+        the node was asked at a wrong address.
+      - es_service - with ``--limit``, the start of a node that has no data or is
+        named in ``start_empty`` no longer fails with a ``TypeError`` if a number
+        in ``cluster`` is a string. That is the case with ``-e stop_wait=60``, and
+        for templates up to ansible-core 2.18.
+      - preflight - a run that was started with ``python -m ansible playbook`` was
+        taken for an interrupted one, so that a second run on the same controller
+        could take over the nodes that it had stopped.
+      - recover - a node that was about to truncate its log exactly at its last epoch
+        was ranked ahead of longer logs.
+      - recover - hosts outside of ``--limit`` were called unreachable, and the advice
+        was to give up their data.
+      - recover - if a majority of the hosts had lost only their data disks, ``site``
+        refused the advised commands.
+      - recover - if a node failed to start, the output did not say which hosts had
+        been started before it.
+      - recover - the advised ``--limit`` could leave out an empty node that was running,
+        so that empty nodes became a majority. With several nodes on a host, a safe
+        choice of hosts could be overlooked.
+      - recover - with a pending truncation on the last voting node, the advice could
+        be to promote a shorter replica.
+      - restore - ``latest`` could be the backup of a lagging node, although an earlier
+        backup had more of the same log.
+      - restore - ``restore_until`` could use a host's log that lacked events before
+        that time, with only a warning, although the repository's segments covered
+        that time. It now restores from the repository in that case.
+      - restore - ``restore_until`` could use the log or the backup of a lagging node,
+        although a later off-site backup, or a log of the repository that ends before
+        that time, had more events. It now takes the source with the most events.
+      - restore - ``restore_until`` could use the repository, although a host had
+        later events before that time that were never uploaded. It now refuses, and
+        gives the command for each of the two logs.
+      - restore - a chunk that ``verify_data`` had found corrupt could come back from
+        an older ``before-restore-TIME`` directory after ``restore_discard``. Chunks
+        that were set aside before the last restore are now verified.
+      - restore - downloading or deleting a few files in a bucket no longer lists
+        their whole directory.
+      - restore - if ``restore_until`` fell at the end of a chunk, and an earlier
+        restore had dropped a short record there, a node could keep its own chunk
+        without that record.
+      - restore - if its source had changed, a resumed restore to a time could give
+        the nodes different events.
+      - restore - the advice on erased events, clients, secondary indexes and old
+        data is printed once, and only where it can apply.
+      - restore - with rclone 1.60, ``repository_as_of`` no longer calls an intact
+        backup corrupt.
+      - restore, backup - one failed request to the repository could make an intact
+        file count as corrupt.
+      - restore, clone - Ansible's ``task_timeout`` applies to each step again, and
+        not to the copy, the stop and the start together.
+      - restore, clone - if the repository had two copies of a backup's last chunk,
+        a corrupt chunk size in the header of one could be used to rebuild the log
+        from segments. The size is now read from the copy with the right checksum,
+        and a copy that cannot be decrypted is passed over.
+      - restore, clone - no longer fail if the controller's home directory is on NFS.
+      - rolling_upgrade - a rollback now removes the copy from which it has restored
+        a configuration file, such as ``database.yaml.24.10.4``. If ``site`` then
+        changed the file, and a second upgrade left it unchanged and failed too, the
+        node was started with the outdated copy. The porting guide says what to do
+        with existing copies.
+      - scale - with managers, adding hosts that had been removed in the last 30 minutes
+        could time out halfway. Their seeds were reported as ``unresolved-seed``;
+        es_gossip_facts now gives the warning ``unreached-seed``.
+      - scavenge - a lack of space or of a spare node, a wrong password and an unsupported
+        ``ChunkSize`` are now refused before the backup, and so before any node is
+        scavenged.
+      - scavenge - the check for undone deletions misread stream metadata that were
+        written in an explicit transaction. It could miss an undo, or refuse a scavenge
+        without reason. It can still miss a transaction whose commit is more than
+        4 MiB after its other records.
+      - site - Warns that it starts a stopped timer also if the timer's file changes,
+        as it does after an update of the collection.
+      - site - a repository that can only be read causes a warning. It prevented the
+        rebuilding of lost hosts.
+      - site - if the admin password was undefined when the cluster was created, the
+        next run that has it replaces ``changeit``.
+      - site - no longer begins a repository inside another if ``eventstore_backup_repository``
+        ends with the name of the cluster.
+      - site - refuses a package of rclone that is too old before installing it, also
+        in a dry run.
+      - site, scale, replace, take_over, move_data - wrong or undefined settings of
+        the repository and the timers are refused before the first change. So are
+        invalid users and passwords of a new cluster.
+      - site, start - with ``new_cluster`` and ``--limit``, nodes that ran on other
+        hosts were not counted, so an empty node could be elected and erase the last
+        copy of the database. That is now refused.
+      - site, start - with several nodes on a host, ``new_cluster`` let a majority
+        of empty nodes pass the preflight checks although another node had data, which
+        it could lose in the election. That is now refused, as with one node per host.
+      deprecated_features:
+      - The internal filters ``es_restore_step`` and ``es_restore_tasks``, and the
+        steps ``choose`` and ``advise`` of ``es_cut``, will be removed in 4.0.0. No
+        playbook uses them.
+      - The internal filters ``es_running_plan``, ``es_summary`` and ``es_table``,
+        and the steps ``choose`` and ``advise`` of ``es_cut``, will be removed in
+        4.0.0. No playbook uses them.
+      major_changes:
+      - The playbook ``backup_export`` writes a verified data directory from a backup
+        or a point in time. It needs no deployed node, and neither does ``backups``.
+      - With ``eventstore_backup_drill_dir``, each verification of the repository
+        starts an isolated node on the latest state. ``status`` and the metrics show
+        the last drill and an estimate for a full restore.
+      - With ``eventstore_managed`` set to ``false``, the collection backs up a single
+        node that somebody else runs, such as a container, without changing it. ``adopt``
+        writes such an inventory.
+      minor_changes:
+      - Every option and variable that is a duration or a rate accepts units, such
+        as ``10 s``, ``1min``, ``2w``, ``512k`` or ``50MiB``. A number alone keeps
+        its meaning. ``false`` turns off continuous backup or a schedule.
+      - Every option that is a time accepts the output of ``date -u`` in the English
+        locales, that of ``date -R``, and systemd's timestamps in UTC.
+      - Segments are stored in directories by position and time, so that restores
+        and new leaders list only what they need. Release 2.5.0 does not see these
+        segments.
+      - The controller no longer keeps packed modules in the collection's ``__pycache__``.
+      - The manual has a walk through the backup repository, a checklist for production,
+        sizing, and a way to change the passphrase. Its links work in a code host's
+        preview.
+      - The playbook ``status`` compares the repository with the log. With ``status_require_backups``,
+        it fails if backups do not work.
+      - backup - with a repository, the node of the last upload is backed up again
+        even if it has become the leader, because another node would upload all scavenged
+        chunks again.
+      - es_backup - add the option ``skip_lagging``.
+      - restore - says if it would change no event of a client, and names ``restore_until``.
+      - restore, clone - each step is a task of its own, whatever the number of forks,
+        so a failure names its step. Steps that a run does not need are left out.
+      - restore, clone - the last lines name the database, its last event and that
+        event's age, and say where later events are.
+      - site - ``eventstore_backup_environment`` gives rclone a proxy or a private
+        CA, in playbooks and jobs alike. Without it, ``site`` stores those of its
+        login.
+      - site - ``eventstore_backup_remotes`` accepts sections of ``rclone.conf``,
+        JSON text and empty values. A byte order mark before the passphrase is ignored.
+      - site - ``eventstore_rclone_archive`` and ``eventstore_rclone_archive_checksum``
+        install rclone from a file on the controller.
+      - site - ends by saying what the backup repository has, or that it began a new
+        one. If the backups are of another database than the nodes have, it advises
+        a restore before clients write.
+      - site - warns if the current directory has ``group_vars`` for the cluster that
+        Ansible does not read.
+      - site - warns of a remote's options that rclone ignores, and refuses a new
+        misspelling of one that protects the backups, such as ``server_side_encryption``.
+      release_summary: 'This release fixes restores that returned the wrong data.
+        Update if you use a backup repository:
+
+
+        - A rehearsal, a staging cluster or a rebuilt cluster could become ``latest``.
+        A restore now refuses to choose between competing logs.
+
+        - ``latest`` and ``restore_until`` could take a lagging node''s backup, or
+        miss events that only one source had.
+
+        - ``status`` and ``backups`` called a repository restorable after its objects
+        had been deleted or archived.
+
+
+        It also adds nightly restore drills, the playbook ``backup_export``, and backups
+        of a node in a container. These three have not yet run with a real server.
+
+        Read the porting guide first, because 2.5.0 must not restore from a repository
+        that 2.6.0 has written to.
+
+        '
+      security_fixes:
+      - es_certificates - if a host had a CA's private key in the ``ca`` directory
+        of its certificates, or a key in ``node.crt``, ``state=tried`` returned the
+        key, so that ``-v`` could print it. The playbooks never put a key there.
+    fragments:
+    - clone-environment-and-tilde.yml
+    - corrupt-header-in-one-copy.yml
+    - empty-majority-on-one-host.yml
+    - group-writable-config-dir.yml
+    - grow-soon-after-shrinking.yml
+    - inventory-values.yml
+    - keep-former-ca-key.yml
+    - limited-start-with-string-arguments.yml
+    - making-backups.yml
+    - manual.yml
+    - platforms.yml
+    - programs-of-2-4.yml
+    - repository-access.yml
+    - restore-steps.yml
+    - root-with-a-dot.yml
+    - run-started-as-a-module.yml
+    - scavenge-during-a-backup.yml
+    - second-rollback.yml
+    - summary.yml
+    - time-only-in-the-repository.yml
+    - trusted-backups.yml
+    - undo-in-a-transaction.yml
+    - windows-rollback-reads-old-file.yml
+    modules:
+    - description: Internal \- Write a data directory from a backup
+      name: es_backup_export
+      namespace: ''
+    release_date: '2026-12-31'
