@@ -158,7 +158,11 @@ def test_drift_names_only_the_paths_that_the_simulated_host_translates(site: Sit
 @pytest.mark.parametrize("playbook", REFUSED)
 def test_a_playbook_that_does_not_run_on_windows_says_so_before_any_change(site: Site, playbook: str) -> None:
     before = site.state()
-    code, output = site.play(playbook, *TYPED)
+    required = {
+        "backup_export": ("--limit=node1", "-e", "export_path=/srv/copy", "-e", "backup_name=latest"),
+        "backup_import": ("--limit=node1", "-e", "import_path=/srv/copy"),
+    }
+    code, output = site.play(playbook, *required.get(playbook, TYPED))
     assert (code, site.state()) == (2, before)
     assert "does not run on Windows" in output
 

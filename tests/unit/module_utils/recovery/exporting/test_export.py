@@ -155,6 +155,8 @@ def test_status_asks_for_a_backup_after_any_corrupt_segment(bucket: Bucket, site
     corrupt_and_verify(bucket, list_stored(bucket)[number])
     assert bucket.ask("check_stored")["doubt"]
     assert [remedy["commands"][0]["playbook"] for remedy in site.check()["problem"]["remedies"]] == ["backup"]
+    site.back_up()
+    assert (site.check()["problem"], bucket.restore_latest()) == (None, list("abcdefghij"))
 
 
 def test_a_replacement_is_preferred_to_its_corrupt_segment_although_a_later_one_has_none(
