@@ -9,7 +9,7 @@ module: es_backup_receive
 short_description: Internal - Download a backup to a host with a shell command
 version_added: 2.1.0
 description:
-  - Runs a command that copies a backup from the place to which it was sent, unless the host has that backup.
+  - Runs a command that copies a backup from the place to which it was sent, unless the host has an intact copy.
   - The backup gets its name only if it is the one that was asked for, and all its files have their checksums.
     Otherwise the task fails, and nothing stays on the host.
 extends_documentation_fragment:
@@ -69,7 +69,6 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import download, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_task
@@ -90,7 +89,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     download.require_name(params["backup"])
     backups = store.Store(params["path"], params["cluster"])
     directory = backups.path / params["backup"]
-    is_missing = not (directory / backup_manifest.MANIFEST).exists() or bool(backups.damaged_files(params["backup"]))
+    is_missing = not download.has_intact_log(backups, params["backup"])
     if is_missing and not check and params.get("repository"):
         stored_task.receive(backups, params["backup"], params["repository"], params["as_of"])
     elif is_missing and not check:

@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.modules import (
     es_backup_proof,
     es_backup_receive,
 )
-from tests.doubles.database import Database
+from tests.doubles.database import Database, back_up
 from tests.doubles.memory_storage import add_backup, connect
 
 if t.TYPE_CHECKING:
@@ -81,12 +81,15 @@ def test_only_a_missing_or_corrupt_backup_is_received(
     monkeypatch.setattr(download, "receive", lambda _store, name, *_rest: received.append(("command", name)))
     monkeypatch.setattr(stored_task, "receive", lambda _store, name, *_rest: received.append(("repository", name)))
     assert run_module("es_backup_receive", {**task, "backup": "2-es1"}, check=True)["changed"]
-    assert not run(es_backup_receive, {**task, "backup": NAME}, check=False)["changed"]
+    database = Database(backups.path.parent / "db")
+    database.write(100)
+    made = back_up(database.path, backups.path.parent, "3").name
+    assert not run(es_backup_receive, {**task, "backup": made}, check=False)["changed"]
     assert run_module("es_backup_receive", {**task, "backup": "../other"})["failed"]
-    backups.note_failure(NAME, ["db/writer.chk"])
-    for name in (NAME, "2-es1"):
+    backups.note_failure(made, ["db/writer.chk"])
+    for name in (made, NAME, "2-es1"):  # marked, without a log, and missing
         assert run(es_backup_receive, {**task, "backup": name}, check=False)["changed"]
-    assert received == [(source, NAME), (source, "2-es1")]
+    assert received == [(source, made), (source, NAME), (source, "2-es1")]
 
 
 def test_a_listing_answers_only_what_is_asked(

@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
     commands,
@@ -41,10 +42,23 @@ def require_name(name: str) -> None:
         )
 
 
+def has_intact_log(backups: store.Store, name: str) -> bool:
+    """Tell whether this host has a backup with a complete log that matches its checksums. This reads all of it."""
+    directory = backups.path / name
+    if not (directory / backup_manifest.MANIFEST).exists() or backups.damaged_files(name):
+        return False
+    if node_copy.list_faults(directory):
+        return False
+    backup = backup_manifest.load(directory)
+    with meter.step(f"verifying backup {name}", backup.size, read_only=True):
+        log = {key: file for key, file in backup.files.items() if FileKey.parse(key).is_log}
+        return all(node_copy.is_sound(directory / key, file) for key, file in log.items())
+
+
 def receive(backups: store.Store, name: str, command: str) -> backup_manifest.Backup:
     """Download a backup with the operator's command, verify its checksums, and add it to the backups of this host.
 
-    A copy of it that is marked as corrupt is deleted and replaced. Raise CorruptionError if the log is incomplete or
+    A corrupt copy of it on this host is deleted and replaced. Raise CorruptionError if the log is incomplete or
     corrupt; a corrupt index is only recorded, because a node can rebuild it.
     """
     return receive_with(backups, name, lambda directory: _download(backups, name, command, directory), WHERE)
@@ -72,7 +86,7 @@ def receive_with(backups: store.Store, name: str, fill: t.Callable[[Path], None]
         for file in (backup_manifest.MANIFEST, *backup.files):
             atomic.sync_file(backup.path / file)
         atomic.sync(backup.path)
-        if backups.damaged_files(name):  # an intact copy replaces the corrupt one
+        if not has_intact_log(backups, name):  # an intact copy replaces the corrupt one
             for entry in backups.all():
                 if entry.name == name:
                     backups.remove(entry)
@@ -121,4 +135,4 @@ def _find_downloaded_backup(directory: Path, name: str) -> backup_manifest.Backu
     raise ServiceError(f"exited with 0, but delivered {came} instead of backup {name}", where=WHERE, hint=HINT)
 
 
-__all__ = ["receive", "receive_with", "require_name"]
+__all__ = ["has_intact_log", "receive", "receive_with", "require_name"]

@@ -29,7 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     move_aside,
     unmanaged,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, load
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
     CHUNK,
@@ -347,6 +347,15 @@ def require_whole(backup: Backup, *, needs_index: bool = True) -> None:
         _require_files(backup, needs_index=needs_index)
 
 
+def list_faults(directory: Path) -> list[str]:
+    """Say why the log of a backup is incomplete, if it is. This reads no chunk."""
+    try:
+        require_whole(load(directory), needs_index=False)
+    except (CorruptionError, FormatError) as error:
+        return [error.problem]
+    return []
+
+
 def _require_files(backup: Backup, *, needs_index: bool) -> None:
     """Raise CorruptionError if a backup lacks a file, has one too many, or has a wrong size or checkpoint."""
     try:
@@ -450,7 +459,8 @@ def _explain_damage(names: t.Sequence[str], directory: Path, reason: str) -> Cor
     return CorruptionError(
         f"{names[0]} is corrupt: {reason}{more}",
         where=str(directory),
-        hint="Use another backup or copy, and check the disk. The next backup copies this file from the node again",
+        hint="Check the disk. The next restore or export prefers another copy. "
+        "The next backup copies this file from the node again",
     )
 
 
@@ -514,6 +524,7 @@ __all__ = [
     "has_failed",
     "has_whole_index",
     "is_sound",
+    "list_faults",
     "list_large_files",
     "lock_directory",
     "look_at",

@@ -53,9 +53,9 @@ if t.TYPE_CHECKING:
 class CorruptChunk(ServiceError):
     """The chunk at ``path``, in which the log is to end, does not match its checksum."""
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, hint: str = "") -> None:
         """Make the error for the chunk at this path."""
-        super().__init__("is corrupt: it does not match its checksum", where=str(path))
+        super().__init__("is corrupt: it does not match its checksum", where=str(path), hint=hint)
         self.path = path
 
 
@@ -317,7 +317,10 @@ def _describe_last_chunk(whole: Piece, chunk: Chunk, cut: int, *, is_active: boo
     It is verified now, because the cut removes that checksum.
     """
     if (whole.is_from_backup or not is_active) and not file_checks.is_intact(whole):
-        raise CorruptChunk(chunk.path)
+        if not whole.is_from_backup:
+            raise CorruptChunk(chunk.path)
+        node_copy.note_failure(chunk.path.parents[1], [str(FileKey(DB, chunk.name))])
+        raise CorruptChunk(chunk.path, "The backup is now marked FAILED. Run the playbook again to use another copy")
     return cut_chunk(chunk, cut)
 
 

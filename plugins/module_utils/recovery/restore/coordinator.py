@@ -5,7 +5,7 @@
 clone_steps.py and windows_steps.py say what differs for a clone and for Windows. The decisions are elsewhere too:
 
 - whether to begin or resume, to delete old data, or to refuse: planner.py
-- which log or backup is the source: target_choice.py and source_choice.py, and for the repository offsite.py
+- which log or backup is the source: target_choice.py and source_choice.py, then offsite.py and point_search.py
 - whether a node KEEPS A CHUNK or gets a copy: file_reuse.py, which staged_files.py carries out
 """
 
@@ -188,8 +188,10 @@ class RestoreCoordinator:
                 report.logs = target_choice.HostLogs(survey=found["survey"], nodes=found["nodes"])
 
     def download(self) -> Result:
-        """Look in off-site storage until a source has all events before the point, or none is left that may help."""
+        """Look in off-site storage for an intact copy of the backup, or for all events before the point."""
         point = self._request.point
+        if self._run.may_replace_backup:
+            self._offsite.replace_corrupt_backup()
         while point and self._run.may_search_offsite and self._offsite.provide_point(point):
             self.survey()
         return {"changed": bool(self._offsite.downloaded)}

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, parse_point
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
     blueprint,
     candidates,
@@ -40,6 +40,8 @@ def survey(params: Params) -> Result:
     point, named = read_point(params), params["backup"]
     own = params["data"] if params["cluster"] == params["target"] else []
     found = candidates.survey(list_sources(_open_store(params), own, named) if point or named else [], point, named)
+    for offer in found["offers"] if point is None else ():
+        offer["faults"] += node_copy.list_faults(_open_store(params).path / named)
     databases = (data_directory.find(directory, salvage=True) for directory in params["data"])
     nodes = [[data.epoch, data.log_end, data.directory] for data in databases if data]
     return {"changed": False, "survey": found, "nodes": nodes}

@@ -60,7 +60,12 @@ _PREPARE = (
         file="restore_outside.yml",
     ),
     Step("survey", "Read the logs", lambda run: run.plan.reads_sources and not run.request.other_hosts),
-    Step("download", "Look for the point in off-site storage", lambda run: run.may_search_offsite, once=True),
+    Step(
+        "download",
+        "Look for a better source in off-site storage",
+        lambda run: run.may_search_offsite or run.may_replace_backup,
+        once=True,
+    ),
     Step("describe", "Choose the files to restore", lambda run: run.plan.reads_sources),
     Step("measure", "Compare the data of each node with the new files"),
     Step(

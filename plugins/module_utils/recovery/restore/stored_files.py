@@ -82,7 +82,7 @@ def suggest_same_log(repository: storage.Repository, name: str) -> Remedy | None
     survey = Survey(repository)
     lost = survey.list_lost_files(survey.names).keys() - {LogName.find_backup(name)}
     backups = [each for each in survey.backups if each.backup.name not in lost]
-    while same := stored_logs.find_same_log(name, backups, survey.segments):
+    while same := stored_logs.find_same_log(name, backups, [each for each in survey.segments if each.is_intact]):
         if not survey.segment_list.open_range(same.manifest.backup.database, same.manifest.backup.position, same.end):
             return Remedy("To get the same events from an earlier backup", stored_logs.repeat_with(same))
     return None

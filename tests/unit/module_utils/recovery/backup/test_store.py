@@ -481,20 +481,22 @@ def list_published(backups: store.Store) -> set[str]:
     return {path.name for path in backups.path.glob("[!.]*")}
 
 
-@pytest.mark.parametrize("is_marked", [False, True])
+@pytest.mark.parametrize("own_copy", ["intact", "corrupt", "marked"])
 @pytest.mark.parametrize("arrives_intact", [False, True])
 def test_a_download_replaces_only_a_corrupt_copy_and_only_with_an_intact_one(
-    tmp_path: Path, made: Backup, is_marked: bool, arrives_intact: bool
+    tmp_path: Path, made: Backup, own_copy: str, arrives_intact: bool
 ) -> None:
     backups, offsite = store.Store.around(made.path), shutil.copytree(made.path, tmp_path / "offsite")
     other = add_of_node(backups, "es1/database")
-    flip(made.path / CHUNK, 300)
+    is_marked = own_copy == "marked"
+    if own_copy != "intact":
+        flip(made.path / CHUNK, 300)
     own = (made.path / CHUNK).read_bytes()
     if is_marked:
         backups.note_failure(made.name, [CHUNK])
     if not arrives_intact:
         flip(offsite / CHUNK, 400)
-    is_replaced = is_marked and arrives_intact
+    is_replaced = own_copy != "intact" and arrives_intact
     with contextlib.nullcontext() if is_replaced else pytest.raises(EventStoreError):
         download.receive_with(backups, made.name, lambda target: shutil.copytree(offsite, target / "copy"), "test")
     assert (made.path / CHUNK).read_bytes() == ((offsite / CHUNK).read_bytes() if is_replaced else own)

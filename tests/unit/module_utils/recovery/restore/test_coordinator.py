@@ -362,7 +362,7 @@ class Sources(Restore):
             "list_applied": {"lines": [f"deletions in the log of {host or 'the controller'}"]},
             "describe": {"blueprint": PACKED, "errors": []},
             "describe_stored": {"description": {**STORED, "lines": [*STORED["lines"]]}},
-            "list_stored": {"stored": {"backups": [BACKUP]}},
+            "list_stored": {"stored": {"backups": [{"name": BACKUP}]}},
         }
         return {**super().run(host, module, arguments, check=check), **self.answers.get(step, usual.get(step, {}))}
 
