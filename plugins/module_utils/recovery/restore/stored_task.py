@@ -225,8 +225,14 @@ def _advise_running_cluster(problem: Problem, cluster: str) -> ProblemFacts:
     """Return a refusal of a restore as playbook status shows it. The nodes still have what the repository lacks."""
     if problem.code == standing.CONTESTED:
         return _suggest_restores(problem, cluster)
+    hint = ""
+    if problem.code == "backup-unknown":  # a new backup does not rule out that of an earlier database
+        hint = (
+            "If that manifest is still named after a new backup, put back an intact version. "
+            "To give up that backup instead, delete it from the directory backups in the repository"
+        )
     return Problem(
-        problem.code, problem.text, "", remedies=[Remedy("To make a new backup", Playbook("backup"))]
+        problem.code, problem.text, hint, remedies=[Remedy("To make a new backup", Playbook("backup"))]
     ).facts()
 
 

@@ -309,3 +309,11 @@ def test_no_earlier_backup_is_suggested_if_its_way_leads_through_a_corrupt_segme
     with pytest.raises(EventStoreError) as refusal:
         run(bucket, backup=name, check=True)
     assert "the same events" not in str(refusal.value)
+
+
+def test_status_says_how_to_clear_the_unreadable_manifest_of_an_earlier_database(bucket: Bucket, site: Site) -> None:
+    (torn := bucket.root / "backups/20200101T000000Z-es1-database").write_text("{")
+    site.back_up()
+    assert "delete it from the directory backups" in site.check()["problem"]["hint"]
+    torn.unlink()
+    assert site.check()["problem"] is None
