@@ -13,7 +13,6 @@ import json
 import typing as t
 import zlib
 from dataclasses import dataclass, field, replace
-from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
@@ -48,15 +47,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import CutFacts, Offer
-
-
-class CorruptChunk(ServiceError):
-    """The chunk at ``path``, in which the log is to end, does not match its checksum."""
-
-    def __init__(self, path: Path, hint: str = "") -> None:
-        """Make the error for the chunk at this path."""
-        super().__init__("is corrupt: it does not match its checksum", where=str(path), hint=hint)
-        self.path = path
 
 
 class CutSources(t.NamedTuple):
@@ -312,16 +302,15 @@ def _describe_backup_file(backup: backup_manifest.Backup, key: str, *, is_final:
 
 
 def _describe_last_chunk(whole: Piece, chunk: Chunk, cut: int, *, is_active: bool) -> Piece:
-    """Describe the chunk with the cut as an active one; raise CorruptChunk if the ``whole`` file fails its checksum.
+    """Describe the chunk with the cut as an active one; raise ServiceError if the ``whole`` file fails its checksum.
 
     It is verified now, because the cut removes that checksum.
     """
     if (whole.is_from_backup or not is_active) and not file_checks.is_intact(whole):
-        if not whole.is_from_backup:
-            raise CorruptChunk(chunk.path)
-        node_copy.note_failure(chunk.path.parents[1], [str(FileKey(DB, chunk.name))])
-        raise CorruptChunk(chunk.path, "The backup is now marked FAILED. Run the playbook again to use another copy")
+        if whole.is_from_backup:
+            raise node_copy.report_damage(str(FileKey(DB, chunk.name)), chunk.path.parents[1])
+        raise ServiceError("is corrupt: it does not match its checksum", where=str(chunk.path))
     return cut_chunk(chunk, cut)
 
 
-__all__ = ["Blueprint", "CorruptChunk", "describe", "describe_backup", "describe_cut", "find_sources", "plan_backup"]
+__all__ = ["Blueprint", "describe", "describe_backup", "describe_cut", "find_sources", "plan_backup"]

@@ -49,7 +49,9 @@ def derive(backups: store.Store, new: backup_manifest.Backup, offer: Offer, sour
                 held.enter_context(store.keep_in_use(source.directory.parent))
         backups.create()
         with backups.begun(new):
-            _write_blueprint(_describe_cut(new, offer, base, donor), new, donor)
+            _write_blueprint(
+                blueprint.describe_cut(new, offer, [base, donor] if base else [donor], prefers_base=True), new, donor
+            )
             node_copy.require_whole(new)
             backups.finish(new)
     return True
@@ -60,16 +62,6 @@ def remove_cuts(backups: store.Store, target: str, *, check: bool) -> list[str]:
     derived = [entry for entry in backups.all() if entry.cut_of]
     cuts = [entry for entry in derived if backup_manifest.BackupName.parse(entry.name).cut_for == target]
     return [entry.name for entry in cuts if check or backups.remove(entry)]
-
-
-def _describe_cut(new: backup_manifest.Backup, offer: Offer, base: Source | None, donor: Source) -> Blueprint:
-    """Return the files of the cut. If the chunk with the cut is corrupt in a backup, mark that backup as failed."""
-    try:
-        return blueprint.describe_cut(new, offer, [base, donor] if base else [donor], prefers_base=True)
-    except blueprint.CorruptChunk as error:
-        if donor.kind != BACKUP:
-            raise
-        raise node_copy.report_damage(str(FileKey(DB, error.path.name)), donor.directory.parent) from None
 
 
 def _write_blueprint(wanted: Blueprint, new: backup_manifest.Backup, donor: Source) -> None:

@@ -195,7 +195,7 @@ def test_the_active_chunk_of_a_backup_is_verified_before_the_cut(donor: Donor) -
     shutil.rmtree(donor.peer.db)
     offer = donor.offer(donor.at[7])
     flip(backup.path / CHUNKS[2], 1000)
-    with pytest.raises(blueprint.CorruptChunk):
+    with pytest.raises(ServiceError, match="is corrupt"):
         donor.describe(offer)
 
 

@@ -128,7 +128,7 @@ def test_a_backup_whose_chunk_proves_corrupt_is_marked_as_failed(
 
 def test_a_corrupt_chunk_of_a_node_is_not_blamed_on_a_backup(cut: Cut) -> None:
     flip(cut.peer.db / LAST, 1000)
-    with pytest.raises(blueprint.CorruptChunk):
+    with pytest.raises(ServiceError, match="is corrupt"):
         cut.derive()
 
 

@@ -193,7 +193,7 @@ def test_an_unusable_backup_of_a_host_does_not_hide_its_copy_in_the_repository(
     original.write(*range(8, 14))
     damage_backup(cluster.open_store(host), back_up_at(original, 16, host), damage, b"event-11")
     if damage == "flipped byte":  # which is found only after the choice
-        with pytest.raises(ServiceError, match="Run the playbook again"):
+        with pytest.raises(ServiceError, match="another copy"):
             cluster.plan(until=UNTIL)
     cluster.restore(until=UNTIL)
     expect(cluster, *range(1, 12))
