@@ -119,8 +119,7 @@ def main() -> int:
             failed = run_stages(REST, summary) | filler.result()
     else:
         failed = run_stages(QUICK, summary)
-    if not failed:
-        print("", "== all checks passed", *summary, sep="\n")
+    print("", "== some checks failed" if failed else "== all checks passed", *summary, sep="\n")
     return int(failed)
 
 
@@ -164,6 +163,7 @@ def run(name: str, summary: list[str], *, at_its_end: bool = False) -> bool:
         summary.append(f"{name:14}skipped")
     elif status:
         print(f"\nThe check {name} failed. Alone: make test T={name}", file=sys.stderr)
+        summary.append(f"{name:14}FAILED")
         return True
     else:
         # pytest closes with what it has counted.
