@@ -72,8 +72,11 @@ class ActionModule(ControllerAction):
         is_away, is_stored = bool(name) and places.must_receive(name), places.is_stored(name)
         if name and not problem and not (is_away and is_stored):  # the plan describes those of the repository
             show(backups.describe_choice(name, backup, having))
+        warnings = self._warn_if_unconfirmed(name, places) if is_away and not problem else []
+        if params["backup"] == lookup.LATEST:
+            warnings += lookup.warn_of_failed(name, places)
         return {
-            "warnings": self._warn_if_unconfirmed(name, places) if is_away and not problem else [],
+            "warnings": warnings,
             "changed": False,
             "name": name,
             "machines": having,

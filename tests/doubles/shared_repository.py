@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import contextlib
 import errno
-import shutil
 import tempfile
 import typing as t
 from pathlib import Path
@@ -153,26 +152,6 @@ class Site:
     def check(self) -> t.Any:
         """Return what playbook status learns from the repository."""
         return self.bucket.ask("check_protection", data=[str(self.db)])
-
-
-DAMAGES = ("no log", "no first chunk", "short chunk", "zeroed records", "flipped byte", "marked file", "marked backup")
-
-
-def damage_backup(backups: store.Store, name: str, damage: str, stream: bytes) -> None:
-    """Damage the log of a backup on a host in one of these ways, mostly in the chunk that has this stream."""
-    chunks = sorted((backups.path / name).glob("db/chunk-*"))
-    chunk = next(each for each in chunks if stream in each.read_bytes())
-    content = chunk.read_bytes()
-    if damage == "no log":
-        shutil.rmtree(chunk.parent)
-    elif damage == "no first chunk":
-        chunks[0].unlink()
-    elif damage == "flipped byte":
-        chunk.write_bytes(content.replace(stream, stream.upper(), 1))
-    else:
-        chunk.write_bytes(content[:200].ljust(0 if damage == "short chunk" else len(content), b"\0"))
-    if damage.startswith("marked"):
-        backups.note_failure(name, [f"db/{chunk.name}"] if damage == "marked file" else [])
 
 
 def list_names(problem: t.Any) -> list[str]:

@@ -45,7 +45,7 @@ def require_name(name: str) -> None:
 def has_intact_log(backups: store.Store, name: str) -> bool:
     """Tell whether this host has a backup with a complete log that matches its checksums. This reads all of it."""
     directory = backups.path / name
-    if not (directory / backup_manifest.MANIFEST).exists() or backups.damaged_files(name):
+    if not (directory / backup_manifest.MANIFEST).exists() or backups.noted(name, store.FAILED):
         return False
     if node_copy.list_faults(directory):
         return False
@@ -86,10 +86,8 @@ def receive_with(backups: store.Store, name: str, fill: t.Callable[[Path], None]
         for file in (backup_manifest.MANIFEST, *backup.files):
             atomic.sync_file(backup.path / file)
         atomic.sync(backup.path)
-        if not has_intact_log(backups, name):  # an intact copy replaces the corrupt one
-            for entry in backups.all():
-                if entry.name == name:
-                    backups.remove(entry)
+        if (backups.path / name).exists() and not has_intact_log(backups, name):
+            backups.vacate(name)
         backups.publish(backup)
     if corrupt:
         backups.note_failure(name, corrupt)

@@ -283,6 +283,13 @@ def _continues_newest(name: str, places: Places, now: str) -> bool:
     return bool(imported and newest and imported.continues(newest))
 
 
+def warn_of_failed(latest: str, places: Places) -> list[str]:
+    """Name the newest backup that is later than the ``latest`` one, and was passed over because it failed a check."""
+    time = BackupName.parse(latest).time
+    failed = [each.name for each in places.backups if each.status.failed and not each.cut_of and each.time > time]
+    return [f"Backup {max(failed)} is newer than {latest}, but is marked FAILED"] if failed else []
+
+
 def check_repository(latest: str, places: Places) -> Problem | None:
     """Return a problem if the repository cannot be read, or may have later events than the ``latest`` backup."""
     if places.stored and (error := places.stored.error):
@@ -363,4 +370,5 @@ __all__ = [
     "check_same_database",
     "find_latest",
     "prefer_repository",
+    "warn_of_failed",
 ]

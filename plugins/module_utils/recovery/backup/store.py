@@ -325,6 +325,13 @@ class Store:
                 raise
             return []  # a damaged note still says that the backup has failed
 
+    def has_failed_log(self, name: str) -> bool:
+        """Tell whether a backup has failed a check, and not only for its index, which a node can rebuild."""
+        if self.noted(name, FAILED) is None:
+            return False
+        files = self.damaged_files(name)
+        return not files or not all(file.startswith(f"{INDEX}/") for file in files)
+
     def note_failure(self, name: str, files: t.Collection[str] = ()) -> None:
         """Note that a backup has failed a check, and so have all backups with a link to one of its damaged files."""
         failed = {name: list(files)}
@@ -423,6 +430,15 @@ class Store:
             ) from None
         backup.path = final
         atomic.sync(self.path)
+
+    def vacate(self, name: str) -> None:
+        """DELETE a corrupt backup to make way for an intact copy. A directory that is not listed is only renamed."""
+        path, entry = self.path / name, next((each for each in self.all() if each.name == name), None)
+        if entry is None:
+            self.disk.move(path, self._locate_other_files(path))
+        elif not self.remove(entry):
+            problem = "this corrupt copy cannot be replaced, because another program is using it"
+            raise ServiceError(problem, where=str(path), hint="Wait until that has finished")
 
     def remove(self, backup: ListedBackup | Backup) -> bool:
         """Delete a backup and its notes unless it is being sent, verified or read; return whether it was deleted."""

@@ -9,7 +9,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, CorruptionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import disk, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
@@ -53,8 +53,9 @@ def run(given: Params, *, check: bool) -> dict[str, t.Any]:
         with target.open():
             if source.reader:
                 StoredCopy(source.reader, target.path).update({})
-            else:
-                _copy_local(source.files, target)
+            elif not _copy_local(source.files, target):
+                _copy_local(source.files.without_index(), target)
+                source.lines.append("Warning: the backup's index is corrupt, so the server will rebuild it")
             target.finish(source.files.checkpoints)
     outcome = (
         f"{target.path} {'would have' if check else 'has'} database {source.files.database[:8] or '(encrypted)'} up to "
@@ -64,8 +65,8 @@ def run(given: Params, *, check: bool) -> dict[str, t.Any]:
     return {"changed": True, "backup": source.files.name, "lines": [*lines, outcome]}
 
 
-def _copy_local(files: Blueprint, target: Destination) -> None:
-    """Copy and verify the chunks and the index of a log on this host."""
+def _copy_local(files: Blueprint, target: Destination) -> bool:
+    """Copy and verify the chunks and the index of a log on this host. Return False at a corrupt index file."""
     directories = {DB: target.path, INDEX: target.path / INDEX}
     atomic.make_directory(directories[INDEX], 0o700)
     missing = {FileKey.parse(key).locate(directories): piece for key, piece in files.pieces.items()}
@@ -83,7 +84,13 @@ def _copy_local(files: Blueprint, target: Destination) -> None:
     node_copy.require_space(target.path, sum(piece.size for piece in missing.values()))
     with meter.step("copying the files", sum(piece.used for piece in missing.values())):
         for path, piece in missing.items():
-            _copy_piece(piece, path, target)
+            try:
+                _copy_piece(piece, path, target)
+            except CorruptionError:  # noqa: PERF203 -- each file is large
+                if path.parent == directories[DB]:
+                    raise
+                return False
+    return True
 
 
 def _copy_piece(piece: Piece, path: Path, target: Destination) -> None:

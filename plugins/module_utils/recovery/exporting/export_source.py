@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, download, lookup, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import Destination
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
@@ -23,7 +23,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     target_choice,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.blueprint import Blueprint
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Candidate
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.point_search import PointSearch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_logs import (
     LIST_BACKUPS,
@@ -55,9 +54,9 @@ class Chooser(PointSearch):
         super().__init__(params["until"], has_repository=bool(params["repository"]), nothing_was_done=UNCHANGED)
         self._params, self._destination, self._is_dry_run = params, destination, is_dry_run
         self._point = cut_task.read_point(params)
-        self._name = "" if params["backup"] == lookup.LATEST else params["backup"]
-        self._places = {_THIS_HOST: params, _DOWNLOADS: {**params, "path": str(destination.work), "data": []}}
-        self._logs: dict[str, target_choice.HostLogs] = {}
+        self._name: str = "" if params["backup"] == lookup.LATEST else params["backup"]
+        own = params if self._point else {**params, "data": []}
+        self._places = {_THIS_HOST: own, _DOWNLOADS: {**params, "path": str(destination.work), "data": []}}
         self._stored_source: Source | None = None
         self._warnings: list[str] = []
 
@@ -65,11 +64,10 @@ class Chooser(PointSearch):
         """Describe what backup_name and restore_until mean. Raise NeedsBackup if a dry run cannot tell."""
         point = self._point
         if point is None:
-            self._name, self._warnings = self._resolve_name()
-        self._survey(_THIS_HOST)
+            self._name = self._resolve_name()
         if self._name and self._must_download():
             if point:
-                del self._logs[_THIS_HOST]
+                self._logs = {}
                 self._download_if_confirmed(self._name, "This host has no intact copy")
             else:
                 self._choose(self._name)
@@ -79,21 +77,24 @@ class Chooser(PointSearch):
         source = self._stored_source or self._describe_local()
         return source._replace(lines=[*source.lines, *self._warnings])
 
-    def _resolve_name(self) -> tuple[str, list[str]]:
-        """Return the name that backup_name stands for, and a warning if a backup elsewhere may be newer."""
-        params = self._params
-        if params["backup"] != lookup.LATEST:
-            return params["backup"], []
-        local = lookup.find_latest(
-            lookup.Places({_THIS_HOST: catalog.describe(self._open_store(_THIS_HOST))}), move_aside.now()
-        )
-        if stored := params["repository"] and stored_task.require_latest(self._repository):
-            return stored, [f"Warning: this host has a later backup, {local}"] if local > stored else []
-        if not local:
+    def _resolve_name(self) -> str:
+        """Return the name that backup_name stands for, and warn if another backup may be newer."""
+        if self._name:
+            return self._name
+        params, places = self._params, lookup.Places({_THIS_HOST: catalog.describe(self._open_store(_THIS_HOST))})
+        local = lookup.find_latest(places, move_aside.now())
+        stored = stored_task.require_latest(self._repository) if self._has_repository else ""
+        if not (stored or local):
             where = " and ".join(filter(None, (params["path"], params["location"])))
             text = f"there is no backup of {params['cluster']} with events in {where}"
             raise ServiceError(text, codes=["backup-missing"], remedies=[LIST_BACKUPS])
-        return local, ["This is the latest backup on this host. Other hosts were not asked"]
+        if not stored:
+            self._warnings.append("This is the latest backup on this host. Other hosts were not asked")
+        elif local > stored:
+            self._warn(f"this host has a later backup, {local}")
+        for text in lookup.warn_of_failed(stored or local, places):
+            self._warn(text)
+        return stored or local
 
     def _must_download(self) -> bool:
         """Tell whether the named backup has to come from the repository."""
@@ -102,8 +103,7 @@ class Chooser(PointSearch):
             return False
         if backups.noted(name, store.FAILED) or all(each.name != name for each in backups.all()):
             return True
-        is_usable = any(it["reaches"] or not it["faults"] for it in source_choice.collect_offers(self._surveys))
-        return not is_usable and name in self._repository.list_names()
+        return not self._has_named_backup() and name in self._repository.list_names()
 
     def _provide_point(self, point: Point) -> bool:
         """Look for the point in the repository. Return True after a download, when this has to be called again.
@@ -121,7 +121,7 @@ class Chooser(PointSearch):
             return self._provide_stored_point(point) if found.exact else self._provide_missing_point(point, refusal)
         if not (target.source and target.may_lack_events):
             return False
-        return self._provide_more(point, Candidate.parse(target.source["machine"], target.source))
+        return self._try_to_provide_more(point, target.source)
 
     def _pick_backup(self, point: Point, refusal: ServiceError, others: t.Iterable[str]) -> str:
         """After one download, ignore the backups of this host: two are combined only if they are in one directory."""
@@ -135,10 +135,15 @@ class Chooser(PointSearch):
         """Return the backups of this host, or the downloaded ones."""
         return store.Store(self._places[place]["path"], self._params["cluster"])
 
-    def _survey(self, place: str) -> None:
+    def _survey(self, place: str) -> target_choice.HostLogs:
         """Find the point, or the end of the backup, in the logs of this host or in the downloaded ones."""
         found = cut_task.survey({**self._places[place], "backup": self._name})
-        self._logs[place] = target_choice.HostLogs(survey=found["survey"], nodes=[])
+        return target_choice.HostLogs(survey=found["survey"], nodes=[])
+
+    @functools.cached_property
+    def _logs(self) -> dict[str, target_choice.HostLogs]:
+        """The surveys by place. This host is read only if needed, because its data disk may have failed."""
+        return {_THIS_HOST: self._survey(_THIS_HOST)}
 
     @property
     def _surveys(self) -> source_choice.Surveys:
@@ -191,10 +196,11 @@ class Chooser(PointSearch):
         if self._is_dry_run:
             raise NeedsBackup(f"it would be downloaded and cut, which needs twice its size. {reason}", where=name)
         with self._destination.open():
-            if not download.has_intact_log(self._open_store(_DOWNLOADS), name):
-                stored_task.receive_from(self._repository, self._open_store(_DOWNLOADS), name)
+            downloads = self._open_store(_DOWNLOADS)
+            if downloads.has_failed_log(name) or not downloads.find(name):
+                stored_task.receive_from(self._repository, downloads, name)
         self.downloaded.append(name)
-        self._survey(_DOWNLOADS)
+        self._logs[_DOWNLOADS] = self._survey(_DOWNLOADS)
         return True
 
     def _warn(self, text: str) -> None:

@@ -130,6 +130,8 @@ def describe(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
             if offer is None:
                 found = describe_backup(source_node.require_backup(backups, params["backup"]))
             else:
+                if offer["kind"] == BACKUP:
+                    backups.find(offer["name"])  # which marks it if its list of files is corrupt
                 new = plan_backup(offer, params["cluster"], params["target"], params["version"])
                 found = describe_cut(new, offer, list_sources(backups, params["data"], offer["name"]))
         except (EventStoreError, OSError) as error:  # noqa: PERF203 -- a few sources
@@ -189,7 +191,7 @@ def describe_cut(
         if is_active or chunk.end > cut:
             piece = _describe_last_chunk(piece, chunk, cut, is_active=is_active)
         found.pieces[key] = piece
-    if base:
+    if base and not node_copy.has_failed(backups[base.directory]):
         _add_index(found, backups[base.directory])
     return _apply_recorded_corruption(found, backups.values())
 

@@ -203,7 +203,13 @@ class Ambiguous(t.TypedDict):
     problem: str
 
 
-class Survey(t.TypedDict):
+class _OfNamedBackup(t.TypedDict, total=False):
+    """``is_complete``: the machine has all files of the named backup's log, and none is known to be corrupt."""
+
+    is_complete: bool
+
+
+class Survey(_OfNamedBackup):
     """The offers of a machine, the errors of the logs that cannot be read, and the histories of all."""
 
     offers: list[Offer]

@@ -8,7 +8,11 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, parse_point
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
+    Point,
+    parse_point,
+    read_time,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
     blueprint,
@@ -40,11 +44,29 @@ def survey(params: Params) -> Result:
     point, named = read_point(params), params["backup"]
     own = params["data"] if params["cluster"] == params["target"] else []
     found = candidates.survey(list_sources(_open_store(params), own, named) if point or named else [], point, named)
-    for offer in found["offers"] if point is None else ():
-        offer["faults"] += node_copy.list_faults(_open_store(params).path / named)
+    for backup in _open_store(params).all():
+        if backup.name == named:
+            is_marked = _open_store(params).has_failed_log(named)
+            found["is_complete"] = not (is_marked or node_copy.list_faults(backup.path))
+        if point and not point.aside and named in ("", backup.name):
+            _report_unusable(backup, point, found)
     databases = (data_directory.find(directory, salvage=True) for directory in params["data"])
     nodes = [[data.epoch, data.log_end, data.directory] for data in databases if data]
     return {"changed": False, "survey": found, "nodes": nodes}
+
+
+def _report_unusable(backup: store.ListedBackup, point: Point, found: candidates.Survey) -> None:
+    """Add a backup to the unread logs of a survey if it was passed over, or if it looks whole but is not."""
+    offer = next((each for each in found["offers"] if each["name"] == backup.name), None)
+    if offer is None:
+        end = (read_time(backup.time) or 0) if point.is_time else backup.position
+        if backup.status.failed and end >= point.value:
+            found["unread"].append(f"backup {backup.name} is marked FAILED, so it is used only if backup_name names it")
+    elif not offer["faults"] and (offer["kept"].get("start") or offer["progress"][1] != backup.position):
+        # Only now, because this looks at each file, and a host can have a hundred backups.
+        for fault in node_copy.list_faults(backup.path):
+            found["offers"].remove(offer)
+            found["unread"].append(f"{backup.path}: {fault}")
 
 
 def choose(params: Params, results: t.Mapping[str, Result]) -> Result:

@@ -91,17 +91,19 @@ class Offsite(PointSearch):
             self.download_backup(name, is_stored=is_stored)
             run.store_plan(dataclasses.replace(run.plan, backup_hosts=(run.host,)))
 
-    def replace_corrupt_backup(self) -> None:
-        """Take the plan's backup from the repository if the survey has found no intact copy on a host."""
-        name = self._run.plan.backup
-        if not self._surveys or name in self._list_usable_backups():
-            return
-        stored = self._read_repository("list_stored").get("stored")
+    def replace_corrupt_backup(self) -> bool:
+        """Take the plan's backup from the repository if no host has a usable copy. Return True after a download."""
+        if not self._surveys or self._has_named_backup():
+            return False
+        name, stored = self._run.plan.backup, self._read_repository("list_stored").get("stored")
         if stored and any(backup["name"] == name for backup in stored["backups"]):
             try:
+                if self._request.point:
+                    return self._download_if_confirmed(name, "No host has an intact copy")
                 self._choose(name, [f"Warning: no host has an intact copy of backup {name}"])
             except ModuleFailed as error:  # a local copy may still do
                 self._warn(f"The repository's copy of backup {name} cannot be used: {error}")
+        return False
 
     # A point
 
@@ -121,10 +123,7 @@ class Offsite(PointSearch):
             if target_choice.check_same_log(self._run.surveys, history, kept, is_in_doubt=target.may_lack_events):
                 self._choose_log_of_interrupted_run()
         elif target.may_lack_events:
-            try:
-                return self._provide_more(point, Candidate.parse(target.source["machine"], target.source))
-            except ModuleFailed as error:
-                self._warn_of_failure(error)
+            return self._try_to_provide_more(point, target.source)
         return False
 
     def _resolve_refusal(self, point: Point, refusal: ServiceError) -> bool:

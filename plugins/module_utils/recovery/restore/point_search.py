@@ -11,12 +11,21 @@ import abc
 import functools
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, read_problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    CorruptionError,
+    ServiceError,
+    StorageError,
+    read_problem,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time, read_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import losses, source_choice
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import Candidate, CutFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.candidates import (
+    Candidate,
+    CutFacts,
+    Offer,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored_task import (
     Description,
     FoundPoint,
@@ -24,6 +33,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
+
+
+# How unusable storage shows itself: to a restore as a failed module, and to an export directly.
+_FAILURES = (ModuleFailed, StorageError, CorruptionError)
 
 
 class _Stored(t.NamedTuple):
@@ -75,13 +88,21 @@ class PointSearch(abc.ABC):
                 if name := self._pick_longer_backup(point, self._describe(found.exact)["kept"], reaches_point=True):
                     return self._download_if_confirmed(name, f"The repository's log may lack events before {point}")
                 found = self._find_earlier_log(point, found.database, found.time_before) or found
-            except ModuleFailed as error:
+            except _FAILURES as error:
                 self._warn_of_failure(error)
             source_choice.refuse_shorter_log(
                 self._surveys, point, self._describe(found.exact)["kept"], found.time_before
             )
         self._choose(found.exact, found.warnings)
         return False
+
+    def _try_to_provide_more(self, point: Point, source: Offer) -> bool:
+        """Do ``_provide_more``, but stay with the local source if the storage fails."""
+        try:
+            return self._provide_more(point, Candidate.parse(source["machine"], source))
+        except _FAILURES as error:
+            self._warn_of_failure(error)
+            return False
 
     def _provide_more(self, point: Point, local: Candidate) -> bool:
         """Download a backup, or choose a log of the repository, that may have more events before a time."""
@@ -97,7 +118,7 @@ class PointSearch(abc.ABC):
             self._prefer_to(local, found)
         return False
 
-    def _warn_of_failure(self, error: ModuleFailed) -> None:
+    def _warn_of_failure(self, error: Exception) -> None:
         """Warn that a better source could not be read. That must not prevent a restore from the one at hand."""
         storage = "The repository" if self._has_repository else "Off-site storage"
         self._warn(f"{storage} may have more events up to that time, but cannot be used: {error}")
@@ -141,6 +162,14 @@ class PointSearch(abc.ABC):
     def _pick_second_backup(self, point: Point, local: Candidate) -> str:  # noqa: ARG002 -- only a restore has such storage
         """Return a backup in storage other than the repository that may have more events; empty if there is none."""
         return ""
+
+    def _has_named_backup(self) -> bool:
+        """Tell whether a local copy of the named backup will do. An encrypted log has no offer, but can be complete."""
+        for survey in self._surveys.values():
+            is_intact = survey.get("is_complete") and not any(offer["faults"] for offer in survey["offers"])
+            if is_intact or any(offer["reaches"] for offer in survey["offers"]):
+                return True
+        return False
 
     def _list_usable_backups(self) -> list[str]:
         """Name the backups that need no download. A corrupt local copy must not hide an intact one."""

@@ -194,9 +194,9 @@ class RestoreRun:
 
     @property
     def may_replace_backup(self) -> bool:
-        """Whether a whole backup of the hosts is to be restored, and there is a repository that could have it too."""
+        """Whether a named backup of the hosts is to be restored, and there is a repository that could have it too."""
         request, plan = self.request, self.plan
-        return bool(request.repository and request.point is None and plan.reads_sources and not plan.source)
+        return bool(request.repository and plan.backup and plan.reads_sources and not plan.source)
 
     def record_staging(self, *, waits: bool) -> None:
         """Tell the other hosts whether this one still lacks files after the step stage."""

@@ -61,11 +61,11 @@ def share_cache(sources: t.Iterable[Source]) -> list[Source]:
 def list_sources(backups: store.Store, data: t.Iterable[str], named: str = "") -> list[Source]:
     """List the copies of nodes in a store, and the current and set-aside logs in these data directories.
 
-    A backup that has failed a check, or is itself a cut, counts only if it is ``named``.
+    A backup whose log has failed a check, or that is itself a cut, counts only if it is ``named``.
     """
     sources, latest_date = [], format_time(time.time() + _CLOCK_SKEW_S)
     for backup in backups.all():
-        if backup.name == named or not (backup.cut_of or backups.noted(backup.name, store.FAILED)):
+        if backup.name == named or not (backup.cut_of or backups.has_failed_log(backup.name)):
             # A date in the future would claim that nothing has been written since the backup.
             copied_at = (read_time(backup.time) or 0) if backup.time <= latest_date else 0
             sources.append(Source(BACKUP, backup.name, backup.path / DB, History.parse(backup.history), copied_at))

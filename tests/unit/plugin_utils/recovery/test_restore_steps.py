@@ -127,7 +127,7 @@ def test_each_needed_step_is_a_task_and_no_other(tmp_path: Path) -> None:
     cluster = Cluster(tmp_path, RestorePlan("H", backup="B", is_approved=True), {}, repository="/repository")
     cluster.run()
     tasks = " ".join(cluster.results)
-    assert "survey describe measure warn approve try_stop stage retry_stop stop replace start" in tasks
+    assert "survey download describe measure warn approve try_stop stage retry_stop stop replace start" in tasks
     assert "advise wait finish" in tasks
 
 

@@ -21,7 +21,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.export
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import manifest, verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import stored_task
 from tests.doubles import directory_rclone
-from tests.doubles.shared_repository import DAMAGES, damage_backup
 
 if t.TYPE_CHECKING:
     from tests.doubles.shared_repository import Bucket, Site
@@ -256,46 +255,6 @@ def test_an_index_that_was_corrupt_on_the_node_is_left_out(bucket: Bucket, is_co
     path.write_bytes(stored.to_bytes())
     run(bucket)
     assert (read_events(bucket), (bucket.folder / "copy" / table).exists()) == ("abcdefghij", not is_corrupt)
-
-
-def copy_to_host(bucket: Bucket) -> tuple[store.Store, str]:
-    """Give the exporting host the newest backup, and return its store and the name."""
-    backups, name = store.Store(str(bucket.folder / "backups"), "orders"), max(os.listdir(bucket.root / "backups"))
-    stored_task.receive(backups, name, bucket.settings, "")
-    return backups, name
-
-
-@pytest.mark.parametrize("damage", DAMAGES)
-@pytest.mark.parametrize("wanted", ["time", "latest"])
-def test_an_unusable_backup_of_the_host_does_not_hide_its_copy_in_the_repository(
-    bucket: Bucket, damage: str, wanted: str
-) -> None:
-    (site := bucket.deploy("es1")).write(*"abcde", "-last-")
-    time = bucket.tell_time()
-    site.write("g")
-    site.back_up()
-    damage_backup(*copy_to_host(bucket), damage, b"-last-")
-    until = time if wanted == "time" else None
-    if damage == "flipped byte":  # which is found only after the choice
-        with pytest.raises(EventStoreError, match="another copy"):
-            run(bucket, until=until)
-    run(bucket, until=until)
-    assert read_events(bucket) == ("abcde-last-" if wanted == "time" else "abcde-last-g")
-
-
-@pytest.mark.parametrize("is_on_host", [False, True])
-def test_the_backup_of_a_lagging_node_gives_way_to_a_later_one(bucket: Bucket, is_on_host: bool) -> None:
-    (site := bucket.deploy("es1")).write(*"abc")
-    lagging = site.copy("es2", site.history, starts=False)
-    site.write(*"def")
-    time = bucket.tell_time()
-    lagging.back_up()
-    if is_on_host:
-        copy_to_host(bucket)
-    site.write("g")
-    site.back_up()
-    run(bucket, until=time)
-    assert read_events(bucket) == "abcdef"
 
 
 def test_no_earlier_backup_is_suggested_if_its_way_leads_through_a_corrupt_segment(bucket: Bucket, site: Site) -> None:

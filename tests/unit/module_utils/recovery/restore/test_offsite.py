@@ -16,7 +16,6 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import
 from tests.doubles import directory_rclone
 from tests.doubles.logs import NOON, SECOND, Writer
 from tests.doubles.restores import Cluster
-from tests.doubles.shared_repository import DAMAGES, damage_backup
 from tests.unit.action import test_restore_from_repository
 from tests.unit.action.test_restore_from_repository import (
     COPY_PIECES,
@@ -180,33 +179,6 @@ def test_a_backup_that_was_begun_before_the_time_and_ends_after_it_is_never_rest
     cluster.restore(until=UNTIL)
     assert "event-7" in cluster.read_streams("es1")
     assert "event-12" not in cluster.read_streams("es1")
-
-
-@pytest.mark.parametrize("damage", DAMAGES)
-@pytest.mark.parametrize("host", ["es1", "es3"])
-@pytest.mark.parametrize("has_shorter", [False, True])
-def test_an_unusable_backup_of_a_host_does_not_hide_its_copy_in_the_repository(
-    cluster: Cluster, original: Original, host: str, damage: str, has_shorter: bool
-) -> None:
-    if has_shorter:
-        back_up_at(original, 15, "es2")
-    original.write(*range(8, 14))
-    damage_backup(cluster.open_store(host), back_up_at(original, 16, host), damage, b"event-11")
-    if damage == "flipped byte":  # which is found only after the choice
-        with pytest.raises(ServiceError, match="another copy"):
-            cluster.plan(until=UNTIL)
-    cluster.restore(until=UNTIL)
-    expect(cluster, *range(1, 12))
-
-
-@pytest.mark.parametrize("damage", ["no log", "no first chunk", "short chunk"])
-def test_latest_comes_from_the_repository_if_its_local_copy_is_incomplete(
-    cluster: Cluster, original: Original, damage: str
-) -> None:
-    damage_backup(cluster.open_store("es2"), original.back_up("es2"), damage, b"event-7")
-    cluster.restore(backup="latest")
-    expect(cluster, *range(1, 8))
-    assert "no host has an intact copy" in " ".join(cluster.said)
 
 
 def test_an_unreadable_backup_that_may_have_more_events_is_named(cluster: Cluster, original: Original) -> None:

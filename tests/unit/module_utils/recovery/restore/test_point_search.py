@@ -1,0 +1,200 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A restore and an export get the same events, also when backups lag or are corrupt."""
+
+from __future__ import annotations
+
+import errno
+import hashlib
+import re
+import shutil
+import typing as t
+from unittest import mock
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import sources
+from tests.unit.module_utils.recovery.restore import test_offsite
+from tests.unit.module_utils.recovery.restore.test_offsite import UNTIL, back_up_at
+
+if t.TYPE_CHECKING:
+    from pathlib import Path
+
+    from tests.doubles.restores import Cluster
+    from tests.unit.action.test_restore_from_repository import Original
+
+cluster, original = test_offsite.cluster, test_offsite.original
+Run = t.Callable[..., list[str]]
+FIRST, TABLE = "db/chunk-000000.000000", "index/11111111-2222-3333-4444-555555555555"
+WITH_TARGET = "db/chunk-000002.000000"
+
+
+def run_export(cluster: Cluster, **given: object) -> list[str]:
+    host, copy = cluster.folder / "es1", cluster.folder / "copy"
+    params = {"cluster": "orders", "dest": str(copy), "backup": "", "until": None, "owner": "", "as_of": ""}
+    params |= {"repository": cluster.repository and str(host / "repository.json"), "location": cluster.repository}
+    params |= {"path": str(host / "backups"), "data": [str(cluster.db["es1"])]}
+    cluster.said[:] = export.run({**params, **given}, check=False)["lines"]
+    return re.findall("event-[0-9]+", "".join(path.read_text("latin-1") for path in sorted(copy.glob("chunk-*"))))
+
+
+def run_restore(cluster: Cluster, **given: t.Any) -> list[str]:
+    cluster.restore(**given)
+    return cluster.read_streams("es1")
+
+
+def list_events(last: int) -> list[str]:
+    return [f"event-{number}" for number in range(1, last + 1)]
+
+
+def edit(path: Path, change: t.Callable[[bytes], bytes]) -> None:
+    path.write_bytes(change(path.read_bytes()))
+
+
+both = pytest.mark.parametrize("run", [run_export, run_restore])
+DAMAGES: dict[str, t.Callable[[Path], object]] = {
+    "no log": lambda path: shutil.rmtree(path / "db"),
+    "no first chunk": lambda path: (path / FIRST).unlink(),
+    "no manifest": lambda path: (path / "backup.json").unlink(),
+    "short chunk": lambda path: edit(path / WITH_TARGET, lambda old: old[:200]),
+    "old checkpoint": lambda path: (path / "db/writer.chk").write_bytes((8192).to_bytes(8, "little")),
+    "marked file": lambda path: store.Store.around(path).note_failure(path.name, [FIRST]),
+    "marked backup": lambda path: store.Store.around(path).note_failure(path.name),
+}
+FOUND_LATE: dict[str, t.Callable[[Path], object]] = {
+    "flipped byte": lambda path: edit(path / WITH_TARGET, lambda old: old.replace(b"event-11", b"Event-11")),
+    "short manifest": lambda path: edit(path / "backup.json", lambda old: old[:-60]),
+}
+
+
+def back_up_all(original: Original, host: str = "es1") -> Path:
+    """Make a backup of 13 events, of which 11 are before UNTIL. Its last epoch is not in the first chunk."""
+    original.write(*range(8, 14))
+    original.writer.elect()
+    return original.cluster.open_store(host).path / back_up_at(original, 16, host)
+
+
+@pytest.mark.parametrize("place", ["es1", "elsewhere"])
+def test_an_export_passes_over_the_backup_of_a_lagging_node(cluster: Cluster, original: Original, place: str) -> None:
+    back_up_at(original, 15, place)
+    back_up_all(original, "elsewhere")
+    assert run_export(cluster, until=UNTIL) == list_events(11)
+
+
+@both
+@pytest.mark.parametrize("damage", DAMAGES)
+@pytest.mark.parametrize("has_shorter", [False, True])
+def test_an_unusable_backup_does_not_hide_its_copy_in_the_repository(
+    cluster: Cluster, original: Original, run: Run, damage: str, has_shorter: bool
+) -> None:
+    if has_shorter:
+        back_up_at(original, 15, "es1")
+    DAMAGES[damage](back_up_all(original))
+    assert run(cluster, until=UNTIL) == list_events(11)
+
+
+@pytest.mark.parametrize(("run", "host"), [(run_export, "es1"), (run_restore, "es1"), (run_restore, "es3")])
+@pytest.mark.parametrize(("until", "last"), [(None, 13), (UNTIL, 11), ("11050", 11)])
+def test_a_named_backup_that_is_incomplete_comes_from_the_repository(
+    cluster: Cluster, original: Original, run: Run, host: str, until: str | None, last: int
+) -> None:
+    DAMAGES["no first chunk"](backup := back_up_all(original, host))
+    assert run(cluster, backup=backup.name, until=until) == list_events(last)
+
+
+@both
+@pytest.mark.parametrize("damage", FOUND_LATE)
+def test_corruption_that_is_found_after_the_choice_fails_only_one_run(
+    cluster: Cluster, original: Original, run: Run, damage: str
+) -> None:
+    FOUND_LATE[damage](backup := back_up_all(original))
+    with pytest.raises(EventStoreError, match=backup.name):
+        run(cluster, until=UNTIL)
+    assert run(cluster, until=UNTIL) == list_events(11)
+
+
+@pytest.mark.parametrize(
+    ("run", "given"),
+    [(run_restore, {"until": UNTIL}), (run_export, {"until": UNTIL}), (run_export, {"backup": "latest"})],
+)
+def test_a_failed_backup_is_named_if_a_shorter_one_takes_its_place(
+    cluster: Cluster, original: Original, run: Run, given: dict[str, str]
+) -> None:
+    back_up_at(original, 15, "es1")
+    FOUND_LATE["flipped byte"](backup := back_up_all(original))
+    cluster.repository = ""
+    with pytest.raises(EventStoreError, match="is corrupt"):
+        run(cluster, **given)
+    assert run(cluster, **given) == list_events(7)
+    assert any(backup.name in line and "FAILED" in line for line in cluster.said)
+
+
+def test_a_corrupt_copy_that_is_in_use_is_not_deleted(cluster: Cluster, original: Original) -> None:
+    DAMAGES["short chunk"](backup := back_up_all(original))
+    with store.keep_in_use(backup), pytest.raises(Exception, match="another program is using it"):
+        cluster.plan(until=UNTIL)
+    assert (backup / WITH_TARGET).stat().st_size == 200
+
+
+def test_a_directory_without_a_manifest_is_kept_under_another_name(cluster: Cluster, original: Original) -> None:
+    DAMAGES["no manifest"](backup := back_up_all(original))
+    cluster.plan(until=UNTIL)
+    assert (backup.with_suffix(".other-files") / FIRST).read_bytes() == (backup / FIRST).read_bytes()
+
+
+@both
+def test_a_local_backup_is_used_if_a_later_one_cannot_be_downloaded(
+    cluster: Cluster, original: Original, run: Run
+) -> None:
+    back_up_at(original, 15, "es1")
+    back_up_all(original, "elsewhere")
+    shutil.rmtree(original.root / "objects")
+    assert run(cluster, until=UNTIL) == list_events(7)
+    assert "may have more events up to that time" in str(cluster.said)
+
+
+@both
+def test_a_stored_backup_with_a_corrupt_index_can_be_cut(cluster: Cluster, original: Original, run: Run) -> None:
+    path = original.root / "backups" / back_up_all(original, "elsewhere").name
+    stored = manifest.parse(path.read_bytes())
+    stored.backup.files[TABLE], stored.objects[TABLE] = stored.backup.files[FIRST], stored.objects[FIRST]
+    stored.backup.corrupt = [TABLE]
+    path.write_bytes(stored.to_bytes())
+    assert run(cluster, until=UNTIL) == list_events(11)
+
+
+def test_an_export_leaves_out_a_corrupt_index(cluster: Cluster, original: Original) -> None:
+    backup = backup_manifest.load(back_up_all(original))
+    (backup.path / TABLE).write_bytes(b"x" * 600)
+    backup.files[TABLE] = disk.File(600, 600, 1)
+    (backup.path / "backup.json").write_text(backup.to_text())
+    assert run_export(cluster, backup=backup.name) == list_events(13)
+    assert not list(cluster.folder.glob("copy/index/*"))
+
+
+def test_an_encrypted_backup_does_not_count_as_corrupt(cluster: Cluster, original: Original) -> None:
+    db = original.writer.close()
+    for path in db.glob("chunk-*"):
+        content = bytearray(path.read_bytes())
+        content[1], content[34:36], content[128:136] = 4, b"\4\1", b"\1\1\0\xf3\x91\x22\x87\x55"  # only its header
+        if content[-128]:
+            content[-16:] = hashlib.md5(content[:-16], usedforsecurity=False).digest()
+        path.write_bytes(content)
+    with mock.patch.object(original.writer, "close", return_value=db):
+        name = original.back_up("es1")
+    shutil.rmtree(original.root)
+    assert run_export(cluster, backup=name) == list_events(7)
+
+
+@pytest.mark.parametrize(("given", "last"), [({"backup": "latest"}, 13), ({"until": UNTIL}, 11)])
+def test_an_export_of_segments_does_not_read_the_disk_of_the_node(
+    cluster: Cluster, original: Original, given: dict[str, str], last: int
+) -> None:
+    original.back_up()
+    original.ship(*range(8, 14))
+    with mock.patch.object(sources, "list_asides", side_effect=OSError(errno.EIO, "Input/output error")):
+        assert run_export(cluster, **given) == list_events(last)
