@@ -26,8 +26,8 @@ from tests.simulation.world import Layout, World
 # Between them they have each effect, and catch wrong versions of the checks that guard data. Choose them again after a
 # change in the way histories are drawn.
 SEEDS = (1, 3, 13, 27, 32, 36, 37, 38, 57, 71, 82, 104, 152, 159, 194, 255, 279, 449, 1626, 40092, 70516, 80622)
-REPOSITORY_SEEDS = (8, 20, 23, 26, 30583, 30609, 30769, 31557, 41585, 70131, 480247, 480265, 1149, 30)
-SHARED_SEEDS = (32, 49, 66, 157, 164, 173, 176, 177, 192, 204, 246, 255)
+REPOSITORY_SEEDS = (8, 20, 23, 26, 30583, 30609, 30769, 31557, 41585, 70131, 480247, 480265, 1149, 30, 91231)
+SHARED_SEEDS = (32, 49, 66, 157, 164, 173, 176, 177, 192, 204, 246, 255, 92041)
 HISTORIES = {
     **{f"local-{seed}": history.draw(seed, has_repository=False) for seed in SEEDS},
     **{f"repository-{seed}": history.draw(seed, has_repository=True) for seed in REPOSITORY_SEEDS},

@@ -138,6 +138,8 @@ def upload_log(world: World) -> None:
     except Killed:
         world.tell("the continuous backup is killed")
         world.count("kill in a continuous backup")
+        # A restore can go back to before all backups, and the service was killed before it could report that.
+        storage.has_gap |= storage.promised is not None and world.last_restore > storage.promised.time
         world.product.forget_uploaders()
     finally:
         world.machines.kill_after(None)

@@ -58,7 +58,7 @@ class SegmentList:
         if self._placeholders:
             self._list([directories[-1] for directories in epochs])
             ended = {each.epoch_id for each in self._listed}  # a killed upload can leave an empty directory
-            self.open(lambda each: each.epoch_id not in ended)
+            self.open(lambda each: each.epoch_id not in ended or self._may_begin_earlier(each))
         elif epochs:
             self._add(rclone.list_files(root))
 
@@ -82,6 +82,12 @@ class SegmentList:
     def open_time(self, ticks: int) -> None:
         """List the directories that may have the segments around a time, on every branch."""
         self.open(lambda each: (self._placeholders[each] < ticks) == (ticks <= each.ticks + 1))
+
+    def _may_begin_earlier(self, placeholder: Segment) -> bool:
+        """Tell whether an epoch's first directory may close a gap before it, with a segment that completes a chunk."""
+        if not placeholder.start or placeholder.start != placeholder.epoch_position:
+            return False
+        return not any(it.epoch_id == placeholder.previous_id and it.end >= placeholder.start for it in self._listed)
 
     def _list(self, directories: t.Iterable[Segment]) -> None:
         """Add the segments in the directories of these placeholders."""
