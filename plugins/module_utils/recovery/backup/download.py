@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import typing as t
 from pathlib import Path
 
@@ -45,7 +46,7 @@ def require_name(name: str) -> None:
 def has_intact_log(backups: store.Store, name: str) -> bool:
     """Tell whether this host has a backup with a complete log that matches its checksums. This reads all of it."""
     directory = backups.path / name
-    if not (directory / backup_manifest.MANIFEST).exists() or backups.noted(name, store.FAILED):
+    if not (directory / backup_manifest.MANIFEST).exists() or backups.damaged_files(name):
         return False
     if node_copy.list_faults(directory):
         return False
@@ -82,17 +83,38 @@ def receive_with(backups: store.Store, name: str, fill: t.Callable[[Path], None]
             corrupt = node_copy.require_sound(backup, needs_index=False)
         except ServiceError as error:
             raise CorruptionError(error.problem, where=where, hint="Nothing was kept. Use another backup") from None
+        if own := next((each for each in backups.all() if each.name == name), None):
+            _prepare_replacement(backups, own, backup.path)
         backup.path.chmod(0o700)
         for file in (backup_manifest.MANIFEST, *backup.files):
             atomic.sync_file(backup.path / file)
         atomic.sync(backup.path)
-        if (backups.path / name).exists() and not has_intact_log(backups, name):
+        if os.path.lexists(backups.path / name) and not has_intact_log(backups, name):
             backups.vacate(name)
         backups.publish(backup)
     if corrupt:
         backups.note_failure(name, corrupt)
     backups.note(name, store.SENT)
     return backup
+
+
+def report_namesake(name: str) -> ServiceError:
+    """Return the error for an off-site backup that cannot replace the local one, because it has another log."""
+    return ServiceError(
+        "the local backup is unusable, and the off-site backup that has the same name is of another log",
+        where=name,
+        hint="Check who else uses that storage. If you want the off-site backup, move the local one away",
+    )
+
+
+def _prepare_replacement(backups: store.Store, own: store.ListedBackup, directory: Path) -> None:
+    """Give a download the sequence number of this host's copy. Raise ServiceError if they are different backups."""
+    new = backup_manifest.load(directory)
+    if not own.is_copy_of(new.database, new.position):
+        raise report_namesake(own.name)
+    if new.sequence != own.sequence:
+        new.sequence = own.sequence
+        backups.disk.write(directory / backup_manifest.MANIFEST, new.to_text().encode())
 
 
 def _download(backups: store.Store, name: str, command: str, directory: Path) -> None:
@@ -133,4 +155,4 @@ def _find_downloaded_backup(directory: Path, name: str) -> backup_manifest.Backu
     raise ServiceError(f"exited with 0, but delivered {came} instead of backup {name}", where=WHERE, hint=HINT)
 
 
-__all__ = ["has_intact_log", "receive", "receive_with", "require_name"]
+__all__ = ["has_intact_log", "receive", "receive_with", "report_namesake", "require_name"]

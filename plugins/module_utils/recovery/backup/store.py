@@ -113,6 +113,10 @@ class ListedBackup:
         """True if it was made from an operator's own copy of a data directory, which can be of any age or database."""
         return BackupName(self.time, self.node).is_imported
 
+    def is_copy_of(self, database: str, position: int) -> bool:
+        """Tell whether a backup with the same name has the same log. A second cluster can have the same host names."""
+        return self.position == position and len({self.database, database} - {""}) < 2
+
     def is_behind(self, other: ListedBackup) -> bool:
         """Tell whether another backup is known to have all of this one's log and more, whatever their dates are.
 
@@ -211,6 +215,11 @@ def _lock(directory: Path, how: int) -> t.Iterator[None]:
 def describe_failed_note(error: OSError) -> str:
     """Return the warning for work that is done, but whose state file a full or failing data disk has refused."""
     return f"{error.filename} cannot be written ({error.strerror}), so status will not show this run. Check that disk"
+
+
+def _is_only_index(files: t.Collection[str]) -> bool:
+    """Tell whether there are files in a list, and all belong to the index."""
+    return bool(files) and all(file.startswith(f"{INDEX}/") for file in files)
 
 
 class Store:
@@ -329,8 +338,7 @@ class Store:
         """Tell whether a backup has failed a check, and not only for its index, which a node can rebuild."""
         if self.noted(name, FAILED) is None:
             return False
-        files = self.damaged_files(name)
-        return not files or not all(file.startswith(f"{INDEX}/") for file in files)
+        return not _is_only_index(self.damaged_files(name))
 
     def note_failure(self, name: str, files: t.Collection[str] = ()) -> None:
         """Note that a backup has failed a check, and so have all backups with a link to one of its damaged files."""
@@ -342,6 +350,8 @@ class Store:
         for holder, names in failed.items():
             with contextlib.suppress(OSError):  # on a read-only disk, the caller's error matters more than this one
                 known = sorted({*self.damaged_files(holder), *names})
+                if _is_only_index(known) and (not names or self.has_failed_log(holder)):
+                    known.append(MANIFEST)  # which stands for the whole backup, as an empty list does
                 self.note(holder, FAILED, "".join(f"{file}\n" for file in known))
                 self.forget(holder, VERIFIED)
 

@@ -11,7 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, lookup, store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, download, lookup, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import Destination
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
@@ -98,12 +98,19 @@ class Chooser(PointSearch):
 
     def _must_download(self) -> bool:
         """Tell whether the named backup has to come from the repository."""
-        backups, name = self._open_store(_THIS_HOST), self._name
         if not self._has_repository:
             return False
-        if backups.noted(name, store.FAILED) or all(each.name != name for each in backups.all()):
-            return True
-        return not self._has_named_backup() and name in self._repository.list_names()
+        own = self._find_own(self._name)
+        return own is None or (bool(own.status.failed or not self._has_named_backup()) and self._has_stored_copy(own))
+
+    def _find_own(self, name: str) -> store.ListedBackup | None:
+        """Return the backup of this host that has a name, if any."""
+        return next((each for each in self._open_store(_THIS_HOST).all() if each.name == name), None)
+
+    def _has_stored_copy(self, own: store.ListedBackup) -> bool:
+        """Tell whether the repository has the same backup."""
+        stored = self._repository.load_manifest(own.name)
+        return stored is not None and own.is_copy_of(stored.backup.database, stored.backup.position)
 
     def _provide_point(self, point: Point) -> bool:
         """Look for the point in the repository. Return True after a download, when this has to be called again.
@@ -193,6 +200,8 @@ class Chooser(PointSearch):
 
     def _download_if_confirmed(self, name: str, reason: str) -> bool:
         """Download a backup, unless an interrupted export has done so, and survey it."""
+        if (own := self._find_own(name)) and not self._has_stored_copy(own):
+            raise download.report_namesake(name)
         if self._is_dry_run:
             raise NeedsBackup(f"it would be downloaded and cut, which needs twice its size. {reason}", where=name)
         with self._destination.open():

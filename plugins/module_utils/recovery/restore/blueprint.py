@@ -130,8 +130,8 @@ def describe(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
             if offer is None:
                 found = describe_backup(source_node.require_backup(backups, params["backup"]))
             else:
-                if offer["kind"] == BACKUP:
-                    backups.find(offer["name"])  # which marks it if its list of files is corrupt
+                for name in {offer["name"], offer["base"]} - {""}:
+                    backups.find(name)  # which marks a backup whose list of files is corrupt
                 new = plan_backup(offer, params["cluster"], params["target"], params["version"])
                 found = describe_cut(new, offer, list_sources(backups, params["data"], offer["name"]))
         except (EventStoreError, OSError) as error:  # noqa: PERF203 -- a few sources

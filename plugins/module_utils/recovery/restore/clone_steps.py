@@ -74,7 +74,8 @@ class FirstHalf(CloneCoordinator):
         if plan.stored_log:  # first the hosts on which it fits beside the old data
             return self._find_host_with_nodes(sorted(request.hosts, key=plan.delete_data_on.__contains__))
         preferred = [plan.source["machine"]] if has_point and plan.source else plan.backup_hosts
-        return self._find_host_with_nodes([*preferred, *request.hosts])
+        unusable = {*plan.backup_hosts} - {*plan.files}
+        return self._find_host_with_nodes(sorted([*preferred, *request.hosts], key=unusable.__contains__))
 
     def draft(self) -> Result:
         """Stage the repository's log. A host that lacks the room gets it later from the chosen one.

@@ -62,7 +62,9 @@ def _report_unusable(backup: store.ListedBackup, point: Point, found: candidates
         end = (read_time(backup.time) or 0) if point.is_time else backup.position
         if backup.status.failed and end >= point.value:
             found["unread"].append(f"backup {backup.name} is marked FAILED, so it is used only if backup_name names it")
-    elif not offer["faults"] and (offer["kept"].get("start") or offer["progress"][1] != backup.position):
+        return
+    lacks_beginning = offer["kept"].get("start") and not offer["is_whole"]
+    if not offer["faults"] and (lacks_beginning or offer["progress"][1] != backup.position):
         # Only now, because this looks at each file, and a host can have a hundred backups.
         for fault in node_copy.list_faults(backup.path):
             found["offers"].remove(offer)

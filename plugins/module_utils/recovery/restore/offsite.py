@@ -18,12 +18,14 @@ A restore of ``latest`` from the repository goes as follows. The module es_cut r
 from __future__ import annotations
 
 import dataclasses
+import functools
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, download
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
     blueprint,
@@ -81,6 +83,8 @@ class Offsite(PointSearch):
     def provide_backup(self, found: Result) -> None:
         """Make a source of the backup that ``find_backup`` has found only in off-site storage."""
         run, name, is_stored = self._run, found["name"], bool(found.get("is_stored"))
+        if is_stored and name in self._list_local_backups() and not self._has_stored_copy(name):
+            raise download.report_namesake(name)
         if is_stored and self._request.point is None:
             self._choose(name)
         elif is_stored and LogName.parse(name):  # the step download looks for the point in all logs
@@ -93,16 +97,24 @@ class Offsite(PointSearch):
 
     def replace_corrupt_backup(self) -> bool:
         """Take the plan's backup from the repository if no host has a usable copy. Return True after a download."""
-        if not self._surveys or self._has_named_backup():
+        name = self._run.plan.backup
+        if not self._surveys or self._has_named_backup() or not self._has_stored_copy(name):
             return False
-        name, stored = self._run.plan.backup, self._read_repository("list_stored").get("stored")
-        if stored and any(backup["name"] == name for backup in stored["backups"]):
-            try:
-                if self._request.point:
-                    return self._download_if_confirmed(name, "No host has an intact copy")
-                self._choose(name, [f"Warning: no host has an intact copy of backup {name}"])
-            except ModuleFailed as error:  # a local copy may still do
-                self._warn(f"The repository's copy of backup {name} cannot be used: {error}")
+        try:
+            if self._request.point:
+                return self._download_if_confirmed(name, "No host has an intact copy")
+            self._choose(name, [f"Warning: no host has an intact copy of backup {name}"])
+        except ModuleFailed as error:  # a local copy may still do
+            self._warn(f"The repository's copy of backup {name} cannot be used: {error}")
+        return False
+
+    def _has_stored_copy(self, name: str) -> bool:
+        """Tell whether the repository has the same backup as the hosts have under this name."""
+        listed = [it for report in self._run.read_reports().values() for it in report.backups or ()]
+        local = [catalog.parse_described(each) for each in listed if each["name"] == name]
+        for stored in self._listing["backups"] if self._listing else ():
+            if stored["name"] == name:
+                return all(each.is_copy_of(stored["database"], stored["position"]) for each in local)
         return False
 
     # A point
@@ -121,7 +133,7 @@ class Offsite(PointSearch):
         if self._run.plan.is_resumed:
             kept, history = target.source["kept"], self._run.plan.history
             if target_choice.check_same_log(self._run.surveys, history, kept, is_in_doubt=target.may_lack_events):
-                self._choose_log_of_interrupted_run()
+                return not self._choose_log_of_interrupted_run() and self._try_to_provide_more(point, target.source)
         elif target.may_lack_events:
             return self._try_to_provide_more(point, target.source)
         return False
@@ -146,6 +158,14 @@ class Offsite(PointSearch):
             raise ServiceError(refusal.problem, hint=hint, codes=refusal.codes)
         return self._provide_missing_point(point, refusal, others)
 
+    def _pick_backup(self, point: Point, refusal: ServiceError, others: t.Iterable[str]) -> str:
+        """After a scavenge, also get backups that other hosts have: two are combined only on one host."""
+        name = super()._pick_backup(point, refusal, others)
+        if name or source_choice.SCAVENGED not in refusal.codes:
+            return name
+        own = [offer["name"] for offer in self._surveys[self._run.host]["offers"] if not offer["faults"]]
+        return source_choice.pick_download(refusal.codes, point, self._stored.at.backups, [*own, *self.downloaded])
+
     def _pick_second_backup(self, point: Point, local: Candidate) -> str:
         """Return a backup that can show whether the node of another has lagged. The command lists only their names."""
         request, witnesses = self._request, list_candidates(self._run.surveys)
@@ -169,12 +189,13 @@ class Offsite(PointSearch):
 
     def _download_if_confirmed(self, name: str, reason: str) -> bool:
         """Download a backup, or only note it in the plan: a mistyped time must not fetch terabytes."""
-        run, stored = self._run, self._stored
+        run = self._run
         run.hosts.show(f"{reason}, so backup {name} is needed from off-site storage")
         if self._request.is_dry_run or not self._request.is_confirmed:
             run.store_plan(dataclasses.replace(run.plan, reads_sources=False, offsite_backup=name))
             return False
-        self.download_backup(name, is_stored=name in (*stored.at.backups, *(each["name"] for each in stored.backups)))
+        is_stored = name == run.plan.backup or name in self._stored.at.backups
+        self.download_backup(name, is_stored=is_stored or any(each["name"] == name for each in self._stored.backups))
         return True
 
     @property
@@ -216,6 +237,11 @@ class Offsite(PointSearch):
         for report in self._run.read_reports().values():
             if any(backup["name"] == wanted and not backup["failed"] for backup in report.backups or ()):
                 return None
+        return self._listing
+
+    @functools.cached_property
+    def _listing(self) -> Result | None:
+        """The backups of the repository, and its latest log."""
         return self._read_repository("list_stored").get("stored")  # Windows has none
 
     def _list_local_backups(self) -> list[str]:

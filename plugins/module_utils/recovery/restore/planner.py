@@ -203,7 +203,7 @@ def require_confirmation(request: RestoreRequest, plan: RestorePlan) -> None:
     discards = f"all events of {request.cluster}" if request.clone_of else "all events written after that"
     purpose = "If you want that, type the cluster's name"
     remedies = [Remedy(purpose, Again({"stop_cluster": request.cluster}), discards=discards)]
-    if plan.offsite_backup:
+    if plan.offsite_backup not in ("", plan.backup):
         remedies.append(Remedy("To only download and preview it", Again({"backup_name": plan.offsite_backup})))
     raise Refusal("\n".join([heading, *plan.format_lines()]), *remedies)
 

@@ -18,7 +18,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import sources
+from tests.doubles import logs
 from tests.unit.module_utils.recovery.restore import test_offsite
+from tests.unit.module_utils.recovery.restore.test_file_reuse import rewrite
 from tests.unit.module_utils.recovery.restore.test_offsite import UNTIL, back_up_at
 
 if t.TYPE_CHECKING:
@@ -63,7 +65,6 @@ DAMAGES: dict[str, t.Callable[[Path], object]] = {
     "short chunk": lambda path: edit(path / WITH_TARGET, lambda old: old[:200]),
     "old checkpoint": lambda path: (path / "db/writer.chk").write_bytes((8192).to_bytes(8, "little")),
     "marked file": lambda path: store.Store.around(path).note_failure(path.name, [FIRST]),
-    "marked backup": lambda path: store.Store.around(path).note_failure(path.name),
 }
 FOUND_LATE: dict[str, t.Callable[[Path], object]] = {
     "flipped byte": lambda path: edit(path / WITH_TARGET, lambda old: old.replace(b"event-11", b"Event-11")),
@@ -198,3 +199,90 @@ def test_an_export_of_segments_does_not_read_the_disk_of_the_node(
     original.ship(*range(8, 14))
     with mock.patch.object(sources, "list_asides", side_effect=OSError(errno.EIO, "Input/output error")):
         assert run_export(cluster, **given) == list_events(last)
+
+
+@both
+@pytest.mark.parametrize("until", [None, UNTIL])
+def test_a_backup_of_another_database_with_the_same_name_is_no_copy(
+    cluster: Cluster, original: Original, run: Run, until: str | None
+) -> None:
+    DAMAGES["short chunk"](backup := back_up_all(original))
+    (original.root / "backups" / backup.name).unlink()
+    original.writer = logs.Writer(cluster.folder / "other", chunk_size=4096)
+    original.writer.elect()
+    original.write(*range(101, 114))
+    assert back_up_at(original, 16) == backup.name
+    with pytest.raises(EventStoreError):
+        run(cluster, backup=backup.name, until=until)
+    with pytest.raises(Exception, match="has the same name"):
+        run(cluster, until=UNTIL)
+    DAMAGES["marked file"](backup)
+    with pytest.raises(EventStoreError):
+        run(cluster, backup=backup.name, until=until)
+    assert (backup / WITH_TARGET).stat().st_size == 200
+
+
+def test_a_failed_trial_start_is_not_forgotten(cluster: Cluster, original: Original) -> None:
+    backups, name = cluster.open_store("es1"), back_up_all(original).name
+    backups.note_failure(name)
+    with pytest.raises(EventStoreError, match="is marked FAILED"):
+        cluster.plan(until=UNTIL)
+    backups.note_failure(name, [TABLE])
+    assert backups.has_failed_log(name)
+
+
+def test_a_replaced_backup_keeps_its_place_in_the_order(cluster: Cluster, original: Original) -> None:
+    back_up_at(original, 7, "es1")
+    DAMAGES["short chunk"](backup := back_up_all(original))
+    with pytest.raises(Exception, match="not downloaded yet") as refusal:
+        cluster.plan(backup=backup.name, until=UNTIL, confirmed="")
+    assert "To only download" not in str(refusal.value)  # which would be the same command
+    cluster.plan(backup=backup.name, until=UNTIL)
+    assert [each.sequence for each in cluster.open_store("es1").all()] == [1, 2]
+
+
+def test_an_earlier_backup_supplies_a_missing_first_chunk(cluster: Cluster, original: Original) -> None:
+    original.writer.elect()
+    original.writer.time -= logs.SECOND
+    original.back_up("es1")
+    DAMAGES["no first chunk"](back_up_all(original))
+    cluster.repository = ""
+    assert run_restore(cluster, until=UNTIL) == list_events(11)
+
+
+def test_the_corrupt_manifest_of_an_earlier_backup_fails_only_one_run(cluster: Cluster, original: Original) -> None:
+    FOUND_LATE["short manifest"](base := cluster.open_store("es1").path / original.back_up("es1"))
+    back_up_all(original)
+    with pytest.raises(EventStoreError, match=base.name):
+        cluster.plan(until=UNTIL)
+    assert run_restore(cluster, until=UNTIL) == list_events(11)
+
+
+@both
+@pytest.mark.parametrize(("before", "after"), [("es1", "es2"), ("es2", "es1")])
+def test_the_backups_around_a_scavenge_are_brought_to_one_host(
+    cluster: Cluster, original: Original, run: Run, before: str, after: str
+) -> None:
+    original.write(8, 9)
+    original.back_up(before)
+    original.write(*range(10, 14))
+    rewrite(original.writer.close(), 1, erases=True)
+    back_up_at(original, 16, after)
+    assert run(cluster, until=UNTIL) == list_events(11)
+
+
+def test_an_interrupted_restore_downloads_the_backup_that_it_has_lost(cluster: Cluster, original: Original) -> None:
+    back_up_at(original, 15, "es2")
+    backup = back_up_all(original)
+    test_offsite.interrupt_and_lose_staged_files(cluster, UNTIL)
+    DAMAGES["marked file"](backup)
+    cluster.restore(until=UNTIL)
+    test_offsite.expect(cluster, *range(1, 12))
+
+
+def test_a_clone_is_made_on_a_host_whose_copy_is_complete(cluster: Cluster, original: Original) -> None:
+    backup = back_up_all(original)
+    shutil.copytree(backup.parent, cluster.open_store("es2").path)
+    DAMAGES["no first chunk"](backup)
+    cluster.plan(backup="latest", clone_of="orders")
+    assert cluster._plan["worker"] == "es2"
