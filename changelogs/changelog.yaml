@@ -1585,8 +1585,14 @@ releases:
       bugfixes:
       - A backup that was made just as the node completed a chunk could have too short
         an active chunk.
-      - A corrupt backup on a host kept ``restore_until`` from using the intact copy
-        in the repository, so it could take an earlier state from another backup.
+      - A corrupt or incomplete backup on a host kept a restore from using the intact
+        copy in the repository, so ``restore_until`` could take an earlier state from
+        another backup. A restore now also names a newer backup that it passes over
+        because it is marked ``FAILED``.
+      - A restore to a time before a scavenge was refused if the two backups that it
+        needs were on different hosts, although the repository had both.
+      - A backup that was marked ``FAILED`` could be replaced by an off-site backup
+        of another database that had the same name.
       - A corrupt segment was reported only by the verification that read it. It is
         now marked in the repository, so ``status`` and later verifications report
         it until continuous backup has uploaded its events again.
