@@ -172,3 +172,18 @@ def test_the_last_node_is_backed_up_without_its_unreadable_index(disks: Disks, h
         assert f"corrupt in index/{failure.operation.path.name}" in describe_error(failure.error)
         (made,) = host.store.glob("[!.]*")
         assert read_content(made / "db", made / "index") == host.contents[0]._replace(indexed=[])
+
+
+def test_the_replacement_of_a_corrupt_backup_can_be_repeated(disks: Disks, host: Host, tmp_path: Path) -> None:
+    own, backups = Path(host.back_up()["directory"]), store.Store(str(host.disk), "orders")
+    away = shutil.copytree(own, tmp_path / own.name)
+    (own / "db/chunk-000000.000000").unlink()
+
+    def receive() -> None:
+        if not download.has_intact_log(backups, own.name):
+            download.receive(backups, own.name, f'cp -a {away}/. "$BACKUP"')
+
+    for crash in disks.cut_power(receive):
+        if not crash.is_done:
+            receive()
+        assert host.list_whole_backups() == [own]

@@ -139,7 +139,9 @@ def upload_log(world: World) -> None:
         world.tell("the continuous backup is killed")
         world.count("kill in a continuous backup")
         # A restore can go back to before all backups, and the service was killed before it could report that.
-        storage.has_gap |= storage.promised is not None and world.last_restore > storage.promised.time
+        lineage = world.cluster.ledger.current.list_lineage()
+        if storage.promised and world.last_restore > storage.promised.time:
+            storage.has_gap |= not any(backup.state in lineage for backup in storage.backups.values())
         world.product.forget_uploaders()
     finally:
         world.machines.kill_after(None)

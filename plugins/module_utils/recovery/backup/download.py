@@ -101,7 +101,7 @@ def receive_with(backups: store.Store, name: str, fill: t.Callable[[Path], None]
 def report_namesake(name: str) -> ServiceError:
     """Return the error for an off-site backup that cannot replace the local one, because it has another log."""
     return ServiceError(
-        "the local backup is unusable, and the off-site backup that has the same name is of another log",
+        "the local backup is unusable, and the off-site backup that has the same name contains different data",
         where=name,
         hint="Check who else uses that storage. If you want the off-site backup, move the local one away",
     )

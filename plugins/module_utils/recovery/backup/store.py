@@ -39,6 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup
     read_bytes,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk, File, is_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX, now
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import Others, opened
@@ -219,7 +220,7 @@ def describe_failed_note(error: OSError) -> str:
 
 def _is_only_index(files: t.Collection[str]) -> bool:
     """Tell whether there are files in a list, and all belong to the index."""
-    return bool(files) and all(file.startswith(f"{INDEX}/") for file in files)
+    return bool(files) and all(FileKey.parse(file).is_index for file in files)
 
 
 class Store:

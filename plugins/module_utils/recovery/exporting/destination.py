@@ -93,6 +93,10 @@ class Destination:
                 f"expected a new or empty directory, but {self.path} has {found}", where=_OPTION, hint=hint
             )
 
+    def require_room(self, needed: int, size: int, data: t.Iterable[str]) -> None:
+        """Do ``require_room`` for the disk of this directory, which need not exist yet."""
+        require_room(next(each for each in (self.path, *self.path.parents) if each.exists()), needed, size, data)
+
     def describe_owner(self) -> str:
         """Return the owner as USER:GROUP."""
         return f"{accounts.get_user_name(self.owner[0])}:{accounts.get_group_name(self.owner[1])}"

@@ -19,7 +19,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import (
     Destination,
     require_apart,
-    require_room,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.export_source import (
     Chooser,
@@ -47,8 +46,7 @@ def run(given: Params, *, check: bool) -> dict[str, t.Any]:
     except NeedsBackup as needed:
         return {"changed": True, "backup": needed.where, "lines": [str(needed)]}
     if not target.is_begun:
-        existing = next(each for each in (target.path, *target.path.parents) if each.exists())
-        require_room(existing, source.files.size, source.files.size, given["data"])
+        target.require_room(source.files.size, source.files.size, given["data"])
     if not check:
         with target.open():
             if source.reader:
@@ -86,10 +84,10 @@ def _copy_local(files: Blueprint, target: Destination) -> bool:
         for path, piece in missing.items():
             try:
                 _copy_piece(piece, path, target)
-            except CorruptionError:  # noqa: PERF203 -- each file is large
+            except CorruptionError:  # noqa: PERF203 -- a try costs nothing beside the copy
                 if path.parent == directories[DB]:
                     raise
-                return False
+                return False  # the caller warns, and exports the log without its index
     return True
 
 

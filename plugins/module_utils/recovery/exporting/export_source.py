@@ -13,12 +13,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, download, lookup, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import Destination
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
     blueprint,
     cut_task,
     losses,
     source_choice,
+    stored_files,
     stored_task,
     target_choice,
 )
@@ -109,6 +111,8 @@ class Chooser(PointSearch):
 
     def _has_stored_copy(self, own: store.ListedBackup) -> bool:
         """Tell whether the repository has the same backup."""
+        if LogName.parse(own.name):  # which says where and in which epoch the log ends
+            return True
         stored = self._repository.load_manifest(own.name)
         return stored is not None and own.is_copy_of(stored.backup.database, stored.backup.position)
 
@@ -202,11 +206,15 @@ class Chooser(PointSearch):
         """Download a backup, unless an interrupted export has done so, and survey it."""
         if (own := self._find_own(name)) and not self._has_stored_copy(own):
             raise download.report_namesake(name)
+        downloads = self._open_store(_DOWNLOADS)
+        is_missing = downloads.has_failed_log(name) or not downloads.find(name)
+        if is_missing:
+            size = stored_files.require_manifest(self._repository, LogName.find_backup(name)).size
+            self._destination.require_room(2 * size, size, self._params["data"])  # the download, and its cut copy
         if self._is_dry_run:
             raise NeedsBackup(f"it would be downloaded and cut, which needs twice its size. {reason}", where=name)
         with self._destination.open():
-            downloads = self._open_store(_DOWNLOADS)
-            if downloads.has_failed_log(name) or not downloads.find(name):
+            if is_missing:
                 stored_task.receive_from(self._repository, downloads, name)
         self.downloaded.append(name)
         self._logs[_DOWNLOADS] = self._survey(_DOWNLOADS)

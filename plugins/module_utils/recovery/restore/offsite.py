@@ -110,6 +110,8 @@ class Offsite(PointSearch):
 
     def _has_stored_copy(self, name: str) -> bool:
         """Tell whether the repository has the same backup as the hosts have under this name."""
+        if LogName.parse(name):  # which says where and in which epoch the log ends
+            return True
         listed = [it for report in self._run.read_reports().values() for it in report.backups or ()]
         local = [catalog.parse_described(each) for each in listed if each["name"] == name]
         for stored in self._listing["backups"] if self._listing else ():

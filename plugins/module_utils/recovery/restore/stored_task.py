@@ -228,7 +228,7 @@ def _advise_running_cluster(problem: Problem, cluster: str) -> ProblemFacts:
     hint = ""
     if problem.code == "backup-unknown":  # a new backup does not rule out that of an earlier database
         hint = (
-            "If that manifest is still named after a new backup, put back an intact version. "
+            "If this error remains after a new backup, replace the unreadable file with an intact version. "
             "To give up that backup instead, delete it from the directory backups in the repository"
         )
     return Problem(

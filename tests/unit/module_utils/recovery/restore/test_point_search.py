@@ -14,10 +14,14 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import export
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import manifest
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import sources
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore import (
+    sources,
+    stored_files,
+    stored_task,
+)
 from tests.doubles import logs
 from tests.unit.module_utils.recovery.restore import test_offsite
 from tests.unit.module_utils.recovery.restore.test_file_reuse import rewrite
@@ -120,15 +124,22 @@ def test_corruption_that_is_found_after_the_choice_fails_only_one_run(
 
 @pytest.mark.parametrize(
     ("run", "given"),
-    [(run_restore, {"until": UNTIL}), (run_export, {"until": UNTIL}), (run_export, {"backup": "latest"})],
+    [
+        (run_restore, {"until": UNTIL}),
+        (run_restore, {"backup": "latest"}),
+        (run_export, {"until": UNTIL}),
+        (run_export, {"backup": "latest"}),
+    ],
 )
 def test_a_failed_backup_is_named_if_a_shorter_one_takes_its_place(
     cluster: Cluster, original: Original, run: Run, given: dict[str, str]
 ) -> None:
     back_up_at(original, 15, "es1")
     FOUND_LATE["flipped byte"](backup := back_up_all(original))
-    cluster.repository = ""
-    with pytest.raises(EventStoreError, match="is corrupt"):
+    (original.root / "backups" / backup.name).unlink()
+    if run is run_export:  # whose latest would otherwise be the repository's
+        cluster.repository = ""
+    with pytest.raises(Exception, match="corrupt"):
         run(cluster, **given)
     assert run(cluster, **given) == list_events(7)
     assert any(backup.name in line and "FAILED" in line for line in cluster.said)
@@ -139,6 +150,7 @@ def test_a_corrupt_copy_that_is_in_use_is_not_deleted(cluster: Cluster, original
     with store.keep_in_use(backup), pytest.raises(Exception, match="another program is using it"):
         cluster.plan(until=UNTIL)
     assert (backup / WITH_TARGET).stat().st_size == 200
+    assert run_restore(cluster, until=UNTIL) == list_events(11)
 
 
 def test_a_directory_without_a_manifest_is_kept_under_another_name(cluster: Cluster, original: Original) -> None:
@@ -220,6 +232,8 @@ def test_a_backup_of_another_database_with_the_same_name_is_no_copy(
     with pytest.raises(EventStoreError):
         run(cluster, backup=backup.name, until=until)
     assert (backup / WITH_TARGET).stat().st_size == 200
+    backup.rename(cluster.folder / "moved away")  # as the error advises
+    assert run(cluster, backup=backup.name, until=until)[0] == "event-101"
 
 
 def test_a_failed_trial_start_is_not_forgotten(cluster: Cluster, original: Original) -> None:
@@ -227,6 +241,7 @@ def test_a_failed_trial_start_is_not_forgotten(cluster: Cluster, original: Origi
     backups.note_failure(name)
     with pytest.raises(EventStoreError, match="is marked FAILED"):
         cluster.plan(until=UNTIL)
+    assert run_restore(cluster, backup=name, until=UNTIL) == list_events(11)
     backups.note_failure(name, [TABLE])
     assert backups.has_failed_log(name)
 
@@ -286,3 +301,35 @@ def test_a_clone_is_made_on_a_host_whose_copy_is_complete(cluster: Cluster, orig
     DAMAGES["no first chunk"](backup)
     cluster.plan(backup="latest", clone_of="orders")
     assert cluster._plan["worker"] == "es2"
+
+
+@both
+def test_a_corrupt_local_copy_of_a_stored_log_is_replaced(cluster: Cluster, original: Original, run: Run) -> None:
+    """A clone on full disks keeps the repository's log as a backup, whose name no manifest has."""
+    original.back_up()
+    original.ship(*range(8, 14))
+    repository = stored_files.open_repository(str(cluster.folder / "es1/repository.json"), "orders", "")
+    backups, name = cluster.open_store("es1"), stored_task.require_latest(repository)
+    stored_task.receive_from(repository, backups, name)
+    for damage in ("no first chunk", "marked file"):
+        DAMAGES[damage](backups.path / name)
+    assert run(cluster, backup=name) == list_events(13)
+
+
+@pytest.mark.parametrize("has_node", [False, True])
+def test_an_export_that_downloads_a_backup_leaves_room_for_the_node(
+    cluster: Cluster, original: Original, monkeypatch: pytest.MonkeyPatch, has_node: bool
+) -> None:
+    backup = backup_manifest.load(back_up_all(original, "elsewhere"))
+    if has_node:
+        original.deploy()
+    free, require_space = 2.9 * backup.size, node_copy.require_space
+    monkeypatch.setattr(
+        node_copy, "require_space", lambda at, size, **how: require_space(at, 2**60 * (size > free), **how)
+    )
+    if has_node:
+        with pytest.raises(node_copy.NoSpace, match="room for the node's own data"):
+            run_export(cluster, backup=backup.name, until=UNTIL)
+        assert not (cluster.folder / "copy").exists()
+    else:
+        assert run_export(cluster, backup=backup.name, until=UNTIL) == list_events(11)
