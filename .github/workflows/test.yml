@@ -45,7 +45,7 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: ${{ matrix.python }}
-      - run: sudo env "PATH=$PATH" scripts/test-matrix ${{ matrix.core }}
+      - run: sudo env "PATH=$PATH" CORE_PYTHON=python${{ matrix.python }} scripts/test-matrix ${{ matrix.core }}
   slow:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04
