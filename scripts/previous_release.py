@@ -19,7 +19,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
-from scripts.test import BIN, ROLL, apart  # noqa: E402 -- needs the path
+from scripts.test import APART, BIN, ROLL  # noqa: E402 -- needs the path
 from tests.releases import COMMITS  # noqa: E402 -- needs the path
 
 # The product, and the stand-ins that import its private modules. Tests, inventories and examples are the release's.
@@ -119,7 +119,7 @@ def main() -> int:
         pytest = [sys.executable, "-m", "pytest", "-m", "not slow", "-n", "3", "--dist", "loadfile"]
         environment = {**os.environ, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}"}
         runs = (["tests/plays", *(f"--deselect={test}" for test in SEPARATE)], SEPARATE)
-        codes = {subprocess.call([*apart(), *pytest, *run, *sys.argv[1:]], cwd=tree, env=environment) for run in runs}
+        codes = {subprocess.call([APART, *pytest, *run, *sys.argv[1:]], cwd=tree, env=environment) for run in runs}
         return int(codes - {NO_TESTS} != {0})
 
 

@@ -15,6 +15,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 BIN = Path(sys.executable).parent
+APART = str(ROOT / "scripts" / "apart")
 
 # The exit status of a check that cannot be made on this computer.
 SKIPPED = 77
@@ -91,18 +92,7 @@ REST = (
 )
 # It only computes, so it runs beside the stages of REST, in the time that they leave while they wait for nodes.
 FILLER = "sanity"
-# Where root can have them, tests get processes and a loopback network of their own: what runs on this computer, such as
-# the lab, is not in their way, nor they in its. The shell stays, to collect what a test leaves.
-# From Linux 6.1 on, that network can have its own table of sockets. Each read of /proc/net/tcp walks through the table,
-# which takes 30 times as long with that of the computer.
-SMALL_TABLE = '(echo 4096 >/proc/sys/net/ipv4/tcp_child_ehash_entries) 2>/dev/null; exec "$@"'
-APART = ["unshare", "--net", "sh", "-c", SMALL_TABLE, "sh"]
-APART += ["unshare", "--mount", "--pid", "--net", "--ipc", "--fork", "--kill-child", "--mount-proc"]
-# The small table also limits how many closed connections the kernel remembers, and timers signal with those.
-KEEP_CLOSED = "(echo 65536 >/proc/sys/net/ipv4/tcp_max_tw_buckets) 2>/dev/null"
-APART += ["sh", "-c", f'{KEEP_CLOSED}; ip link set lo up && "$@"; exit $?', "sh"]
-# The unit tests sync and delete so many small files that a disk costs minutes. Apart, they can have them in memory.
-_MOUNT_MEMORY = 'to=${TMPDIR:-/tmp}/mem; mkdir -p "$to" && mount -t tmpfs tests "$to" && export TMPDIR="$to"; exec "$@"'
+# The unit tests sync and delete so many small files that a disk costs minutes.
 IN_MEMORY = ("unit", "repository", "crash", "alerts", "tools")
 
 
@@ -131,20 +121,11 @@ def run_stages(stages: t.Iterable[t.Sequence[str]], summary: list[str]) -> bool:
     return any(run_paired(stage, summary) if len(stage) > 1 else run(stage[0], summary) for stage in stages)
 
 
-@functools.cache
-def apart() -> list[str]:
-    """What a command line begins with, to run apart; empty where that is not possible."""
-    try:
-        return APART if subprocess.run([*APART, "true"], capture_output=True, check=False).returncode == 0 else []
-    except FileNotFoundError:
-        return []
-
-
 def run_paired(names: t.Sequence[str], summary: list[str]) -> bool:
     """Run checks two at once, each shown when it has ended; whether one has failed."""
     print(f"\n== {', '.join(names)}: two at once", flush=True)
     # Both run one test, with fixed addresses.
-    would_collide = set(CORES) <= set(names) and not apart()
+    would_collide = set(CORES) <= set(names) and subprocess.call([APART, "--possible"]) != 0
     with ThreadPoolExecutor(1 if would_collide else 2) as pool:
         return any(list(pool.map(lambda name: run(name, summary, at_its_end=True), names)))
 
@@ -159,9 +140,9 @@ def run(name: str, summary: list[str], *, at_its_end: bool = False) -> bool:
     show = lines.append if at_its_end else functools.partial(print, end="", flush=True)
     status, last_line = execute(shlex.split(PREPARATIONS[name]), show) if name in PREPARATIONS else (0, "")
     if not status:
-        prefix = apart() if "pytest" in CHECKS[name] else []
-        if prefix and name in IN_MEMORY:
-            prefix = [*prefix, "sh", "-c", _MOUNT_MEMORY, "sh"]
+        prefix = [APART] if "pytest" in CHECKS[name] else []
+        if name in IN_MEMORY:
+            prefix.append("--in-memory")
         status, last_line = execute([*prefix, *shlex.split(CHECKS[name])], show)
     if at_its_end:
         print(title + "".join(lines), end="", flush=True)
