@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity, move_aside
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
     collect_preflight_results,
@@ -83,7 +84,7 @@ class ActionModule(ControllerAction):
         if name and not problem and not (is_away and is_stored):  # the plan describes those of the repository
             show(backups.describe_choice(name, backup, having))
         warnings = self._warn_if_unconfirmed(name, places) if is_away and not problem else []
-        searches_all_logs = bool(params["until"]) and _may_search_all_logs(name, places, nodes)
+        searches_all_logs = bool(params["until"]) and _may_search_all_logs(name, params, places, nodes)
         warnings += _warn_of_choice(params["backup"], name, places, searches_all_logs=searches_all_logs)
         return {
             "warnings": warnings,
@@ -160,15 +161,27 @@ def _list_unfinished(nodes: Result) -> list[str]:
     return [RestoreName.parse(str(node["restore"])).backup for node in nodes.values() if node.get("restore")]
 
 
-def _may_search_all_logs(name: str, places: lookup.Places, nodes: Result) -> bool:
+def _may_search_all_logs(name: str, params: Result, places: lookup.Places, nodes: Result) -> bool:
     """Tell whether a point in a log of the repository may come from any other log, which saves a whole download.
 
-    If logs compete, the name chooses one. But an interrupted restore that has not downloaded it goes on as it began.
+    If logs compete, the name chooses one. So it does if a claim has given up the named log, or that of the nodes.
+    But an interrupted restore that has not downloaded it goes on as it began.
     """
-    if not (places.stored and LogName.parse(name) and places.is_stored(name) and places.must_receive(name)):
+    log = LogName.parse(name)
+    if not (places.stored and log and places.is_stored(name) and places.must_receive(name)):
         return False
+    if name == resumption.find_unfinished_backup(nodes, params["until"]):
+        return True
     doubt = places.stored.doubt
-    return not (doubt and doubt.code == CONTESTED) or name in _list_unfinished(nodes)
+    return not (doubt and doubt.code == CONTESTED) and not _involves_given_up_log(log, params["stored"], nodes)
+
+
+def _involves_given_up_log(log: LogName, listed: Result, nodes: Result) -> bool:
+    """Tell whether a claim has given up the epoch in which a log ends, or the history that a node has."""
+    on_nodes = {(node.get("database"), History.parse(node.get("history", "")).began) for node in nodes.values()}
+    on_nodes -= {tuple(listed.get("claimed", ()))}  # the claimed history can have epochs that were given up
+    given_up = listed.get("given_up", ())
+    return any(epoch.startswith(log.epoch) or (database, began) in on_nodes for database, began, epoch in given_up)
 
 
 def _warn_of_choice(wanted: str, name: str, places: lookup.Places, *, searches_all_logs: bool) -> list[str]:

@@ -137,7 +137,8 @@ class Cluster:
 
     def _look(self, host: str) -> Result:
         config, db = self.locate_config(host), str(self.db[host])
-        marks = history_marker.read(config, db).facts() if data_directory.find(db) else {}
+        found = data_directory.find(db)
+        marks = {"database": found.identity, **history_marker.read(config, db).facts()} if found else {}
         return {"nodes": [{"name": "database", **holds.read(config).facts(), **marks}]}
 
 

@@ -237,6 +237,8 @@ def _list(params: Params, *, checks_files: bool) -> Result:
             survey.left_out = set(found["lost"])
         latest = describe_latest(survey)
         found |= latest.facts()
+        if (claim := survey.claims.newest).given_up:
+            found |= {"claimed": claim.history, "given_up": sorted(claim.given_up)}
         if latest.log:
             branches = Branches(survey, latest.log)
             found["others"] = branches.list_others()

@@ -1,0 +1,7 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+bugfixes:
+  - >-
+    restore - after ``claim_repository``, ``restore_until`` could restore another log than the one in ``backup_name``, with only a warning.
+    If the claim has given up the named log or that of the nodes, the named log is now downloaded and restored.
+    An interrupted restore still finishes with the log that it began with.
