@@ -24,6 +24,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import certificate
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.tls import ENDINGS
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import memory_file
 from lab.node.modern.log import WARNING
 
 if t.TYPE_CHECKING:
@@ -268,7 +269,7 @@ def _context(
         context.load_verify_locations(cadata=der)
     text = key + b"\n" + "".join(map(ssl.DER_cert_to_PEM_cert, bundle)).encode()
     # OpenSSL takes them from a file only. This one is in memory.
-    file = os.memfd_create("certificate", os.MFD_CLOEXEC)
+    file = memory_file.create()
     try:
         os.write(file, text)
         context.load_cert_chain(f"/proc/self/fd/{file}", password=password)

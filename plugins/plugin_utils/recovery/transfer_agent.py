@@ -245,9 +245,16 @@ def note(request: Message, _feed: Feed) -> Output:
     yield {}
 
 
+def _create_memory_file() -> int:
+    """Do as ``host.memory_file.create``, which this program cannot import."""
+    if hasattr(os, "memfd_create"):
+        return os.memfd_create("code")
+    return os.open("/dev/shm", os.O_TMPFILE | os.O_RDWR, 0o600)  # noqa: S108 -- the file gets no name there
+
+
 def call(request: Message, feed: Feed) -> Output:
     """Call a ``function`` of a ``module`` in the zip file of the feed, with ``params`` and a way to send its output."""
-    with open(os.memfd_create("code"), "wb") as code:  # leaves nothing behind, and works on a full disk
+    with open(_create_memory_file(), "wb") as code:  # leaves nothing behind, and works on a full disk
         code.writelines(feed.take(request["length"]))
         code.flush()
         sys.path.insert(0, f"/proc/self/fd/{code.fileno()}")

@@ -474,7 +474,7 @@ def test_without_pidfd_a_killed_node_is_started_again_too(machine, monkeypatch):
     def missing(_pid):
         raise OSError(38, "Function not implemented")
 
-    monkeypatch.setattr(os, "pidfd_open", missing)
+    monkeypatch.setattr(os, "pidfd_open", missing, raising=False)
 
     async def during():
         await until(machine.starts)

@@ -15,7 +15,7 @@ import subprocess
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import memory_file, programs
 
 # A certificate or a key, with the attributes that openssl prints before it.
 _BAG = re.compile(r"(?s)(.*?)(-----BEGIN .*?-----END [A-Z ]+-----\n)")
@@ -39,10 +39,10 @@ def load(context: ssl.SSLContext, path: str, password: str) -> bool:
 def open_as_pem(path: str, password: str) -> t.Iterator[str]:
     """Yield the path of a file in memory with certificates and key; empty if they cannot be read. Raise as ``load``."""
     pem = _convert(path, password)
-    if not pem or not hasattr(os, "memfd_create"):
+    if not pem or not hasattr(os, "O_TMPFILE"):  # only Linux has files in memory
         yield ""
         return
-    with open(os.memfd_create("certificate"), "w", encoding="ascii") as stream:
+    with open(memory_file.create(), "w", encoding="ascii") as stream:
         stream.write(pem)
         stream.flush()
         yield f"/proc/self/fd/{stream.fileno()}"

@@ -16,7 +16,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import memory_file, procfs, programs
 
 LINE_BYTES = 65536
 POLL_S = 0.1
@@ -89,7 +89,7 @@ def run(
     hidden = find_secrets(command) | {f"`{line}'" for line in command.splitlines()}
     last_line = "it printed nothing"
     # Every account can read the arguments of a process, and the journal stores them.
-    with open(os.memfd_create("command"), "w", encoding="utf-8") as script:
+    with open(memory_file.create(), "w", encoding="utf-8") as script:
         script.write(f"{command}\n")
         script.flush()
         with (

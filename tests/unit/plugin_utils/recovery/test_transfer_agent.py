@@ -306,7 +306,10 @@ def test_a_host_answers_with_bytes_or_text_and_names_its_errors(tmp_path: Path) 
             ]
 
 
-def test_a_host_runs_a_function_of_the_code_that_it_is_sent() -> None:
+@pytest.mark.parametrize("lacks_memfd", [False, True])
+def test_a_host_runs_a_function_of_the_code_that_it_is_sent(monkeypatch: pytest.MonkeyPatch, lacks_memfd: bool) -> None:
+    if lacks_memfd:
+        monkeypatch.delattr("os.memfd_create", raising=False)
     code = io.BytesIO()
     with zipfile.ZipFile(code, "w") as archive:
         archive.writestr("sent_code.py", "def echo(params, send): return params")

@@ -168,6 +168,7 @@ def test_the_epochs_before_a_missing_chunk_are_found_without_a_search(tmp_path: 
     assert [epoch.position for epoch in log.epochs] == starts[:2]
 
 
+@pytest.mark.skipif(not hasattr(os, "RWF_NOWAIT"), reason="this Python cannot tell what is cached")
 def test_only_chunks_that_were_not_cached_are_evicted(writer: logs.Writer, monkeypatch) -> None:
     log, evicted = reader.Log(writer.directory), []
     cold = log.chunks[1].path.stat().st_ino

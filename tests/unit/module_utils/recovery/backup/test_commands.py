@@ -93,3 +93,10 @@ def test_a_command_without_supervision_leaves_signals_to_its_caller() -> None:
     handlers: list[object] = []
     commands.run("echo", {}, lambda _line: handlers.append(signal.getsignal(signal.SIGTERM)))
     assert handlers == [signal.getsignal(signal.SIGTERM)]
+
+
+def test_a_python_without_memfd_create_runs_a_command_from_a_private_file(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delattr(os, "memfd_create", raising=False)
+    lines: list[str] = []
+    commands.run('stat -L -c "mode %a, %h names" "$0"', {}, lines.append)
+    assert [line.strip() for line in lines] == ["mode 600, 0 names"]
