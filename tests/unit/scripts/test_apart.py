@@ -28,4 +28,5 @@ def test_without_unshare_the_command_still_runs(tmp_path: Path) -> None:
 @needs_namespaces
 def test_the_systemd_of_the_computer_is_hidden_from_the_command_alone() -> None:
     booted = 'mount -t tmpfs run /run; mkdir -p /run/systemd/system; "$0" ls /run/systemd; echo -; ls /run/systemd'
-    assert subprocess.check_output(["unshare", "--mount", "sh", "-ec", booted, APART], text=True) == "-\nsystem\n"
+    command = ["unshare", "--mount", "sh", "-ec", booted, APART]
+    assert subprocess.check_output(command, text=True) == "-\nsystem\n"
