@@ -27,7 +27,7 @@ def find(text: str, arguments: t.Sequence[str]) -> t.Callable[[Machine, t.Iterab
     """What to do with the lines of the input, if the text is one of Ansible's; None for every other text."""
     lines = _lines(text)
     wrapper = _own("bootstrap_wrapper.ps1")
-    if wrapper and not arguments and lines == _lines(wrapper):
+    if wrapper and not arguments and _without_comments(lines) == _without_comments(_lines(wrapper)):
         return _run
     for plugin, variable in (("winrm", "script_template"), ("psrp", "copy_script")):
         template = _text_in_plugin(plugin, variable)
@@ -101,6 +101,11 @@ def _own(name: str) -> str | None:
 def _lines(text: str) -> list[str]:
     """As the shell plugin sends a script: no indentation, no empty lines."""
     return [line.strip() for line in text.splitlines() if line.strip()]
+
+
+def _without_comments(lines: list[str]) -> list[str]:
+    """As ansible-core 2.22 sends its wrapper."""
+    return [line for line in lines if not line.startswith("#")]
 
 
 __all__ = ["find", "put"]
