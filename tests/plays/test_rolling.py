@@ -63,6 +63,7 @@ def test_a_changed_option_is_rolled_out_under_appends_with_the_master_last(clust
     assert told.count(f"a restart of {cluster.service} is pending") == 3, told
     assert "StatsPeriodSec changed" in " ".join(told.split())
     assert cluster.pids() == before
+    epoch = read_epoch(master)
     with Watcher(cluster.nodes) as watcher, Writer(cluster.nodes) as writer:
         done = cluster.play("playbooks/rolling_restart.yml")
     assert done.returncode == 0, done.stdout + done.stderr
@@ -74,14 +75,20 @@ def test_a_changed_option_is_rolled_out_under_appends_with_the_master_last(clust
     assert len(writer.acknowledged) > 50
     for address in cluster.nodes:
         wait_for(lambda address=address: not writer.lost(address))
-    check_lines(done.stdout.rstrip("\n").split("\n"), cluster)
+    check_lines(done.stdout.rstrip("\n").split("\n"), cluster, elections=read_epoch(cluster.master()) - epoch)
     own = sum(end - start for _address, start, end in watcher.outages)
     whole_roll = watcher.outages[-1][2] - watcher.outages[0][1]
     print(f"first stop to last node in sync {whole_roll:.1f} s, {whole_roll / own:.2f} x their own {own:.1f} s")
     print(f"longest gap between acknowledged appends {writer.longest_gap_s:.1f} s")
 
 
-def check_lines(lines: list[str], cluster: Site) -> None:
+def read_epoch(address: str) -> int:
+    """Return the highest epoch in a node's gossip. Each election raises it, also one that ends in a tie."""
+    members = json.loads(curl(f"http://{address}/gossip?format=json")[1])["members"]
+    return max(member["epochNumber"] for member in members)
+
+
+def check_lines(lines: list[str], cluster: Site, elections: int) -> None:
     """A line for each turn, and all turns in a table."""
     text = "\n".join(lines)
     check_length(text)
@@ -93,7 +100,8 @@ def check_lines(lines: list[str], cluster: Site) -> None:
     for row, found in zip(lines[head + 1 :], turns):
         assert re.search(rf"\b{found[1]} +{found[2]} s +{found[3]} +node\d/", row), row
     if cluster.has_managers:  # later leaders hand over before their turn
-        assert "1 election" in text.partition("stop to caught up")[2]
+        reported = re.findall(r"(\d+) election", "\n".join(lines[head + 1 : head + 1 + len(turns)]))
+        assert 1 <= sum(map(int, reported)) <= elections, text
     assert re.search(
         r"3 restarts in \d+ s; (gossip showed no quorum for .* s; )?whether clients could write was not measured", text
     )
