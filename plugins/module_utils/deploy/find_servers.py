@@ -201,13 +201,13 @@ class _Written(t.NamedTuple):
     """The options in the file of a process. With ``error`` they are unknown, which matters only if it is adopted."""
 
     options: dict[str, t.Any]
-    error: ConfigError | None = None
+    error: ConfigError | None
 
 
 def _read_written_options(path: str) -> _Written:
     text = file_text.read_if_exists(path) if path else ""
     try:
-        return _Written(load_written_options(text, path))
+        return _Written(load_written_options(text, path), None)
     except ConfigError as error:
         return _Written({}, error)
 

@@ -100,7 +100,7 @@ def plan_way_back(running: t.Mapping[str, str], target: str, abandoned: str, lea
     nodes = {name: Version.parse(version, where=name) for name, version in running.items()}
     if old < new and set(nodes.values()) == {old}:
         return Route(nodes, old, ())
-    if not old < new or set(nodes.values()) != {old, new}:
+    if old >= new or set(nodes.values()) != {old, new}:
         way_out = advise_on_half_done_upgrade(running, target, leader)
         raise UpgradeError(
             f"{ABANDON} is {new}, but no upgrade from eventstore_version {old} to it is in progress: "
