@@ -10,6 +10,7 @@ from __future__ import annotations
 import base64
 import binascii
 import functools
+import gzip
 import hashlib
 import json
 import pkgutil
@@ -52,7 +53,9 @@ def _run(machine: Machine, lines: t.Iterable[str]) -> Ran:
             parts[-1].append(line)
     if len(parts) != 3:
         raise NotUnderstood("the bootstrap wrapper with less input than a script, its arguments and a file")
-    first, manifest = json.loads("".join(parts[0])), json.loads("".join(parts[1]))
+    first, second = json.loads("".join(parts[0])), "".join(parts[1])
+    is_compressed = first["params"].get("DecompressInput")  # from ansible-core 2.22 on
+    manifest = json.loads(gzip.decompress(base64.b64decode(second)) if is_compressed else second)
     if first["name"] != "exec_wrapper" or first["script"] != _own("exec_wrapper.ps1"):
         raise NotUnderstood(f"the bootstrap wrapper with the script {first['name']!r}")
     (action,) = manifest["actions"]
