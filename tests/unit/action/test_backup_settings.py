@@ -106,7 +106,6 @@ def test_an_outage_does_not_give_the_jobs_the_proxy_of_a_login(monkeypatch) -> N
 
 def test_a_clone_tests_its_original_without_the_login_and_stores_new_settings(bucket: Bucket, monkeypatch) -> None:
     monkeypatch.setenv("https_proxy", "http://127.0.0.1:1")
-    monkeypatch.setattr(rclone_setup, "require_version", str)
     monkeypatch.setattr(host_setup, "_can_write", lambda _files: "https_proxy" in os.environ)
     wanted, leave = Settings(str(bucket.root.parent)), host_setup.Leave(original="orders")
     (path := bucket.folder / "clone.json").write_text(Settings(str(bucket.folder / "former")).to_text())

@@ -43,7 +43,8 @@ DENIED = "ERROR:-2147024891|Access to the path is denied."
 @pytest.mark.parametrize(
     ("transport", "is_plain"), [("winrm", True), ("ansible.builtin.winrm", True), ("psrp", False), ("ssh", False)]
 )
-def test_only_winrm_gets_the_text_itself(transport: str, is_plain: bool) -> None:
+def test_only_winrm_gets_the_text_itself(monkeypatch: pytest.MonkeyPatch, transport: str, is_plain: bool) -> None:
+    monkeypatch.setattr(windows_host, "ansible_version", "2.19.0")  # before 2.18, ssh gets it too
     text = script.together([script.run("whoami.exe")])
     answer = "ES1:RVMxOlJDOjA=\r\n"  # ES1:RC:0
     with Scripted(Step(text if is_plain else script.encoded(text), answer), transport=transport) as there:
