@@ -87,9 +87,7 @@ def test_check_mode_shows_the_commands_of_the_page_and_does_nothing(site: Site) 
 
 
 # A start of PowerShell takes about a second on a real host, so a run asks much at once: at most so many of a machine.
-FIRST_RUN, NO_CHANGE = 14, 6
-# More, to record where the data are. The first run does that only if the node has been quick to create them.
-DATA_NOTE = 2
+FIRST_RUN, NO_CHANGE = 15, 6
 
 
 def test_one_command_makes_a_cluster_with_quorum(site: Site) -> None:
@@ -103,9 +101,7 @@ def test_one_command_makes_a_cluster_with_quorum(site: Site) -> None:
     assert states == ["Manager"] * 3 + ["Master", "Slave", "Slave"]
     starts = {host: machine.starts() - before[host] for host, machine in site.machines.items()}
     print(starts)
-    for host, machine in site.machines.items():
-        has_note = "database.yaml.data" in machine.files("C:\\EventStore-Config")
-        assert starts[host] <= FIRST_RUN + (DATA_NOTE if has_note else 0), starts
+    assert max(starts.values()) <= FIRST_RUN, starts
 
 
 def test_a_run_without_a_change_starts_powershell_a_few_times_only(site: Site) -> None:

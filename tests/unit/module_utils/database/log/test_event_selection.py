@@ -168,7 +168,6 @@ def test_the_epochs_before_a_missing_chunk_are_found_without_a_search(tmp_path: 
     assert [epoch.position for epoch in log.epochs] == starts[:2]
 
 
-@pytest.mark.skipif(not hasattr(os, "RWF_NOWAIT"), reason="this Python cannot tell what is cached")
 def test_only_chunks_that_were_not_cached_are_evicted(writer: logs.Writer, monkeypatch) -> None:
     log, evicted = reader.Log(writer.directory), []
     cold = log.chunks[1].path.stat().st_ino
@@ -183,5 +182,6 @@ def test_only_chunks_that_were_not_cached_are_evicted(writer: logs.Writer, monke
 
     monkeypatch.setattr(event_selection, "WINDOW_BYTES", 1000)
     monkeypatch.setattr(os, "preadv", probe)
+    monkeypatch.setattr(os, "RWF_NOWAIT", 8, raising=False)  # the Python of conda-forge lacks it
     monkeypatch.setattr(os, "posix_fadvise", advise)
     assert (select(writer)[0], evicted) == (list(range(100)), [cold])
