@@ -249,15 +249,19 @@ class Mirror:
         """Replace a file in one step, when its content is on the disk. The content must be no secret."""
         remote = self.locate(path)
         new = f"{remote}.es-new"
+        steps = [script.replace([(new, remote, f"{remote}.es-old")], keep=False)]
         if len(content) <= data_script.ROOM:
-            self._change(data_script.write_through(new, content), remote)
+            steps.insert(0, data_script.write_through(new, content))
         else:  # a transfer ends in the cache, and a copy on the disk
             scratch = path.with_name(f"{path.name}.es-sent")
             self.make_directories(scratch)
             self.host.put(self.locate(scratch / ntpath.basename(new)), content)
             self.copy(scratch, path.parent, [Copy(ntpath.basename(new), len(content))])
             self.remove_scratch(scratch)
-        self._change(script.replace([(new, remote, f"{remote}.es-old")], keep=False), remote)
+        self._keep()
+        self.host.run_ahead(steps)
+        for step in steps:
+            self.host.do(step, where=remote)
         path.write_bytes(content)
 
     def send(self, source: Path, target: Path, used: int) -> None:

@@ -9,6 +9,7 @@ import os
 import typing as t
 import zlib
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -266,3 +267,19 @@ def test_a_backup_is_removed_without_the_files_of_others(host: MemoryHost, mirro
     host.add_junction("d:\\db\\db", "d:\\other")
     assert mirror.remove_backup(backup)
     assert host.files == staying
+
+
+def test_a_small_file_takes_one_start_of_powershell(host: MemoryHost, mirror: Mirror) -> None:
+    host.add_directories("d:\\db")
+    note = mirror.mount_file("d:\\db\\note")
+    with mock.patch.object(host, "_send", wraps=host._send) as send:
+        mirror.write(note, b"new")
+    assert (send.call_count, host.files) == (1, {"d:\\db\\note": b"new"})
+
+
+def test_a_file_stays_if_its_replacement_cannot_be_written(host: MemoryHost, mirror: Mirror) -> None:
+    host.add({"d:\\db\\note": b"old", "d:\\db\\note.es-new": b"ne"})
+    host.errors["EsWriteThrough", "d:\\db\\note.es-new"] = 112  # the disk is full
+    with pytest.raises(HostError, match="refused by Windows"):
+        mirror.write(mirror.mount_file("d:\\db\\note"), b"new")
+    assert host.files["d:\\db\\note"] == b"old"
