@@ -27,11 +27,13 @@ MOVED_IN_2_5 = {
     "module_utils.backup.listing": "module_utils.recovery.backup.catalog",
     "module_utils.operations.restore": "module_utils.recovery.restore.node_restore",
 }
+MOVED_IN_2_7 = {"module_utils.operations.restore": "module_utils.recovery.restore.steps.node_restore"}
+MOVED = {"2.5.0": MOVED_IN_2_5, "2.6.0": MOVED_IN_2_5, "2.7.0": MOVED_IN_2_5 | MOVED_IN_2_7}
 
 
 def load(name: str) -> t.Any:
     """Import a file of the release. Most of them have other names today."""
-    name = MOVED_IN_2_5.get(name, name) if sys.argv[1] in ("2.5.0", "2.6.0") else name
+    name = MOVED.get(sys.argv[1], {}).get(name, name)
     return importlib.import_module(f"ansible_collections.eventstore.cluster.plugins.{name}")
 
 

@@ -105,7 +105,7 @@ def code(release: str, tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.mark.parametrize("to_point", [False, True], ids=["backup", "point"])
-@pytest.mark.parametrize("release", ["2.3.0", "2.4.0", "2.5.0", "2.6.0"], scope="module")
+@pytest.mark.parametrize("release", ["2.3.0", "2.4.0", "2.5.0", "2.6.0", "2.7.0"], scope="module")
 def test_it_is_finished(
     disks: Disks, monkeypatch: pytest.MonkeyPatch, release: str, code: Path, to_point: bool
 ) -> None:
