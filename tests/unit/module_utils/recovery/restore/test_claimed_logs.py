@@ -8,6 +8,7 @@ import shutil
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.action import es_backup_find
 from tests.unit.module_utils.recovery.restore.test_readme import HOSTS, Bucket, Cluster, at, cluster, spell
 
 TIME = "2026-12-18T12:08:00Z"
@@ -80,3 +81,20 @@ def test_another_time_after_an_interruption_takes_the_named_log(bucket: Bucket, 
     shutil.rmtree(cluster.open_store("es1").path / name)
     cluster.restore(backup=name, until="2026-12-18T12:07:30Z")
     assert [spell(cluster.read_streams(host)) for host in HOSTS] == ["a t"] * len(HOSTS)
+
+
+@pytest.mark.parametrize(("began_as_2_7", "events"), [(False, "a t"), (True, "a c")])
+def test_an_interrupted_restore_stages_the_same_log_again(
+    bucket: Bucket, cluster: Cluster, monkeypatch: pytest.MonkeyPatch, began_as_2_7: bool, events: str
+) -> None:
+    name = compete(bucket, cluster, "rehearsal", "production", "production")["rehearsal"]
+    with monkeypatch.context() as patch:
+        if began_as_2_7:
+            patch.setattr(es_backup_find, "_involves_given_up_log", lambda *_any: False)
+        cluster.plan(backup=name, until=TIME)
+    cluster.stage()
+    cluster.run("replace", ["es1"])
+    (staged,) = cluster.db["es2"].glob(".restore-*")
+    shutil.rmtree(staged)
+    cluster.restore(backup=name, until=TIME)
+    assert [spell(cluster.read_streams(host)) for host in HOSTS] == [events] * len(HOSTS)
