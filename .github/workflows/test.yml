@@ -61,7 +61,8 @@ jobs:
           fetch-depth: 0
       - run: sudo tests/doubles/hosts/install
       - run: sudo apt-get install -qq -y rclone # else the tests of the backup repository are skipped
-      - run: sudo env LAB_HOSTS_REQUIRED=1 SOAK_TESTS=full SHARD=${{ matrix.shard }}/12 make test-slow
+      # A scope takes the nodes out of the runner's service, which adopt would take for theirs.
+      - run: sudo systemd-run --scope env LAB_HOSTS_REQUIRED=1 SOAK_TESTS=full SHARD=${{ matrix.shard }}/12 make test-slow
       - if: matrix.shard == 1
         run: sudo env LAB_HOSTS_REQUIRED=1 make molecule T="--power-cuts take-over"
   ubuntu: # the slow tests do the same on Debian
