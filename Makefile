@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # ARGS goes to ansible-playbook, T names single checks:  make lab ARGS=--check    make test T="unit types"
 .POSIX:
-.PHONY: help tour lab stop clean docs fuzz test test-all test-plays test-slow test-release test-matrix rolling simulate mutate molecule soak bench requirements
+.PHONY: help tour lab stop clean docs fuzz test test-all test-ci test-plays test-slow test-release test-matrix rolling simulate mutate molecule soak bench requirements
 
 help: # This text
 	@sed -n 's/^\([a-z-]*\): # \(.*\)/\1|\2/p' Makefile | \
@@ -27,11 +27,15 @@ test: # The quick checks: linters, types, unit tests, one deployment and one rol
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py $(T)
 
-test-all: # All other checks of CI
+test-all: # All other checks that the workflow runs for each push
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py --rest
 
-test-plays: # Of those, the playbooks, each on a whole cluster
+test-ci: # The part of test-all that .ci/run has time for
+	@scripts/venv dev
+	@.venv/bin/python scripts/test.py --ci
+
+test-plays: # The playbook tests of test-all, each on a whole cluster
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py plays machines
 
