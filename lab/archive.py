@@ -91,6 +91,3 @@ def _write(path: Path, content: bytes) -> bool:
     part.write_bytes(content)
     part.replace(path)
     return True
-
-
-__all__ = ["Built", "build"]

@@ -43,6 +43,3 @@ def ensure(directory: Path) -> bool:
     atomic.write(key, made.private_bytes(serialization.Encoding.PEM, kind, plain), mode=0o600)
     atomic.write(certificate, signed.public_bytes(serialization.Encoding.PEM), mode=0o644)
     return True
-
-
-__all__ = ["ensure"]

@@ -139,6 +139,3 @@ def _running(directory: Path) -> bool:
     if not isinstance(pid, int) or not isinstance(started, int) or state.get("boot") != procfs.boot_id():
         return False
     return procfs.is_running(pid, started)
-
-
-__all__ = ["ensure_dns", "stop_dns", "stop_servers"]

@@ -264,6 +264,3 @@ def main() -> int:
 
 if __name__ == "__main__":
     sys.exit(main())
-
-
-__all__ = ["compare", "essential", "facts", "observe"]

@@ -33,8 +33,6 @@ OPTIONS = json.loads("""[
 SECTIONS = json.loads("""{{
 {sections}
 }}""")
-
-__all__ = ["OPTIONS", "SECTIONS"]
 '''
 
 

@@ -129,6 +129,3 @@ def main() -> int:
 
 if __name__ == "__main__":
     sys.exit(main())
-
-
-__all__ = ["INVENTORY", "take", "without_telemetry"]

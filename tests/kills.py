@@ -49,6 +49,3 @@ def _work(work: t.Callable[[], object], number: int) -> t.NoReturn:
 def _writes(arguments: tuple[t.Any, ...]) -> bool:
     flags = arguments[2]
     return isinstance(flags, int) and bool(flags & (os.O_WRONLY | os.O_RDWR))
-
-
-__all__ = ["each_kill"]

@@ -181,6 +181,3 @@ class _UdpServer(_Quiet, socketserver.UDPServer):
 class _TcpServer(_Quiet, socketserver.ThreadingTCPServer):
     allow_reuse_address = True
     daemon_threads = True
-
-
-__all__ = ["DnsServer", "Records", "answer", "has_records", "parse_record"]

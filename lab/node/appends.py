@@ -132,6 +132,3 @@ class Appends:
             return NOT_READY
         told = {name: answer.headers[name] for name in ("location", "content-type") if name in answer.headers}
         return Response(answer.status, {name.title(): value for name, value in told.items()}, answer.body)
-
-
-__all__ = ["HANG_S", "IN_TIME", "Appends"]

@@ -224,6 +224,3 @@ def take_former(directory: Path, written: int) -> None:
     chunks.sync()
     chunks.close()
     former.unlink()
-
-
-__all__ = ["FORMER", "HEADER_BYTES", "Chunks", "MissingChunk", "take_former"]

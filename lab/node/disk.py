@@ -19,6 +19,3 @@ def drive(directory: str) -> dict[str, t.Any]:
         free = int(Path(directory, FREE).read_text(encoding="utf-8"))
     mounted = next(str(path) for path in (Path(directory), *Path(directory).parents) if os.path.ismount(path))
     return {mounted: {"availableBytes": free, "totalBytes": total, "usedBytes": total - free}}
-
-
-__all__ = ["drive"]

@@ -34,13 +34,3 @@ def fail_chaser(problem: str, number: int) -> Terminating:
 
 # What a server logs between its exit reason and its exit.
 AFTERWARDS = ("ELECTIONS: (V=2) SHIFT TO LEADER ELECTION.", "Persistent Subscriptions have been stopped.") * 6
-
-__all__ = [
-    "AFTERWARDS",
-    "CORRUPT",
-    "DamagedLog",
-    "Terminating",
-    "UnexpectedContent",
-    "fail_chaser",
-    "fail_verification",
-]

@@ -60,6 +60,3 @@ def read_first_epoch(chunks: Chunks) -> bytes:
     """Return the record with which a log of either layout begins; empty if it has none."""
     length = int.from_bytes(chunks.read(LENGTH.size, 0), "little")
     return chunks.read(length + 2 * LENGTH.size, 0) if SYSTEM_FIELDS.size < length < 4096 else b""
-
-
-__all__ = ["FormerLayout", "pack_first_epoch", "read_first_epoch"]

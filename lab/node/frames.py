@@ -34,6 +34,3 @@ def decode(data: bytes, offset: int = 0) -> tuple[Entry, int]:
     if zlib.crc32(payload) != payload_crc:
         raise ValueError("the payload's checksum is wrong")
     return Entry(term, Kind(kind), payload), start + length
-
-
-__all__ = ["HEADER", "MAX_PAYLOAD_BYTES", "decode", "encode"]

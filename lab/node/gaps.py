@@ -71,6 +71,3 @@ def expand(parts: Compacted, start: int) -> bytes:
         content += records.pack(filler._replace(data=bytes(length - len(records.pack(filler)))))
         taken += before
     return bytes(content + parts.records[taken:])
-
-
-__all__ = ["Compacted", "compact", "expand", "has_fillers", "is_filler", "split"]

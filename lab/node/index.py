@@ -61,6 +61,3 @@ def load(directory: Path) -> Stored:
     except (OSError, ValueError, IndexError, struct.error):
         shutil.copytree(directory, directory.with_name(time.strftime("index-backup-%Y-%m-%d_%H-%M-%S.000")))
         return Stored()
-
-
-__all__ = ["Stored", "clean", "find_directory", "load"]

@@ -161,6 +161,3 @@ def _to_entry(batch: t.Sequence[Record]) -> Entry:
     if first.stream == VOTERS:
         return Entry(first.term, Kind.VOTERS, json.dumps({**fields, "voters": events[0]["data"]}).encode())
     return Entry(first.term, Kind.EVENTS, json.dumps(fields).encode())
-
-
-__all__ = ["POINTS", "VOTERS", "Layout", "ServerLayout", "Stored"]

@@ -134,6 +134,3 @@ def _is_newer(member: Member, existing: Member) -> bool:
     return member.time_stamp != existing.time_stamp and parse_time_stamp(member.time_stamp) > parse_time_stamp(
         existing.time_stamp
     )
-
-
-__all__ = ["Membership"]

@@ -474,6 +474,3 @@ class Node:
 def _endpoint(name: str) -> Endpoint:
     """The endpoint that a node has as its name in Raft."""
     return Endpoint.parse(name, names=True)
-
-
-__all__ = ["Node", "NotReady", "WriteTimeout"]

@@ -132,6 +132,3 @@ class Peer:
             future = self._waiting.popleft()
             if not future.done():
                 future.set_exception(ConnectionResetError("the connection is closed"))
-
-
-__all__ = ["Connection", "Peer", "pack", "unpack"]

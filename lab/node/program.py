@@ -225,6 +225,3 @@ async def _open(
 
 async def _hang_up(_reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     writer.close()
-
-
-__all__ = ["main"]

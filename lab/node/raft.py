@@ -566,23 +566,3 @@ class Raft:
     def _is_stranger(self, request: Request) -> bool:
         other = bool(request.cluster and self._cluster and request.cluster != self._cluster)
         return other and len({*self.voters, *request.voters}) > self.cluster_size
-
-
-__all__ = [
-    "Answer",
-    "Append",
-    "Ballot",
-    "BallotBox",
-    "Entry",
-    "Kind",
-    "Log",
-    "NotLeader",
-    "Progress",
-    "Raft",
-    "Request",
-    "Role",
-    "Timing",
-    "TruncationNeeded",
-    "Unsafe",
-    "Vote",
-]

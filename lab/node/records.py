@@ -144,6 +144,3 @@ def _unpack_text(body: bytes, at: int) -> tuple[str, int]:
                 return body[at : at + length].decode("utf-8", "surrogatepass"), at + length
             except UnicodeDecodeError:
                 return body[at : at + length].decode("utf-8", "replace").replace("\ufffd", "?"), at + length
-
-
-__all__ = ["LENGTH", "Epoch", "Prepare", "Record", "pack", "unpack"]

@@ -163,6 +163,3 @@ class Scavenges:
         event = {"eventId": str(uuid.uuid4()), "eventType": kind, "data": data}
         with contextlib.suppress(NotReady, WriteTimeout):
             await self._node.append(to_payload(stream, json.dumps([event]).encode()))
-
-
-__all__ = ["Scavenges", "remove_hidden"]

@@ -87,6 +87,3 @@ class Streams:
             if entry["events"][position]["eventType"]:  # else a scavenge has removed it
                 events.append({"eventNumber": number, **entry["events"][position]})
         return events
-
-
-__all__ = ["MAX_PAGE", "BadEvents", "Streams", "to_payload"]

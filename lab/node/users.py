@@ -234,6 +234,3 @@ def _object(body: bytes) -> dict[str, t.Any] | None:
     except (ValueError, RecursionError):
         return None
     return data if isinstance(data, dict) else None
-
-
-__all__ = ["ADMINS", "OPS", "User", "Users", "UsersWeb", "credentials", "first_users", "new_user"]

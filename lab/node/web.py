@@ -223,6 +223,3 @@ def _xml(name: str, value: object, item: str = "") -> str:
     else:
         content = escape(str(value).lower() if isinstance(value, bool) else str(value), quote=False)
     return f"<{name}>{content}</{name}>"
-
-
-__all__ = ["Web"]

@@ -43,6 +43,3 @@ class LookupModule(LookupBase):
 
     def run(self, *_terms: t.Any, **_options: t.Any) -> list[str]:
         return [manager()]
-
-
-__all__ = ["LookupModule"]

@@ -11,6 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from tests.crash.disks import Disks, Fault
+from tests.doubles.database import make_fault
 from tests.doubles.node_files import NodeFiles, describe_error
 
 CHUNK = "chunk-000000.000000"
@@ -38,7 +39,7 @@ class Move:
         (files.index / "stream-existence/streamExistenceFilter.dat").write_bytes(b"filter")
         last_verification.write(
             self.old,
-            last_verification.Record(1, {CHUNK: last_verification.make_fault(self.old, files.index, CHUNK, "differs")}),
+            last_verification.Record(1, {CHUNK: make_fault(self.old, files.index, CHUNK, "differs")}),
         )
         self._earlier, self._wanted = read_tree(self.new), read_tree(self.old)
 

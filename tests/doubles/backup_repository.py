@@ -50,6 +50,3 @@ def fill(tmp_path: Path, backups: int = 2, passphrase: str = PASSPHRASE) -> Fill
         filled.backups.append(back_up(filled.database.path, tmp_path / "backups", f"202612{day:02}T023000Z"))
         upload.upload_backup(filled.repository, filled.backups[-1])
     return filled
-
-
-__all__ = ["PASSPHRASE", "Filled", "create", "fill", "make_settings", "needs_rclone"]

@@ -145,6 +145,3 @@ def _name(name: str) -> x509.GeneralName:
         return x509.IPAddress(ipaddress.ip_address(name))
     except ValueError:
         return x509.DNSName(name)
-
-
-__all__ = ["CN", "Pair", "authority", "leaf", "rsa_key"]

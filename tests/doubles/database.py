@@ -11,6 +11,11 @@ import uuid
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.last_verification import (
+    Fault,
+    tie_to_file,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import fill
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import Store
 
@@ -108,4 +113,6 @@ def back_up(source: Path, backups: Path, time: str, version: str = "3.4.0") -> B
     return new
 
 
-__all__ = ["TABLE", "Database", "back_up", "header"]
+def make_fault(db: Path, index: Path, name: str, text: str, *, is_difference: bool = False) -> Fault:
+    """Make a fault from the stored sentence about a file and that file's present inode."""
+    return tie_to_file(db, index, Finding.load(name, text), is_difference=is_difference)

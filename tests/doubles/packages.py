@@ -171,6 +171,3 @@ def main() -> None:
 
 if __name__ == "__main__":
     main()
-
-
-__all__ = ["Shape", "build", "is_possible", "shape"]

@@ -143,6 +143,3 @@ class Dnf:
         places = f"--define '_topdir {self._folder}/build' --define '_rpmdir {self.packages}'"
         for command in (f"rpmbuild -bb {places} {spec}", f"createrepo_c --quiet {self.packages}"):
             subprocess.run(["/bin/sh", "-c", command], env=self._own, check=True, capture_output=True)
-
-
-__all__ = ["Apt", "Dnf"]

@@ -84,6 +84,3 @@ def view_parked(stored: dict[str, t.Any], stream: str, start: str) -> Response:
     number = stored["end_parked"] - 1 if start == "head" else int(start)
     entries = [{"title": f"{number}@{stream}"}] if stored["first_parked"] <= number < stored["end_parked"] else []
     return Response.of_json({"eTag": f"{number};-1120115780" if start == "head" else None, "entries": entries})
-
-
-__all__ = ["STORED", "Delivery", "view_parked"]

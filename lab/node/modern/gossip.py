@@ -78,6 +78,3 @@ def _fields(member: Member) -> dict[str, t.Any]:
         "isReadOnlyReplica": member.is_read_only_replica,
         "esVersion": member.es_version or UNKNOWN_VERSION,
     }
-
-
-__all__ = ["ModernMembership", "render", "render_between_nodes"]

@@ -35,6 +35,3 @@ async def keep(node: ModernNode, stream: str, kind: str, data: object) -> None:
     """Committed when this returns."""
     event = {"eventId": str(uuid.uuid4()), "eventType": kind, "data": data}
     await node.append(to_payload(stream, json.dumps([event]).encode()))
-
-
-__all__ = ["SILENCE_S", "ask_leader", "keep"]

@@ -32,6 +32,3 @@ def missing(config: str, sections: t.Collection[str]) -> str:
             told = f"A license is required to use the {name} feature, but was not found."
             return f"{told} Please obtain a license or disable the feature."
     return ""
-
-
-__all__ = ["missing"]

@@ -61,6 +61,3 @@ class Log:
                 file.write(f"{json.dumps(entry, separators=(',', ':'))}\n")
         except OSError:
             self._folder = None
-
-
-__all__ = ["DEBUG", "ERROR", "FATAL", "INFO", "WARNING", "Log"]

@@ -497,6 +497,3 @@ class ModernNode(Node):
             except GossipError as error:
                 self.log(f"Error while retrieving cluster members through DNS: {error}", ERROR)
             await asyncio.sleep(DNS_RETRY_S)
-
-
-__all__ = ["ModernNode", "newest_names"]

@@ -253,6 +253,3 @@ async def _listen(node: ModernNode, named: dict[str, t.Any], servers: list[HttpS
             log("Exiting", FATAL, exception=f"System.IO.IOException: {text}")
             raise Refusal(TRAITS.failed_start) from None
         servers.append(server)
-
-
-__all__ = ["main", "run"]

@@ -286,6 +286,3 @@ def _source(query: str) -> str:
 
 def _is_on(value: str) -> bool:
     return value.lower() in ("yes", "true", "1")
-
-
-__all__ = ["FAULTS", "NAMES", "Projections"]

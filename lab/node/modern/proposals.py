@@ -29,6 +29,3 @@ class ProposalBox(FileBallotBox):
         if not self._is_replica:
             with contextlib.closing(Checkpoint(self._proposal)) as proposal:
                 proposal.write(ballot.term)
-
-
-__all__ = ["ProposalBox"]

@@ -164,6 +164,3 @@ class ModernRaft(Raft):
 
     def _cut(self, index: int, sender: str) -> None:
         raise TruncationNeeded(index - 1, sender)
-
-
-__all__ = ["ModernRaft", "TruncationNeeded"]

@@ -63,6 +63,3 @@ def series(version: str) -> Series:
         if server_traits.has(version, since):
             found = replace(found, **change)
     return found
-
-
-__all__ = ["Series", "series"]

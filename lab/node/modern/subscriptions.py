@@ -118,6 +118,3 @@ class Subscriptions:
 def _shown(key: str) -> dict[str, t.Any]:
     stream, _colons, group = key.partition("::")
     return {"eventStreamId": stream, "groupName": group, "status": "Live"}
-
-
-__all__ = ["DEFAULTS", "Subscriptions"]

@@ -310,6 +310,3 @@ def _check_chain(served: ssl.SSLContext, roots: t.Sequence[bytes], own: certific
         if error.verify_code != _WRONG_PURPOSE:
             told = "Failed to build the certificate chain with the node's own certificate up to the root"
             raise Refused(f"{told}. {own.subject}: {error.verify_message}") from None
-
-
-__all__ = ["Identity", "Refused", "carries", "denial", "load", "matches", "problem"]

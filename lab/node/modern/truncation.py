@@ -53,6 +53,3 @@ def _cut(directory: Path, position: int, limit: int, log: t.Callable[[str], None
             disk.truncate(disk.index_at(position))
     finally:
         disk.close()
-
-
-__all__ = ["checkpoint", "truncate"]

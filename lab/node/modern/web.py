@@ -403,6 +403,3 @@ def _scavenge_problem(query: t.Mapping[str, str]) -> str:
     if query.get("syncOnly", "false").lower() not in ("true", "false"):
         return "syncOnly must be a boolean"
     return ""
-
-
-__all__ = ["ModernWeb", "Replication"]

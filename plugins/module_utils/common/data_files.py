@@ -6,5 +6,3 @@ from __future__ import annotations
 
 WRITER = "writer.chk"  # a directory with this file has a database
 HEAD_BYTES = 1024  # of the first chunk: enough for the header and the first record, which identifies the database
-
-__all__ = ["HEAD_BYTES", "WRITER"]

@@ -74,6 +74,3 @@ def is_name(host: str) -> bool:
     """Tell whether the host is a valid DNS name, and not an address."""
     labels = host.rstrip(".").split(".") if len(host) <= _MAX_NAME else []
     return bool(labels) and all(map(_LABEL.match, labels)) and not labels[-1].isdigit()
-
-
-__all__ = ["Endpoint", "is_any", "is_ip", "is_name", "rank_address"]

@@ -356,39 +356,3 @@ class UpgradeError(EventStoreError):
 
 class FormatError(EventStoreError, ValueError):
     """Malformed output of another program."""
-
-
-__all__ = [
-    "SEE_STATUS",
-    "Again",
-    "CommandFacts",
-    "ConfigError",
-    "CorruptionError",
-    "DistributionError",
-    "EventStoreError",
-    "FormatError",
-    "GossipError",
-    "HostError",
-    "Playbook",
-    "Problem",
-    "ProblemFacts",
-    "Remedy",
-    "RemedyFacts",
-    "ServiceError",
-    "Shell",
-    "StorageError",
-    "TopologyError",
-    "UpgradeError",
-    "WatchdogError",
-    "append_remedies",
-    "blame_file",
-    "end_sentence",
-    "format_problem_lines",
-    "group_problem_places",
-    "is_damage",
-    "list_arguments",
-    "name_machine",
-    "order_remedies",
-    "read_problem",
-    "read_remedy",
-]

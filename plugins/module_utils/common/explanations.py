@@ -51,6 +51,3 @@ def build_result(lines: t.Sequence[str]) -> dict[str, t.Any]:
     if len(lines) > MOST_MODULE_LINES:
         kept.append(f"{len(lines) - MOST_MODULE_LINES} more decisions are not shown")
     return {RESULT_KEY: kept} if kept else {}
-
-
-__all__ = ["RESULT_KEY", "build_result", "explain", "explain_files", "report_to"]

@@ -58,6 +58,3 @@ def _describe_unknown(key: str, spec: Spec, place: str, meant: t.Mapping[str, st
 
 def _normalize(key: str) -> str:
     return re.sub("[^a-z0-9]", "", key.lower())
-
-
-__all__ = ["describe_unknown_keys", "find_nearest_key", "require_known"]

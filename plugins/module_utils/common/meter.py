@@ -133,16 +133,3 @@ def _serve(name: str) -> t.Iterator[None]:
         finally:
             listener.shutdown(socket.SHUT_RDWR)
             thread.join(1)
-
-
-__all__ = [
-    "FIRST_LINE_S",
-    "LINE_S",
-    "VARIABLE",
-    "Cancelled",
-    "Meter",
-    "advance",
-    "format_duration",
-    "report_to",
-    "step",
-]

@@ -65,6 +65,3 @@ def normalize_path(path: str, *, windows: bool) -> str:
 def is_within(path: str, directory: str) -> bool:
     """Tell whether a path is the directory or lies in it; both must be normalized by ``same_path``."""
     return f"{path}/".startswith(f"{directory}/")
-
-
-__all__ = ["FIRST_PASSWORDS_SUFFIX", "explain_bad_path", "is_within", "join", "normalize_path"]

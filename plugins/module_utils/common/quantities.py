@@ -59,6 +59,3 @@ def is_off(value: object) -> bool:
 
 def _simplify(number: Fraction) -> float:
     return int(number) if number.denominator == 1 else float(number)
-
-
-__all__ = ["is_off", "read_duration", "read_size"]

@@ -29,6 +29,3 @@ def allows_split_brain(cluster_sizes: t.Iterable[int]) -> bool:
     leader have a node in common. Every node counts that runs or may return.
     """
     return count_common_nodes(cluster_sizes) < 1
-
-
-__all__ = ["allows_split_brain", "count_common_nodes", "quorum"]

@@ -53,5 +53,3 @@ SERIES = (
     Series("26.1.2", date(2026, 4, 29)),
     Series("26.2.3", date(2026, 9, 30)),  # 26.2.3 is known from its container image; its release notes were not read
 )
-
-__all__ = ["READ", "SERIES", "Series"]

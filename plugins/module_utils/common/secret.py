@@ -212,19 +212,3 @@ def mask_task_arguments(arguments: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         if "://" in str(found.get(name)):
             found[name] = strip_credentials(str(found[name]))
     return found
-
-
-__all__ = [
-    "MASK",
-    "collect_secrets",
-    "collect_task_secrets",
-    "has_credentials",
-    "is_secret_option",
-    "is_secret_variable",
-    "mask_command",
-    "mask_task_arguments",
-    "redact_secrets",
-    "split_secrets",
-    "strip_credentials",
-    "tells_of_secret",
-]

@@ -37,6 +37,3 @@ def group_by_statement(pairs: t.Iterable[tuple[T, Name]]) -> dict[T, list[Name]]
     for statement, name in pairs:
         names.setdefault(statement, []).append(name)
     return names
-
-
-__all__ = ["ADOPT", "DEPLOY", "EMPTY_HINT", "MAX_NAMES", "OWN_SERVICE", "group_by_statement", "join_names"]

@@ -246,28 +246,3 @@ def describe_rollback_loss(start: str, end: str) -> str:
 def find_newest_sample(family: str) -> str:
     """Return the newest version of the family whose options are known."""
     return [version for version in SAMPLES if traits(version).family == family][-1]
-
-
-__all__ = [
-    "BY_CURRENT",
-    "BY_LAST",
-    "BY_LOG",
-    "CRASH",
-    "ESDB",
-    "KEYS",
-    "KURRENT",
-    "LEGACY",
-    "RAGS",
-    "RANGE",
-    "RELEASES",
-    "SAMPLES",
-    "SECTIONS",
-    "Traits",
-    "describe_rollback_loss",
-    "find_newest_sample",
-    "has",
-    "is_known",
-    "is_supported",
-    "parse",
-    "traits",
-]

@@ -57,6 +57,3 @@ def format_byte_size(number: float) -> str:
         if number < 1023.95 or unit == _UNITS[-1]:
             break
     return f"{number:.1f} {unit}"
-
-
-__all__ = ["CHUNK_BYTES", "FULL", "MIB", "NEARLY_FULL", "check_free_space", "format_byte_size", "read_free_bytes"]

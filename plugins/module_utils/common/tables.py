@@ -48,6 +48,3 @@ def shorten_names(names: t.Sequence[str], width: int) -> list[str]:
         if len(set(cut)) == different:
             return cut
     return list(names)
-
-
-__all__ = ["WIDTH", "Cells", "align_columns", "shorten_names", "strip_common_domain"]

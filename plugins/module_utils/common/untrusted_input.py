@@ -87,6 +87,3 @@ def _parse_finite(text: str) -> float:
 
 def _refuse(name: str) -> t.NoReturn:
     raise FormatError(f"{name} is not JSON")
-
-
-__all__ = ["make_printable", "parse_checksum", "parse_json", "parse_number"]

@@ -89,16 +89,3 @@ def series(name: str) -> Span:
     """Return the range of all patch releases of a series such as ``20.10``."""
     major, minor = map(int, name.split("."))
     return Span(Version(major, minor, 0), Version(major, minor + 1, 0))
-
-
-__all__ = [
-    "OTHER_VERSION",
-    "Span",
-    "Version",
-    "drop_suffix",
-    "is_newer",
-    "is_release",
-    "parse_release",
-    "series",
-    "span",
-]

@@ -59,6 +59,3 @@ def wait_until(
         settled_in_s = rest if held_since is None else held_since + settle_s - now
         time.sleep(min(rest, settled_in_s, max(0.0, timeout_s - (now - start))))
         pause = min(pause * 1.5, longest_pause_s)
-
-
-__all__ = ["Waited", "wait_until"]

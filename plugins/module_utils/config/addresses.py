@@ -209,24 +209,3 @@ def _choose_ip(prefix: Endpoint, own: str) -> str:
         return str(ipaddress.IPv4Address(prefix.host))
     except ValueError:
         return own
-
-
-__all__ = [
-    "ANY_IP",
-    "LISTENERS",
-    "OPTIONS",
-    "SIDES",
-    "answers_to",
-    "choose_query_address",
-    "find_advertised_address",
-    "find_gossip_address",
-    "find_port_options",
-    "find_prefix_problem",
-    "find_refused_prefixes",
-    "list_http_listeners",
-    "list_http_ports",
-    "list_http_prefixes",
-    "list_internal_ports",
-    "list_known_addresses",
-    "list_listeners",
-]

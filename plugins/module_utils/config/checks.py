@@ -247,6 +247,3 @@ _CHECKS: dict[str, t.Callable[[Option, object, server_traits.Traits], Value]] = 
     "string[]": _check_strings,
     "enum": _check_enum,
 }
-
-
-__all__ = ["DNS_NAME", "Checked", "check", "check_value", "find_dns_name_problem"]

@@ -58,6 +58,3 @@ def render_checked_nodes(nodes: t.Iterable[t.Sequence[object]]) -> str:
     text = render((entry.arguments for entry in entries), where="nodes")
     require_separate_configs(entries, where="nodes")
     return text
-
-
-__all__ = ["render", "render_checked_nodes", "require_separate_configs"]

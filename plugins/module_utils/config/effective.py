@@ -120,6 +120,3 @@ class Layers:
         if option.type == "bool" and not self.options.keyed and winner.text.lower() not in ("true", "false", "1", "0"):
             self.ignored.append(f"{winner.where}: {winner.text!r} is true for the server; only false and 0 are false")
         return Setting(option, value, winner.raw, winner.source, tuple((loser.source, loser.raw) for loser in hidden))
-
-
-__all__ = ["DEFAULT", "Effective", "Given", "Layers", "Refused", "Setting"]

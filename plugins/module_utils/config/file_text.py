@@ -66,6 +66,3 @@ def read_if_exists(path: str | os.PathLike[str]) -> str | None:
     except OSError as error:
         hint = "Run as root, a playbook with --become" if isinstance(error, PermissionError) else ""
         raise ConfigError(f"cannot be read: {error.strerror}", where=str(path), hint=hint) from None
-
-
-__all__ = ["decode", "decode_for_edit", "encode", "read", "read_if_exists", "replace_kept_bytes"]

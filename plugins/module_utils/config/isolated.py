@@ -86,16 +86,3 @@ def build_standalone_options(version: str, free_ports: t.Iterator[int], access: 
     for name, port in list_named_ports(version, with_tcp=False):
         found |= {port.ip: LOOPBACK, name: next(free_ports)}
     return {**found, **build_quiet_options(version), **access, "EnableAtomPubOverHttp": True}
-
-
-__all__ = [
-    "INDEX_OPTIONS",
-    "LOOPBACK",
-    "OUTWARD_SECTIONS",
-    "VARIABLES_UNTIL_5",
-    "build_quiet_options",
-    "build_standalone_options",
-    "check_json_switches",
-    "list_named_ports",
-    "select_runtime_variables",
-]

@@ -204,6 +204,3 @@ def split_arguments(arguments: t.Sequence[str]) -> t.Iterator[tuple[str, str | N
             yield name, "true"
         else:
             yield name, words.pop(0)
-
-
-__all__ = ["YAML", "check_json_options", "find_config_file", "list_json_folders", "read", "split_arguments"]

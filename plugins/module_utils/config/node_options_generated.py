@@ -249,5 +249,3 @@ SECTIONS = json.loads("""{
 "25.1.0": ["SchemaRegistry", "SecondaryIndexing"],
 "26.2.0": ["Kontext"]
 }""")
-
-__all__ = ["OPTIONS", "SECTIONS"]

@@ -220,15 +220,3 @@ _MANAGER = (
     # After how many seconds without an answer it kills a node that has answered before, and starts it again; 0: never.
     Option("WatchdogSilenceLimit", "int", 0, builtin=True),
 )
-
-__all__ = [
-    "CHANGES",
-    "KINDS",
-    "VERSIONS",
-    "Option",
-    "OptionSet",
-    "Value",
-    "flatten_name",
-    "list_all_options",
-    "option_set",
-]

@@ -238,26 +238,3 @@ def list_voting_nodes(plan: Plan) -> list[str]:
 def list_machine_units(machine: MachinePlan) -> list[ServicePlan]:
     """Return the services that the provider starts: the manager, or without one the nodes."""
     return [machine["manager"]] if machine["manager"] else [*machine["nodes"]]
-
-
-__all__ = [
-    "Certificates",
-    "Dns",
-    "Firewall",
-    "InspectedMachine",
-    "MachinePlan",
-    "ManagerPlan",
-    "NodePlan",
-    "Options",
-    "Plan",
-    "PlannedEndpoint",
-    "RunningServer",
-    "ServicePlan",
-    "Software",
-    "Wrapper",
-    "list_machine_servers",
-    "list_machine_units",
-    "list_voting_nodes",
-    "map_node_roles",
-    "read_service_name",
-]

@@ -92,6 +92,3 @@ def suggest_option(options: OptionSet, name: str, spell: t.Callable[[Option], st
 
 def _find(options: t.Iterable[Option], name: str) -> Option | None:
     return next((option for option in options if flatten_name(option.name) == flatten_name(name)), None)
-
-
-__all__ = ["CLIENT_TCP", "find_present_option", "suggest_option"]

@@ -12,6 +12,3 @@ def is_same_value(name: str, one: object, other: object) -> bool:
     if name == OPTION and isinstance(one, (list, tuple)) and isinstance(other, (list, tuple)):
         return sorted(map(str, one)) == sorted(map(str, other))
     return one == other
-
-
-__all__ = ["OPTION", "is_same_value"]

@@ -225,6 +225,3 @@ def _read_command_line(arguments: t.Sequence[str], roots: t.Sequence[str]) -> La
         if value is not None:
             layer[key[1:] if key and key[0] in roots else key] = Found(value, f"command line, {name}")
     return layer
-
-
-__all__ = ["Found", "Settings", "Unknown", "build_settings", "read_settings"]

@@ -129,6 +129,3 @@ def _check_local_options(effective: Effective, value: Value) -> t.Iterator[Findi
 
 def _normalize_path(path: str) -> str:
     return posixpath.normpath(path.replace("\\", "/"))
-
-
-__all__ = ["check"]

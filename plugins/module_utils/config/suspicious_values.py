@@ -95,6 +95,3 @@ def suggest_wildcard_prefixes(options: addresses.Options) -> str:
     """
     settings = (f"{side}HttpPrefixes: ['http://*:{options[f'{side}HttpPort']}/']" for side in addresses.SIDES)
     return f"{', '.join(settings)} and AddInterfacePrefixes: false"
-
-
-__all__ = ["check_client_prefixes", "check_http_prefixes", "describe_suspicious_values", "suggest_wildcard_prefixes"]

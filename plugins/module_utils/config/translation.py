@@ -95,6 +95,3 @@ def _is_default(name: str, value: object) -> bool:
     options = (option for option in list_all_options("database") if flatten_name(option.name) == flatten_name(name))
     defaults = (default for option in options for default in (option.default, *option.later.values()))
     return any(str(default).lower() == str(value).lower() for default in defaults)
-
-
-__all__ = ["Change", "translate_options"]

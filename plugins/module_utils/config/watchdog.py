@@ -68,6 +68,3 @@ def require_expressible(arguments: t.Sequence[str], *, where: str) -> None:
                 where=where,
                 hint="Use a path without these characters",
             )
-
-
-__all__ = ["Entry", "parse", "require_expressible"]

@@ -117,6 +117,3 @@ def render(effective: Effective) -> str:
         shown = MASK if setting.option.secret and setting.raw else setting.raw or _EMPTY
         lines.append(f"\t{setting.option.title + ':':<25} {shown} ({setting.source})")
     return "\n".join(lines) + "\n"
-
-
-__all__ = ["HEADING", "parse", "read", "render"]

@@ -92,6 +92,3 @@ def find_closed_ports(ports: t.Iterable[int], rows: t.Iterable[t.Sequence[str]])
             if first.isdecimal() and (last or first).isdecimal():  # else a keyword, such as RPC
                 closed = {port for port in closed if not int(first) <= port <= int(last or first)}
     return sorted(closed)
-
-
-__all__ = ["ANY", "Rule", "find_blocking_profiles", "find_closed_ports", "name_rules", "plan_rules", "read_rules"]

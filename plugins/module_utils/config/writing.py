@@ -83,6 +83,3 @@ def _reads_as(options: OptionSet, name: str, item: Item, value: values.Value) ->
         return values.parse(option, join_raw_list(item.raw), options.traits) == value
     except ValueError:
         return False
-
-
-__all__ = ["edit", "render"]

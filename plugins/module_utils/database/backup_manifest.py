@@ -191,6 +191,3 @@ def read_bytes(directory: Path, length: int = -1) -> bytes:
         if is_damage(error):
             raise FormatError(f"{MANIFEST} cannot be read ({error.strerror})", where=str(directory)) from None
         raise
-
-
-__all__ = ["FORMAT", "MANIFEST", "Backup", "BackupName", "load", "read", "read_bytes"]

@@ -62,6 +62,3 @@ def _matches_checksum(path: str) -> bool:
         checksums = Checksums(size, ServerChecksum.AT_END)
         checksums.add_all(read_open_file(descriptor, 0, size, reports_progress=False))  # the caller counts positions
     return checksums.is_valid or checksums.has_blank_checksum
-
-
-__all__ = ["check_last_of_backup", "check_range", "list_known"]

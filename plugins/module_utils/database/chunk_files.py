@@ -287,30 +287,3 @@ def read_ends(chunk: Chunk) -> bytes:
     """Read the header and the footer, whose ID and checksum identify the content of a complete chunk."""
     with open_file(chunk.path) as descriptor:
         return os.pread(descriptor, HEADER_BYTES, 0) + _read_tail(descriptor, os.fstat(descriptor).st_size)
-
-
-__all__ = [
-    "ALIGNED_VERSION",
-    "ALIGNMENT",
-    "CHUNK",
-    "FOOTER_BYTES",
-    "GUID",
-    "MD5_BYTES",
-    "NEWEST_VERSION",
-    "OLDEST_VERSION",
-    "UNKNOWN",
-    "Chunk",
-    "Footer",
-    "Header",
-    "begins_with_plain_record",
-    "describe",
-    "ends_with_checksum",
-    "format_name",
-    "parse_footer",
-    "parse_header",
-    "parse_number",
-    "read_ends",
-    "read_header",
-    "read_key_number",
-    "select_newest",
-]

@@ -428,21 +428,3 @@ def lock_directory(directory: Path, refused: str) -> t.Iterator[None]:
         raise ServiceError(refused, where=str(directory), hint="Wait until the other run has finished") from None
     finally:
         os.close(descriptor)
-
-
-__all__ = [
-    "LOCAL",
-    "MIB",
-    "Corrupt",
-    "Disk",
-    "File",
-    "Keep",
-    "LocalDisk",
-    "Space",
-    "Wanted",
-    "copy_file",
-    "detect_damage",
-    "is_lost",
-    "is_sound",
-    "lock_directory",
-]

@@ -28,6 +28,3 @@ def is_empty(db: Path) -> bool:
         return all(stream.startswith(b"$") or stream == CANARY for stream in streams)
     except (FormatError, OSError):  # an encrypted log can have anything
         return False
-
-
-__all__ = ["CANARY", "is_empty"]

@@ -306,6 +306,3 @@ def begin(data_dirs: DataDirectories, purpose: str, disk: Disk = LOCAL) -> Excha
     exchange = Exchange(data_dirs, move_aside.make_tag(data_dirs[DB]), disk)
     exchange.record(Journal(purpose))
     return exchange
-
-
-__all__ = ["LAST", "Exchange", "Journal", "begin", "find_all", "hand_over", "list_staying_notes", "settle"]

@@ -42,6 +42,3 @@ class FileKey(t.NamedTuple):
     def locate(self, directories: t.Mapping[str, Path]) -> Path:
         """Return the path of the file, given the directories of a log and its index."""
         return directories[self.part] / self.name
-
-
-__all__ = ["FileKey"]

@@ -207,20 +207,3 @@ def load_all(texts: t.Mapping[str, str]) -> dict[str, Finding]:
 def format_all(findings: t.Mapping[str, Finding]) -> dict[str, str]:
     """Map each file name to the words that say what is wrong with the file, as they are stored and shown."""
     return {file: finding.text for file, finding in findings.items()}
-
-
-__all__ = [
-    "LOG_UNREADABLE",
-    "Evidence",
-    "Finding",
-    "Kind",
-    "classify_error",
-    "decode_all",
-    "decode_text",
-    "encode_text",
-    "format_all",
-    "index_by_file",
-    "load_all",
-    "refuse_log",
-    "suppress_faults",
-]

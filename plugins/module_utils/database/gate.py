@@ -286,22 +286,3 @@ def _open_if_exists(directory: AnyPath) -> t.Iterator[int | None]:
         yield descriptor
     finally:
         os.close(descriptor)
-
-
-__all__ = [
-    "Survey",
-    "advise_removal",
-    "list_names",
-    "move",
-    "refuse_users",
-    "remove_backup",
-    "remove_database",
-    "remove_file",
-    "remove_logs",
-    "remove_scratch",
-    "remove_without_database",
-    "require_no_database",
-    "require_unused",
-    "survey",
-    "survey_logs",
-]

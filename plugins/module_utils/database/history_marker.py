@@ -231,25 +231,3 @@ def _write_mark(directory: str, mark: Mark) -> None:
             where=os.path.join(directory, MARK),
             hint="Free space on the disk, or mount it for writing",
         ) from None
-
-
-__all__ = [
-    "DIRECTORY_SUFFIX",
-    "MARKS_SUFFIX",
-    "LastData",
-    "Mark",
-    "forget_directory",
-    "given_up",
-    "locate_directory_note",
-    "locate_marks_note",
-    "make_mark",
-    "note_directory",
-    "read",
-    "read_directory",
-    "read_history",
-    "read_mark",
-    "read_noted",
-    "recall_unmanaged",
-    "record",
-    "record_unmanaged",
-]

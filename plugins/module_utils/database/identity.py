@@ -86,17 +86,3 @@ def index_seen_nodes(looks: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, 
         for node in look.get("nodes", ()):
             nodes[f"{host}/{node['name']}"] = node
     return nodes
-
-
-__all__ = [
-    "ANY_HISTORY",
-    "HEADER_BYTES",
-    "ORIGINAL",
-    "TWO",
-    "NodeData",
-    "are_different",
-    "describe",
-    "extract_history",
-    "index_seen_nodes",
-    "read_database_id",
-]

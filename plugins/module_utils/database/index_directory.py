@@ -94,6 +94,3 @@ def _list_files(index: str) -> list[str]:
             return [entry.name for entry in entries if not entry.is_dir()]
     except (FileNotFoundError, NotADirectoryError):
         return []
-
-
-__all__ = ["DANGER", "SET_INDEX", "check_file_names", "check_index", "find_overlap", "report", "require_safe_index"]

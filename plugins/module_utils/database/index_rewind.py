@@ -251,6 +251,3 @@ class _TableReader:
                 kept.append(block[start : number * size])
                 start = (number + 1) * size
         return b"".join([*kept, block[start:]])
-
-
-__all__ = ["IndexMap", "Rewind", "is_unspoiled", "plan_rewind", "read_map", "read_reach", "write_rewound"]

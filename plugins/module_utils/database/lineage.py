@@ -355,21 +355,3 @@ class Lineage:
         if theirs.position > ours.position and None in (ours.id, theirs.id):
             return CommonEnd(Relation.UNKNOWN)  # the checkpoint that gave the position may be wrong too
         return CommonEnd(Relation.RELATED, min(self.end, other.end, theirs.position))
-
-
-__all__ = [
-    "LISTED_EPOCHS",
-    "ORIGINAL_HISTORY",
-    "UNKNOWN_HISTORY",
-    "CommonEnd",
-    "EpochStart",
-    "History",
-    "Lineage",
-    "LineageFacts",
-    "Origin",
-    "Relation",
-    "Stamp",
-    "find_last_promotion",
-    "is_history_begun_between",
-    "name_promotion",
-]

@@ -143,24 +143,3 @@ def find_free_name(path: Path) -> Path:
     while path.exists():
         path = path.with_name(f"{path.name}~")
     return path
-
-
-__all__ = [
-    "BACKUP_NOTES",
-    "BUSY",
-    "DB",
-    "FAILED_PROOF",
-    "INDEX",
-    "LAST_PROOF",
-    "LAST_SENT",
-    "DataDirectories",
-    "clear",
-    "find_free_name",
-    "format_time",
-    "locate_data_directories",
-    "locate_subdirectories",
-    "look",
-    "make_tag",
-    "now",
-    "put_aside",
-]

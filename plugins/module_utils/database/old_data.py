@@ -69,6 +69,3 @@ def describe(by_host: t.Mapping[str, OldData]) -> str:
     patterns = " ".join(dict.fromkeys(all_patterns))
     advice = f"To free the space, delete {patterns} once no restore is unfinished and you will not go back to them"
     return f"{sizes}. {advice}" if held else ""
-
-
-__all__ = ["OldData", "describe", "measure"]

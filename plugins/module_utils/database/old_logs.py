@@ -59,6 +59,3 @@ def sort_out(directories: t.Iterable[Path]) -> Sorted:
         if content.known or not content.foreign:
             found.removed.append(path)
     return found
-
-
-__all__ = ["Sorted", "find_days", "sort_out", "warn_of_unreadable"]

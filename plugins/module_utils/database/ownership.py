@@ -88,6 +88,3 @@ def _explain_wrong_index(planned: Directories, in_use: Directories | None, paths
     if in_use and paths.is_same(in_use.db, db) and not paths.is_same(in_use.index_directory, index):
         return f"the node has it in {in_use.index_directory}"
     return ""
-
-
-__all__ = ["Directories", "LocalPaths", "Paths", "require_own"]

@@ -79,6 +79,3 @@ def _examine_directory(path: str, mounted: set[str]) -> Directory | None:
         content = gate.survey(_pin(descriptor, path))
     has_mount = any(f"{mount}/".startswith(f"{real}/") for mount in mounted)
     return Directory(path, real, has_mount or real != os.path.normpath(path), content)
-
-
-__all__ = ["Directory", "look", "remove"]

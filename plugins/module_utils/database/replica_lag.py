@@ -46,6 +46,3 @@ def _find_replicated_end(log: Log, end: LogEnd) -> int | None:
     last_epoch = tuple(epoch for epoch in own.epochs if epoch.id == end["epoch_id"])
     common = own.common_end(Lineage(max(0, end["writer_checkpoint"]), last_epoch))
     return common.position if common.is_known and common.position >= log.start else None
-
-
-__all__ = ["LogEnd", "date_replicas"]

@@ -50,6 +50,3 @@ class RestoreName(t.NamedTuple):
         """Say in words what is restored."""
         source = f"backup {self.backup}" if self.backup else "the log"
         return f"{source} up to {self.until}" if self.until else source
-
-
-__all__ = ["RestoreName"]

@@ -68,6 +68,3 @@ def keep_note(db: Path) -> t.Iterator[None]:
 def _digest_scavenged_chunks(log: Log) -> str:
     """Compute a digest of the headers and footers of all scavenged chunks, which any later scavenge changes."""
     return hashlib.sha256(b"".join(read_ends(chunk) for chunk in log.chunks if chunk.is_scavenged)).hexdigest()
-
-
-__all__ = ["keep_note", "note_position", "read_position"]

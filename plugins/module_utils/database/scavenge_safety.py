@@ -132,15 +132,3 @@ def _is_safe_substitute(base_chunk: Chunk | None, donor_chunk: Chunk) -> bool:
     if not donor_chunk.is_rewritten or base_chunk is donor_chunk:
         return True
     return base_chunk.name == donor_chunk.name and read_ends(base_chunk) == read_ends(donor_chunk)
-
-
-__all__ = [
-    "find_first_scavenged",
-    "find_safe_start",
-    "find_seam",
-    "is_beginning",
-    "is_whole",
-    "list_chunks",
-    "may_revive",
-    "needs_base",
-]

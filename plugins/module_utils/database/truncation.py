@@ -22,6 +22,3 @@ def is_incomplete(db: str) -> bool:
     return (
         os.path.isfile(path) and os.path.getsize(path) < CHECKPOINT_BYTES and any(map(CHUNK.fullmatch, os.listdir(db)))
     )
-
-
-__all__ = ["INCOMPLETE", "is_incomplete"]

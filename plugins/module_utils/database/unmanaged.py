@@ -81,20 +81,3 @@ class Run(t.NamedTuple):
         """Look at the node that has these data."""
         chunks = filter(chunk_files.CHUNK.fullmatch, (path.name for path in db.glob("chunk-*")))
         return cls(find_writer(db), frozenset(name for name in chunks if not name.endswith(".000000")))
-
-
-__all__ = [
-    "CODE",
-    "LOOPBACK",
-    "MISMATCH",
-    "OLDEST_VERSION",
-    "TAKE_OVER",
-    "VARIABLE",
-    "Run",
-    "Writer",
-    "find_writer",
-    "hand_over",
-    "is_unmanaged",
-    "register",
-    "suggest_export",
-]

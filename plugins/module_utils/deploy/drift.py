@@ -76,6 +76,3 @@ def _is_same(planned: Effective, setting: Setting, text: str) -> bool:
         return values.parse(setting.option, text, planned.options.traits) == setting.value
     except FormatError:
         return text == setting.raw
-
-
-__all__ = ["find_drift"]

@@ -437,19 +437,3 @@ def _search_log_file(path: Path, pid: int) -> str:
 
 
 _LOGS = sorted({traits.log for traits in map(server_traits.traits, server_traits.SAMPLES)})
-
-
-__all__ = [
-    "PATH_OPTIONS",
-    "Found",
-    "collect_addresses",
-    "convert_strings",
-    "describe_volume",
-    "list_local_servers",
-    "load_written_options",
-    "read_printed_options",
-    "report_stopped_services",
-    "search_servers",
-    "select_options",
-    "select_sections",
-]

@@ -43,6 +43,3 @@ def write(path: str, owner: str) -> None:
 
 def remove(path: str) -> None:
     atomic.remove(path)
-
-
-__all__ = ["decode", "encode", "find", "locate", "read", "remove", "write"]

@@ -193,18 +193,3 @@ def mask_values(text: bytes, hidden: t.Iterable[bytes]) -> bytes:
     for secret in sorted(hidden, key=len, reverse=True):
         text = text.replace(secret, MASK.encode())
     return text
-
-
-__all__ = [
-    "LOGS",
-    "Span",
-    "collect_configuration",
-    "collect_journal",
-    "collect_logs",
-    "collect_machine",
-    "filter_lines",
-    "mask_plan",
-    "mask_values",
-    "read_span",
-    "secrets",
-]

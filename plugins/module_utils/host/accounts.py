@@ -88,6 +88,3 @@ def _look_up_id(option: str, name: str | None, look_up: t.Callable[[str], int], 
         raise ServiceError(
             f"{option} is {name!r}, which does not exist on this host", hint="Create it first, or fix the name"
         ) from None
-
-
-__all__ = ["get_group_name", "get_own_account", "get_user_name", "is_denied", "resolve_ids"]

@@ -51,6 +51,3 @@ def wait_while_working(
         waited = wait_until(observe, holds, timeout_s=timeout_s / 2)
         elapsed_s, is_working = elapsed_s + waited.elapsed_s, work() - before >= 1
     return Waited(waited.ok, waited.last, elapsed_s)
-
-
-__all__ = ["count_read_bytes", "count_steps", "wait_while_working"]

@@ -55,6 +55,3 @@ def build_launcher(owner: tuple[int, int], memory_bytes: int) -> list[str]:
     first_victim = ["/bin/sh", "-c", 'echo 1000 >/proc/self/oom_score_adj; exec "$@"', "sh"]
     account = ["setpriv", f"--reuid={owner[0]}", f"--regid={owner[1]}", "--clear-groups"]
     return [*first_victim, *limit, "nice", "-n", "19", "ionice", "-t", "-c", "3", *account]
-
-
-__all__ = ["build_launcher", "enter_private_network", "read_available_memory"]

@@ -83,6 +83,3 @@ class RunState:
             where=f"{self._locate(name)} on the controller",
             hint="Make space on this disk, or set ANSIBLE_LOCAL_TEMP to another directory, and run the playbook again",
         )
-
-
-__all__ = ["Hosts", "ModuleFailed", "Result", "RunState"]

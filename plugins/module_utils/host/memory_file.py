@@ -12,6 +12,3 @@ def create() -> int:
     if hasattr(os, "memfd_create"):  # a Python that was built for an old glibc lacks it, as conda-forge's does
         return os.memfd_create("eventstore")
     return os.open("/dev/shm", os.O_TMPFILE | os.O_RDWR, 0o600)  # noqa: S108 -- the file gets no name there
-
-
-__all__ = ["create"]

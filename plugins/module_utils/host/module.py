@@ -84,6 +84,3 @@ def require_yaml(module: AnsibleModule) -> None:
     """End the module where Python has no PyYAML."""
     if importlib.util.find_spec("yaml") is None:
         module.fail_json(msg=missing_required_lib("PyYAML"))
-
-
-__all__ = ["DiscreetModule", "finish", "require_yaml"]

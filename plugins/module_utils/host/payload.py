@@ -48,6 +48,3 @@ def collect_garbage_rarely() -> None:
 def skip_last_collection() -> None:
     """Save the search for cycles among all objects with which Python ends: 0.06 s of es_service."""
     atexit.register(gc.freeze)
-
-
-__all__ = ["collect_garbage_rarely", "compile_once", "skip_last_collection", "use_source_importer"]

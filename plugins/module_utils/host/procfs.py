@@ -373,37 +373,3 @@ def refusal(endpoint: Endpoint) -> int:
         except OSError as error:
             return error.errno or errno.EIO
     return 0
-
-
-__all__ = [
-    "all_pids",
-    "boot_id",
-    "command_line",
-    "connections",
-    "describe",
-    "directory",
-    "environment",
-    "find",
-    "find_holder",
-    "find_holders",
-    "find_writers",
-    "ignores",
-    "is_later",
-    "is_of_container",
-    "is_running",
-    "is_visible",
-    "list_ancestors",
-    "list_descendants",
-    "list_descriptors",
-    "list_process_group",
-    "listening",
-    "open_files",
-    "overlap",
-    "parent",
-    "program",
-    "read_masked_command",
-    "refusal",
-    "start_time",
-    "started_at",
-    "unit",
-]

@@ -55,6 +55,3 @@ def find_python() -> str:
     """Return this Python, as ``python3`` where that is the same: an upgrade of the system removes python3.11."""
     general = re.sub(r"(?<=/python3)\.\d+$", "", sys.executable)
     return general if os.path.exists(general) and os.path.samefile(general, sys.executable) else sys.executable
-
-
-__all__ = ["Program", "find_python", "run", "said"]

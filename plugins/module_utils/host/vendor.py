@@ -24,6 +24,3 @@ def list_database_packages(run: Run) -> list[str]:
     _status, output, _errors = run(["dpkg-query", "--show", "--showformat=${db:Status-Abbrev} ${Package}\n", *DATABASE])
     # ii: to be installed, and installed; hi: on hold.
     return [line.split()[1] for line in output.splitlines() if line.startswith("ii")]
-
-
-__all__ = ["DATABASE", "Run", "list_database_packages", "program"]

@@ -313,17 +313,3 @@ def unpack(packed: bytes, decompress: t.Callable[[bytes], bytes]) -> t.Iterator[
     step = 16 * 1024
     for start in range(0, len(packed), step):
         yield decompress(packed[start : start + step])
-
-
-__all__ = [
-    "NICE",
-    "compare_hosts",
-    "inspect",
-    "locate",
-    "order_hosts",
-    "read_span",
-    "stream_export",
-    "survey",
-    "unpack",
-    "unpack_page",
-]

@@ -193,6 +193,3 @@ def _require_intact(machine: Machine, files: server_scavenge.NodeFiles, name: st
 def hours_since(last: Path) -> float:
     """Return the hours since a file was last modified; infinite if it does not exist."""
     return (time.time() - last.stat().st_mtime) / 3600 if last.exists() else float("inf")
-
-
-__all__ = ["REFUSED", "Machine", "hours_since", "run"]

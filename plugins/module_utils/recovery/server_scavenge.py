@@ -375,6 +375,3 @@ class Scavenge:
         """Return the node's start time and pid, which show a restart; None with DisableStatsOnHttp."""
         stats = self._admin.ask(self._node, "/stats")
         return stats and (stats["proc"].get("startTime"), stats["proc"]["id"])
-
-
-__all__ = ["CUT_OFF", "ENDED", "FAILED", "STOPPED", "SUCCESS", "NodeFiles", "Scavenge"]

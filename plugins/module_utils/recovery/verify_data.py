@@ -78,6 +78,3 @@ def run(params: Params, *, check: bool) -> dict[str, t.Any]:
         "read": lambda node: last_verification.describe(Path(node["data"])),
     }
     return {"changed": False, "nodes": {name: steps[params["step"]](node) for name, node in params["nodes"].items()}}
-
-
-__all__ = ["run"]

@@ -405,6 +405,3 @@ def _is_half_restored(db: Path) -> bool:
     return not (db / data_directory.WRITER).exists() and any(
         (db / f"{data_directory.ASIDE}{tag}").exists() for tag in tags
     )
-
-
-__all__ = ["Admission", "NodeFiles", "describe_cluster", "read_node"]

@@ -58,6 +58,3 @@ def find_obstacle(config: str) -> str:
     if directory and history_marker.read(config, directory).is_exchanged and find(directory):
         return f"the data in {directory} {_EXCHANGED}"
     return find_truncation(directory) if directory else ""
-
-
-__all__ = ["find_obstacle", "find_truncation", "make_check"]

@@ -47,6 +47,3 @@ def _build_filter(address: Endpoint) -> list[str]:
     local = f"sport = :{address.port}" if address.host in procfs.ANY_IP else f"src {address}"
     # Connections from lower ports are the claims of service/stopping/claim.py.
     return [*family, "state", "established", f"( {local} and dport > :1023 )"]
-
-
-__all__ = ["Clients"]

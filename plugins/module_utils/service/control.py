@@ -483,6 +483,3 @@ class Control:
 def _send_signal(pid: int, number: signal.Signals) -> None:
     with contextlib.suppress(ProcessLookupError):
         os.kill(pid, number)
-
-
-__all__ = ["Control"]

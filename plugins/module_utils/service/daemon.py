@@ -288,6 +288,3 @@ def _read_size(path: Path) -> int:
     with contextlib.suppress(FileNotFoundError):
         return path.lstat().st_size
     return 0
-
-
-__all__ = ["ProcessProvider", "Record"]

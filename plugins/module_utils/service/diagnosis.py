@@ -82,6 +82,3 @@ def diagnose_service(running: ServiceProcesses, place: Place, output: str = "", 
         return [f"{os.path.join(place.db, name)} {reported[name].finding.text}" for name in differing]
     suspects = {*list_suspects(place.db, log, output), *reported}
     return find_corruption(place.db, suspects, has_archive=has_archive, seconds=seconds)
-
-
-__all__ = ["diagnose_service", "find_corruption", "list_suspects"]

@@ -157,18 +157,3 @@ def _find_errors(lines: t.Sequence[str]) -> t.Iterator[str]:
                 yield match["text"].strip()
             elif following.strip() and not _LINE.match(following):
                 yield following.strip()
-
-
-__all__ = [
-    "EARLY_SIGTERM",
-    "EARLY_SIGTERM_LINE",
-    "EXIT_REASON",
-    "WANTS_RESTART",
-    "End",
-    "NodeFailure",
-    "has_node_exited",
-    "read",
-    "read_manager_output",
-    "select_exit_reason",
-    "select_last_lines",
-]

@@ -187,14 +187,3 @@ def find_followers(unit: str) -> list[str]:
     state = systemd.show(unit, "WantedBy", "Before", "TriggeredBy")
     found = {other for units in state.values() for other in units.split() if not other.endswith(".target")}
     return sorted(found.difference(find_dependants(unit)))
-
-
-__all__ = [
-    "explain_sharing",
-    "find_dependants",
-    "find_followers",
-    "list_drop_ins",
-    "read_lines",
-    "read_settings",
-    "read_variables",
-]

@@ -111,6 +111,3 @@ def _is_needed(path: str) -> bool:
         return name == WRITER
     versions = glob.glob(os.path.join(glob.escape(directory), f"chunk-{chunk[1]}.*"))
     return not any(os.path.basename(version) > name for version in versions)
-
-
-__all__ = ["LOG_DELETED", "LostLog", "check_node", "explain", "find", "find_of_node", "is_on_disk", "refuse"]

@@ -66,6 +66,3 @@ class LinuxNodeFiles:
 
     def spell(self, text: str) -> str:
         return text
-
-
-__all__ = ["LinuxNodeFiles"]

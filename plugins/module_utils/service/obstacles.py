@@ -120,6 +120,3 @@ def refuse_unwritable(running: ServiceProcesses) -> None:
                     [Remedy("To change the directory", Playbook("site" if option == "Log" else "move_data"))],
                 )
                 raise ServiceError.of(problem)
-
-
-__all__ = ["find", "refuse_unwritable"]

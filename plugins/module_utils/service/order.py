@@ -128,6 +128,3 @@ def _begin_empty(service: Service, result: Outcome, permitted: Permission, place
     service.admission.put_aside(result, places)
     service.begin(result, permitted)
     service.wait_until_joined()
-
-
-__all__ = ["Service", "bring_to"]

@@ -277,19 +277,3 @@ def find_forgotten_data(place: data.Place, known: t.Iterable[Service] | None = N
             keep = Remedy("To keep them, on each such host", Shell("", f"systemctl start {other.unit}"), TAKE_OVER)
             problems.append(Problem("packaged-data", text, hint, remedies=[keep]))
     return problems
-
-
-__all__ = [
-    "BARRED",
-    "TAKE_OVER",
-    "Service",
-    "describe_contained_node",
-    "describe_service",
-    "find",
-    "find_forgotten_data",
-    "is_node",
-    "list_contained_nodes",
-    "list_services",
-    "nodes",
-    "package_of",
-]

@@ -249,19 +249,3 @@ def _has_same_port(service: Service, node: NodePlan) -> bool:
         held = [Endpoint(ip, number) for _port, ip, number in addresses.list_listeners(effective.by_name)]
         return any(procfs.overlap(one, Endpoint.parse(other)) for one in held for other in node["listen"])
     return False
-
-
-__all__ = [
-    "ENABLED",
-    "WHERE",
-    "check_index_left_behind",
-    "explain_port_holder",
-    "find_foreign_services",
-    "find_other_clusters",
-    "find_second_services",
-    "find_service",
-    "find_service_conflicts",
-    "find_service_of_other_cluster",
-    "locate_data",
-    "select_data_variables",
-]

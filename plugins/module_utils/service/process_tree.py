@@ -281,21 +281,3 @@ def _read_arguments(pid: int) -> list[str]:
 
 def skip_program(command: t.Sequence[str]) -> list[str]:
     return list(itertools.dropwhile(lambda word: not word.startswith("-"), command))
-
-
-__all__ = [
-    "Process",
-    "find_backup_before",
-    "find_config_file",
-    "find_with_config",
-    "group_addresses",
-    "inspect",
-    "is_manager",
-    "is_manager_check",
-    "parse_config_argument",
-    "read_cluster_size",
-    "read_effective",
-    "read_process_options",
-    "select_nodes",
-    "skip_program",
-]

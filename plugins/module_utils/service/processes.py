@@ -229,6 +229,3 @@ def _was_replaced(program: str, started: float) -> bool:
         return os.stat(program).st_ctime > started + 1 / os.sysconf("SC_CLK_TCK")
     except OSError:
         return False
-
-
-__all__ = ["ServiceProcesses"]

@@ -236,18 +236,3 @@ def _read_thumbprint(path: str) -> str:
         first, end, _others = tls.read_ca_certificates(path).partition(ssl.PEM_FOOTER)
         return tls.compute_thumbprint(ssl.PEM_cert_to_DER_cert(first + end))
     return ""
-
-
-__all__ = [
-    "Contact",
-    "Listener",
-    "Readiness",
-    "ask",
-    "check_certificate",
-    "find_other_writers",
-    "find_port_obstacles",
-    "get_tls_identity",
-    "inspect",
-    "list_listeners",
-    "make_contact",
-]

@@ -72,6 +72,3 @@ def run(running: ServiceProcesses, pid: int) -> Readiness:
         )
     write(running.definition.reload_mark, "", 0o644)
     return seen
-
-
-__all__ = ["refuse", "run"]

@@ -341,6 +341,3 @@ def replace_service(
     new.previous = old
     exchange = Replacement(new, previous, old.definition.name, new.definition.name, **given)
     return new, exchange.bring_to("restarted")
-
-
-__all__ = ["Replacement", "Run", "find_mismatch", "replace_service"]

@@ -148,6 +148,3 @@ def prepare_process() -> None:
     wanted = OPEN_FILES if hard == resource.RLIM_INFINITY else min(OPEN_FILES, hard)
     if soft != resource.RLIM_INFINITY and soft < wanted:
         resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
-
-
-__all__ = ["Order", "format_record", "prepare_process", "try_lock", "unlock", "watch"]

@@ -48,6 +48,3 @@ def _read_output(machine: InspectedMachine, service: ServicePlan, kind: str) -> 
         ).output()
     except EventStoreError:  # without permission to read it, nothing is known
         return ""
-
-
-__all__ = ["explain_stopped_nodes", "read_reasons"]

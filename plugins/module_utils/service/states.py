@@ -53,6 +53,3 @@ class Outcome:
         self.changed = True
         self.before += f"{what}:\n{before}" if before else ""
         self.after += f"{what}:\n{after}" if after else ""
-
-
-__all__ = ["PRESENT", "STOPS", "Outcome", "Steps", "choose_steps"]

@@ -447,20 +447,3 @@ def _run(*argv: str) -> str:
         text = (errors or output).strip()
         raise ServiceError(f"'{command}' exited with code {code}: {text}", where="provider systemd")
     return output
-
-
-__all__ = [
-    "BOOTED",
-    "UNITS",
-    "SystemdProvider",
-    "find_installed_service",
-    "find_path_problem",
-    "list_installed_services",
-    "quote_command",
-    "read_installed_command",
-    "render_environment",
-    "runs",
-    "show",
-    "unit",
-    "unit_of",
-]

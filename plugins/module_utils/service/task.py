@@ -312,6 +312,3 @@ def _report(module: AnsibleModule, running: ServiceProcesses, result: Outcome) -
     if module._diff:
         outcome["diff"] = {"before": result.before, "after": result.after}
     return outcome
-
-
-__all__ = ["ARGUMENTS", "RULES", "make_peers", "run"]

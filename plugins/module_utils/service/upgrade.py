@@ -277,6 +277,3 @@ def _translate_os_errors(path: PurePath) -> t.Iterator[None]:
         yield
     except OSError as error:
         raise ServiceError(f"cannot be replaced: {error.strerror}", where=str(path), hint="Run as root") from error
-
-
-__all__ = ["Change", "Disk", "Rollback", "StagedFiles", "Upgrade", "stays_stopped"]

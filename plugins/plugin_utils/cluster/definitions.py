@@ -39,6 +39,3 @@ class DefinitionsAction(ControllerAction):
         admin = Admin.of(living, context, params["user"], params["password"] or "")
         done = apply_definitions(living[0], admin, wanted, check=self._task.check_mode)
         return {**done, "warnings": done["warnings"] + ([PLAIN] if admin.user and not context else [])}
-
-
-__all__ = ["NODES", "DefinitionsAction"]

@@ -112,6 +112,3 @@ def _read_texts(variables: t.Mapping[str, t.Any], names: t.Iterable[str]) -> set
             if value := variables[name]:
                 texts.add(str(value).lower())
     return texts
-
-
-__all__ = ["ADVICE", "Completed", "complete"]

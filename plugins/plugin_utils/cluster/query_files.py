@@ -60,6 +60,3 @@ def _find(action: Action, file: str, where: str) -> str:
     except AnsibleError:
         hint = "Nothing was changed. Write the path relative to the directory of the inventory"
         raise ConfigError(f"there is no file {beside_inventory}", where=where, hint=hint) from None
-
-
-__all__ = ["read_projections"]

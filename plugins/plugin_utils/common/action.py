@@ -410,6 +410,3 @@ def _keep_paths(option: Result) -> Result:
     if "options" in option:
         found["options"] = {name: _keep_paths(suboption) for name, suboption in option["options"].items()}
     return found
-
-
-__all__ = ["USER", "Action", "ControllerAction", "HostAction", "Result", "Spec", "TaskFailure"]

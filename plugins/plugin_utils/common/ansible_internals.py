@@ -299,22 +299,3 @@ def is_vaulted(value: object) -> bool:
 def is_unsafe(value: object) -> bool:
     """Tell whether a string is marked as no template, up to ansible-core 2.18."""
     return hasattr(value, "__UNSAFE__")
-
-
-__all__ = [
-    "HAS_TAGS",
-    "Base",
-    "Scope",
-    "build_ssh",
-    "find_shell",
-    "find_task",
-    "identify_play",
-    "is_openssh",
-    "is_unsafe",
-    "is_vaulted",
-    "list_plugin_variables",
-    "list_rescuers",
-    "read_unresolved",
-    "resolve_or_none",
-    "resolve_with_hostvars",
-]

@@ -200,6 +200,3 @@ def _read_arguments(argv: tuple[str, ...], loader: t.Any) -> CommandLine:
         return CommandLine()
     command = parse_command_line(argv[at + 1 :])
     return replace(command, names={name for each in command.extra_vars for name in _read_names(each, loader)})
-
-
-__all__ = ["STRAY", "CommandLine", "parse_command_line", "read_command_line"]

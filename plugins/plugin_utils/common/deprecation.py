@@ -25,6 +25,3 @@ def deprecate_filter(
         return function(*arguments, **named)
 
     return warn_and_call
-
-
-__all__ = ["deprecate_filter"]

@@ -35,6 +35,3 @@ def spare_excluded_hosts(failure: dict[str, t.Any], plan: t.Any, hosts: t.Collec
 
 def _gives_up_unseen_data(remedy: t.Mapping[str, t.Any]) -> bool:
     return any(command.get("again") and "new_cluster" in command["variables"] for command in remedy["commands"])
-
-
-__all__ = ["spare_excluded_hosts"]

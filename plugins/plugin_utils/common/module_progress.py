@@ -51,6 +51,3 @@ def watch(host: str, hostvars: HostVars, show: t.Callable[[str], None]) -> t.Ite
         over.set()
         with opened, contextlib.suppress(TimeIsUp):
             job.result(ANSWER_S)
-
-
-__all__ = ["watch"]

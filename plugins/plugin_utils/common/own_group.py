@@ -55,6 +55,3 @@ def _add_to_command(command: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
     if "playbook" not in command:
         return command
     return {**command, "variables": {VARIABLE: _group.get(), **command["variables"]}}
-
-
-__all__ = ["add_group_to_failure", "add_group_to_text", "use_group"]

@@ -71,6 +71,3 @@ def explain_unresolved(value: object, templar: t.Any) -> str:
         found = _UNDEFINED.search(str(error))
         return found[0] if found else "its template cannot be resolved, or its vault cannot be opened"
     return ""
-
-
-__all__ = ["explain_unresolved", "require_typed_passwords", "warn_of_undefined"]

@@ -324,6 +324,3 @@ def list_typed(playbook: str, given: Given) -> dict[str, str]:
                 text = ",".join(value) if isinstance(value, list) else str(value)
                 typed[name] = text.lower() if option.type == options.BOOLEAN else text
     return typed
-
-
-__all__ = ["Given", "OptionLookup", "check_options", "list_typed", "parse_value", "read_given"]

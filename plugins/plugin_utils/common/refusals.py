@@ -92,6 +92,3 @@ def print_once(result: t.Mapping[str, t.Any], host: str) -> dict[str, t.Any]:
 def read_full_message(message: str) -> str:
     """Return the whole text of a message that ``print_once`` may have shortened, as for the HTML report."""
     return str((notes.read("printed") or {}).get(message, message))
-
-
-__all__ = ["PrintedFailure", "is_for_operator_only", "is_ours", "is_read_later", "print_once", "read_full_message"]

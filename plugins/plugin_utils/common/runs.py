@@ -45,6 +45,3 @@ def find_hold_owner(host: str, service: str = "") -> str:
     """Return the owner as which this run holds a service of a host, by default any; empty if it holds none."""
     owners = notes.load(f"holds {host}") or {}
     return str(owners.get(service, "") if service else next(iter(owners.values()), ""))
-
-
-__all__ = ["find_hold_owner", "identify_play", "is_other_run_here", "note_hold"]

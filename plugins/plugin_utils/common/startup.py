@@ -51,6 +51,3 @@ def prepare_controller() -> None:
     for package in _TEMPLATE_PLUGINS:  # for a task that uses one filter, Ansible imports all of the collection's
         for plugin in pkgutil.iter_modules(importlib.import_module(package).__path__, f"{package}."):
             importlib.import_module(plugin.name)
-
-
-__all__ = ["prepare_controller"]

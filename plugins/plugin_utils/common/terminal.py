@@ -17,6 +17,3 @@ def show(text: str, color: str | None = None) -> None:
 
 def name_callback() -> str:
     return str(constants.config.get_config_value("DEFAULT_STDOUT_CALLBACK")).rpartition(".")[2]
-
-
-__all__ = ["name_callback", "show"]

@@ -368,6 +368,3 @@ def _describe_output(answer: dict[str, t.Any]) -> str:
         f"{name} {answer[name].strip()[:_SHOWN]!r}" for name in ("stdout", "stderr") if answer.get(name, "").strip()
     ]
     return ", ".join([f"exit code {answer['rc']}", *(texts or ["no output"])])
-
-
-__all__ = ["ABSENT", "DIRECTORY", "FILE", "WindowsHost", "encodes_commands", "format_command_line", "refuse_options"]

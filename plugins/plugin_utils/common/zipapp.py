@@ -85,6 +85,3 @@ def _pack(entries: dict[str, bytes]) -> bytes:
             info.external_attr = 0o100644 << 16
             archive.writestr(info, entries[path])
     return buffer.getvalue()
-
-
-__all__ = ["build", "manager"]

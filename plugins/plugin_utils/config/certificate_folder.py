@@ -289,6 +289,3 @@ def make_authority(root: str, cluster: str, *, check_mode: bool) -> dict[str, t.
         "msg": f"{folder} has a new CA. Encrypt its key, and then run playbooks with --ask-vault-password:\n"
         f"ansible-vault encrypt {key}",
     }
-
-
-__all__ = ["Folder", "find_folder", "has_authority_key", "make_authority"]

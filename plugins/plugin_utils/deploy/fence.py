@@ -76,6 +76,3 @@ def get_decision(action: Action) -> Result | None:
     decision = action.variables.get("promotion_fence") or {}
     is_current = "fence" in decision and action.resolve(action.variables.get("preflight_playbook")) == "promote"
     return decision if is_current else None
-
-
-__all__ = ["collect_looks", "find_fence", "get_decision", "refuse", "require_fence", "require_success"]

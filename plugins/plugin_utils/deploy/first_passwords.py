@@ -196,6 +196,3 @@ def _put_admin_last(users: list[Result], password: str) -> list[Result]:
     admins = [entry for entry in users if entry["name"] == ADMIN] or [{"name": ADMIN}]
     others = [entry for entry in users if entry["name"] != ADMIN]
     return [*others, *({**entry, "password": entry.get("password") or password} for entry in admins)]
-
-
-__all__ = ["has_own_users", "is_new_cluster", "plan_marker", "read_request", "set_passwords"]

@@ -89,6 +89,3 @@ def note_unfinished(action: Action, marker: str) -> list[str]:
     finish = Remedy("To run them, with the same eventstore_turn", Playbook("rolling_restart"))
     forget = Remedy("If they are no longer needed", build_removal(action, marker))
     return [f"an earlier run has not finished the 'after' hooks. {finish}. {forget}"]
-
-
-__all__ = ["build_removal", "find_files", "list_directories", "note_unfinished", "read_names"]

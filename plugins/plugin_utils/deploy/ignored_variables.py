@@ -214,6 +214,3 @@ def require_asked_plan(action: Action, looks: Looks, *, is_upgrade: bool = False
     if refused:
         raise TaskFailure.of([problem.facts() for problem in ignored.report(refused)])
     _warn(found)
-
-
-__all__ = ["check_playbook", "has_ignored", "list_unread_directories", "note_planned", "require_asked_plan"]

@@ -61,6 +61,3 @@ def _find_missing_role(action: Action, role: str) -> str:
             if is_needed and action.run_step(*_WORK[earlier], check=True).get("changed"):
                 return earlier
     return ""
-
-
-__all__ = ["run_role"]

@@ -70,6 +70,3 @@ def _read_authorities(action: Action) -> str:
         raise TaskFailure(
             f"{path} does not exist on the controller. Put the certificate of the node's CA there"
         ) from None
-
-
-__all__ = ["inspect", "is_planned", "list_files", "refuse"]

@@ -136,6 +136,3 @@ def _report_unresolved(action: Action, names: t.Iterable[str]) -> t.Iterator[Pro
 def _report(error: ConfigError) -> Problem:
     """Put the variable into the text, so that the hosts that have the same problem share one line."""
     return Problem(_CODE, f"{error.where}: {error.problem}", error.hint, remedies=error.remedies)
-
-
-__all__ = ["check_first_passwords", "check_host", "warn_of_unread_directory"]

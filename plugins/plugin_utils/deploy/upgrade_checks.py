@@ -214,6 +214,3 @@ def _runs(leader: Leader | None, version: str) -> bool:
 
 def _explain_new_leader(obstacle: str) -> str:
     return f"the leader still accepts them, and cannot be moved ({obstacle})"
-
-
-__all__ = ["Rollback", "Upgrade"]

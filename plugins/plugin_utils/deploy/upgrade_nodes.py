@@ -88,6 +88,3 @@ class Nodes:
 
 def _get_version(node: ServerView) -> str:
     return node.view.es_version if node.view else ""
-
-
-__all__ = ["Leader", "Nodes"]

@@ -53,6 +53,3 @@ class AnsibleHosts:
     def show(self, line: str) -> None:
         """Print a line at once."""
         terminal.show(line)
-
-
-__all__ = ["AnsibleHosts"]

@@ -307,24 +307,3 @@ def parse_name_time(name: str) -> int | None:
 def _format_time(moment: float | None) -> str:
     """Format a Unix time in UTC, to the minute; "no" for None."""
     return "no" if moment is None else time.strftime("%Y-%m-%d %H:%M", time.gmtime(moment))
-
-
-__all__ = [
-    "Fact",
-    "Protection",
-    "Row",
-    "advise_restore",
-    "describe_choice",
-    "describe_stored",
-    "find_problems",
-    "find_stored_problems",
-    "format_age",
-    "is_without_data",
-    "judge_stored",
-    "list_faults",
-    "list_rows",
-    "parse_name_time",
-    "read_protection",
-    "summarize",
-    "tabulate",
-]

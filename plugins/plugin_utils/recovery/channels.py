@@ -298,6 +298,3 @@ def _read_program() -> str:
 def _encode_request(request: Message) -> bytes:
     """Return the two lines of JSON with which the agent's input begins: its own source code, and the request."""
     return f"{json.dumps(_read_program())}\n{json.dumps(request)}\n".encode()
-
-
-__all__ = ["Channel", "Commands", "Here", "Interrupted", "Stream", "open_stream"]

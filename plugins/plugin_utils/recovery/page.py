@@ -327,6 +327,3 @@ def _describe_restart(who: str, watched: Watched, began: datetime, offset_s: flo
         "bars": bars,
         "lines": said or [{"text": QUIET, "tone": "muted"}],
     }
-
-
-__all__ = ["render", "view"]

@@ -214,6 +214,3 @@ def _format_ticks(axis: _Axis) -> list[str]:
 
 def _to_unix_time(ticks: int) -> float:
     return (ticks - UNIX_EPOCH) / SECOND
-
-
-__all__ = ["Findings", "render"]

@@ -96,6 +96,3 @@ def _describe_table(title: str, table: TableFacts, total: int) -> View:
         for row in table["rows"]
     ]
     return {"title": title, "rows": rows, "missed": format_byte_size(table["missed"]) if table["missed"] else ""}
-
-
-__all__ = ["lay_out", "render"]

@@ -115,15 +115,3 @@ def _shows_cluster(path: str) -> bool:
         return Path(path).is_file() and _OF_CLUSTER.encode() in Path(path).read_bytes()
     except OSError:  # an unreadable file is no report, as those are readable by all
         return False
-
-
-__all__ = [
-    "BAR",
-    "Banner",
-    "View",
-    "describe_problems",
-    "fill_template",
-    "format_moment",
-    "name_failures",
-    "write_report",
-]

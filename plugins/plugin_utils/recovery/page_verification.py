@@ -65,6 +65,3 @@ def _describe_node(results: Results, name: str) -> page_parts.View:
         "files": [faults[file] for file in sorted(faults)[:LISTED_FILES]],
         "unlisted": max(0, len(faults) - LISTED_FILES),
     }
-
-
-__all__ = ["render"]

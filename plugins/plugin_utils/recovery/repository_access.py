@@ -28,6 +28,3 @@ def build_arguments(action: Action, host: str) -> Result:
         if wanted := settings.read_variables(decrypt(action.resolve(given))):
             arguments["settings"] = wanted.to_text()
     return arguments
-
-
-__all__ = ["build_arguments"]

@@ -101,6 +101,3 @@ def _suggest_backup(backup: ListedBackup, build: t.Callable[[dict[str, str]], Pl
     """Return the command that restores an abandoned local backup."""
     purpose = f"To get what an earlier restore has left out of backup {backup.name}"
     return Remedy(purpose, build({"backup_name": backup.name}), discards=_SINCE)
-
-
-__all__ = ["format_commands", "suggest_other_logs"]

@@ -174,6 +174,3 @@ def _combine(results: list[Result], *, is_trial: bool) -> Result:
 
 def _has_failed(result: Result) -> bool:
     return bool(result.get("failed") or result.get("unreachable"))
-
-
-__all__ = ["RestoreSteps"]

@@ -294,6 +294,3 @@ def _list_places(paths: FilesByHost) -> str:
 def _has_same_content(piece: Piece, other: Piece) -> bool:
     """Tell whether two hosts describe a file with the same size, samples and checksums."""
     return piece._replace(path=other.path) == other
-
-
-__all__ = ["RestoreTransfers"]

@@ -578,6 +578,3 @@ def _split_into_batches(parts: t.Iterable[Part], limit: int | None) -> t.Iterato
         room -= end - start
     if batch:
         yield batch
-
-
-__all__ = ["Controller", "Damaged", "End", "Machine", "Part", "Source", "copy_pieces", "fetch", "list_corrupt", "reach"]

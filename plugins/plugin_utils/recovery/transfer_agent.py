@@ -493,18 +493,3 @@ def _sync_directory(directory: Path) -> None:
             os.fsync(descriptor)
     finally:
         os.close(descriptor)
-
-
-__all__ = [
-    "MARK",
-    "OPERATIONS",
-    "Feed",
-    "File",
-    "Message",
-    "Output",
-    "digest",
-    "locate_samples",
-    "remove_file_list",
-    "serve",
-    "widen_pipe",
-]

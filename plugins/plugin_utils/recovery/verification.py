@@ -88,6 +88,3 @@ def summarize_stored(nodes: ByNode, *, is_scheduled: bool) -> list[Fact]:
     if corrupt:
         return [Fact(TITLE, text, overview.BAD)]
     return [Fact(TITLE, text, overview.DOUBTFUL if never or max(known) > OLD_S else overview.GOOD)]
-
-
-__all__ = ["TITLE", "Results", "find_problems", "summarize_stored"]

@@ -53,6 +53,3 @@ def _read_leader(action: HostAction, cluster: t.Mapping[str, t.Any], seen: t.Con
     if "nodes" not in found:
         Display().warning(f"Could not check whether the leader {leader.name} has known corruption: {found.get('msg')}")
     return dict(found.get("nodes", {}))
-
-
-__all__ = ["list_corrupt"]

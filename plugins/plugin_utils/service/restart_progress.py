@@ -45,6 +45,3 @@ def show_progress(cluster: t.Mapping[str, t.Any], host: str) -> t.Iterator[None]
         over.set()
         # Wait no longer: a thread that fails can hang in a lock that this worker was forked with.
         thread.join(PROGRESS_INTERVAL_S)
-
-
-__all__ = ["show_progress"]

@@ -97,6 +97,3 @@ class ExclusiveAction(HostAction):
         self._task.args["cluster"] = {"owner": owner, **cluster}
         with lock_stops(cluster, owner, shared=False):
             return run()
-
-
-__all__ = ["ExclusiveAction", "lock_stops"]

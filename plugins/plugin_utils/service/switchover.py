@@ -237,6 +237,3 @@ def make_pulse(cluster: t.Mapping[str, t.Any], operator: Operator) -> Pulse:
     """Return a canary that writes events while a node is down."""
     admin = Admin(query.build_sweeper(cluster.get("tls")).tls, operator.user, operator.password)
     return Pulse(nodes.list_database_nodes(cluster["endpoints"]), admin)
-
-
-__all__ = ["NO_ENDPOINTS", "Batch", "HandedOver", "Operator", "hand_over", "make_pulse", "warn_of_missing_password"]

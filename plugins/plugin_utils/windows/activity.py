@@ -33,6 +33,3 @@ class Activity:
             self._steps = sum(int(count) for process in family for count in process.command.split()) / STEP_BYTES
             self._measured = time.monotonic()
         return self._steps
-
-
-__all__ = ["Activity"]

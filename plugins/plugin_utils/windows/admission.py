@@ -252,6 +252,3 @@ def _describe_data(config: str, db: Path, checkpoints: t.Mapping[str, str | None
         {"database": found.identity, "log_end": found.log_end, "epoch": found.epoch} if found else {}
     )
     return {**known, **history_marker.read(config, str(db)).facts()} if found and found.log_end else known
-
-
-__all__ = ["WindowsNodeFiles", "describe_nodes", "list_note_parts", "make_admission", "refuse_foreign_start"]

@@ -255,15 +255,3 @@ def send_backup(host: WindowsHost, source: Path, path: str, cluster: str, data: 
         raise node_backup.explain_overlap(there)
     with open_mirror(host) as mirror:
         WindowsStore.open(mirror, path, cluster).receive(source)
-
-
-__all__ = [
-    "WindowsStore",
-    "describe_backups",
-    "fetch_backup",
-    "has_backup",
-    "locate_backups",
-    "make_backup",
-    "mount_data",
-    "send_backup",
-]

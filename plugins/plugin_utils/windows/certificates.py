@@ -153,6 +153,3 @@ def _exchange(host: WindowsHost, directory: str, fresh: str, old: str) -> None:
     host.run_ahead(steps)
     for step in steps:
         host.do(step, where=directory)
-
-
-__all__ = ["manage", "open_private_mirror"]

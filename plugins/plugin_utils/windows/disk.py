@@ -94,6 +94,3 @@ class WindowsDisk:
 
     def remove_backup(self, directory: Path) -> bool:
         return self.mirror.remove_backup(directory)
-
-
-__all__ = ["WindowsDisk"]

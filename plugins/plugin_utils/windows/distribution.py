@@ -390,6 +390,3 @@ def _is_zip(path: str) -> bool:
     """Tell whether a file begins as a zip does: Windows unpacks nothing else by itself."""
     with open(path, "rb") as file:
         return file.read(2) == b"PK"
-
-
-__all__ = ["Distribution"]

@@ -223,16 +223,3 @@ def remove(task: Task, path: str) -> dict[str, t.Any]:
     if kind != ABSENT and not host.check_mode:
         host.remove(path)
     return report_removal(path, changed=kind != ABSENT)
-
-
-__all__ = [
-    "Task",
-    "WindowsUpgradeDisk",
-    "current",
-    "decode_text",
-    "prefetch",
-    "read_file_text",
-    "remove",
-    "replace",
-    "write",
-]

@@ -151,6 +151,3 @@ def collect_notes(host: WindowsHost, machine: MachinePlan, *, runs: bool) -> t.I
         yield (
             f"the Windows firewall is on, and blocks the TCP ports {listed} unless you have opened them. {_HAVE_OPENED}"
         )
-
-
-__all__ = ["bring_to", "check_ports", "collect_notes"]

@@ -136,6 +136,3 @@ class Claimed(permission.ClusterPermission):
             self._where,
         )
         return ServiceError.of(problem)
-
-
-__all__ = ["Claimed", "permit"]

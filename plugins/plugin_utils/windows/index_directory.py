@@ -84,6 +84,3 @@ def _follow(path: str, links: t.Iterable[t.Sequence[str]]) -> str:
             base = target if target.startswith("Volume{") else ntpath.join(parent, target)
             return ntpath.normpath(ntpath.join(base, *parts[length:]))
     return path
-
-
-__all__ = ["check_index", "list_parts"]

@@ -121,6 +121,3 @@ def remove_old(host: WindowsHost, directories: t.Sequence[str], days: int | None
                 mirror.remove_logs(path)
         result = sorted_logs.report(mirror.spell)
         return {**result, "warnings": [*result.get("warnings", ()), *warnings]}
-
-
-__all__ = ["PART_BYTES", "gather", "list_logs", "locate_default", "read_content", "remove_old"]

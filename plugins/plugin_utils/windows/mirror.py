@@ -399,6 +399,3 @@ def _split_copies(copies: t.Sequence[Copy]) -> t.Iterator[list[Copy]]:
         batch.append(copy)
     if batch:
         yield batch
-
-
-__all__ = ["LOG", "Mirror", "open_mirror"]

@@ -107,6 +107,3 @@ def _run(step: Step, name: str, host: WindowsHost, **arguments: object) -> Resul
 def _find_reboot_reasons(host: WindowsHost) -> list[str]:
     host.prefetch(*map(data_script.query_key, _PENDING))
     return [why for key, why in _PENDING.items() if host.answer(data_script.query_key(key), where=key).kind == "KEY"]
-
-
-__all__ = ["check_collection", "install_updates"]

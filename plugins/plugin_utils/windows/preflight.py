@@ -564,6 +564,3 @@ def _list_trusted_directories(machine: InspectedMachine) -> list[str]:
     A directory below C: inherits from it that all accounts that have logged on may change what is in it.
     """
     return [machine["software"]["root"], machine["config_dir"]]
-
-
-__all__ = ["inspect", "inspect_nodes"]

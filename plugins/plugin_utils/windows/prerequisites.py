@@ -114,13 +114,3 @@ def _has_file(host: WindowsHost, machine: MachinePlan, name: str, *, installed: 
         archive.require(software["executable"])
         return name.lower() in map(str.lower, archive.top_level())
     return None
-
-
-__all__ = [
-    "check_manager",
-    "check_runtime",
-    "group_paths_by_drive",
-    "list_parts",
-    "report_missing_drive",
-    "warn_of_installer",
-]

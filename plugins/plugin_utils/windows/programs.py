@@ -82,6 +82,3 @@ def list_wrapped(host: WindowsHost) -> list[str]:
     keys = [nssm.locate_parameters(name) for _pid, _mode, name, line in rows if nssm.is_nssm(line)]
     host.prefetch(*map(script.query_registry, keys))
     return [nssm.read_command(host.read_registry(key)) for key in keys]
-
-
-__all__ = ["Program", "check_source", "check_wrapper", "install", "is_installed", "list_wrapped"]

@@ -177,6 +177,3 @@ def _read_json_files(host: WindowsHost, home: str) -> dict[str, str]:
 
 def _is_same(one: str, other: str) -> bool:
     return bool(one) and normalize_path(one, windows=True) == normalize_path(other, windows=True)
-
-
-__all__ = ["list_parts", "read_record"]

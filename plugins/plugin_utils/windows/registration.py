@@ -213,6 +213,3 @@ class Registration:
 
     def _make_error(self, problem: str) -> ServiceError:
         return ServiceError(problem, where=self._name, hint="Connect as an administrator")
-
-
-__all__ = ["Launch", "Registration"]

@@ -164,6 +164,3 @@ def _ask(contact: readiness.Contact) -> dict[str, t.Any]:
     with contextlib.suppress(GossipError):
         return readiness.ask(contact)
     return {}
-
-
-__all__ = ["add_reasons", "reload"]

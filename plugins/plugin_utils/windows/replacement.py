@@ -307,6 +307,3 @@ def _make_run(service: str, data: str, index: str, version: str) -> Run:
 
 def _never_stays(_permitted: permission.Permission) -> tuple[bool, str]:
     return False, ""
-
-
-__all__ = ["Replacement"]

@@ -112,6 +112,3 @@ class WindowsPaths:
 def put_aside(mirror: Mirror, db: Path, index: Path) -> str:
     """Move the data of a stopped node aside, and return the directory of the host that has them now."""
     return mirror.locate(Path(move_aside.put_aside(str(db), str(index), WindowsDisk(mirror))))
-
-
-__all__ = ["put_aside", "restore_node"]

@@ -89,6 +89,3 @@ class WindowsFiles(admin.NodeFiles):
     def has_temporary_file(self) -> bool:
         self._mirror.look(self.data)
         return super().has_temporary_file()
-
-
-__all__ = ["scavenge_node"]

@@ -393,6 +393,3 @@ def _require_service(start: Start) -> foreign.Service:
             hint="Run it as a service first, for example with NSSM, on one host at a time",
         )
     return start.service
-
-
-__all__ = ["Machine", "Node", "find_servers", "has_writer"]

@@ -262,15 +262,3 @@ def describe_holder(listener: network.Listener) -> str:
     if listener.pid == network.SYSTEM:
         return f"Windows, for a process that {' '.join(network.QUEUES)} shows"
     return f"process {listener.pid}"
-
-
-__all__ = [
-    "Files",
-    "Running",
-    "Server",
-    "ServiceState",
-    "describe_holder",
-    "find_listeners",
-    "parse_options",
-    "read_settings",
-]

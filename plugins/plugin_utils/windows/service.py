@@ -652,6 +652,3 @@ def _name_log(effective: Effective | None) -> str:
     """Name the log of a server, with its directory if that is set: the defaults that are known are those of Linux."""
     directory = str(effective.value("Log") or "") if effective else ""
     return f"its log in {directory}" if PureWindowsPath(directory).is_absolute() else "its log"
-
-
-__all__ = ["WindowsService", "refuse_unsupported"]

@@ -36,6 +36,3 @@ def find_faults(db: Path, *, has_archive: bool) -> dict[str, str]:
         elif not file.is_complete and file.first < tail.find_active(files, checkpoints).first:
             faults[file.name] = Finding(file.name, Kind.NO_FOOTER)
     return format_all(faults)
-
-
-__all__ = ["find_faults", "scan"]

@@ -145,6 +145,3 @@ class _ControllerClaim(Claim):
                 if local.endswith(f":{self._node.port}") and int(port) in ROOT_PORTS and not is_own:
                     found.add(Endpoint(address.strip("[]"), int(port)))
         return sorted(found)
-
-
-__all__ = ["WindowsExclusive", "lock_directory"]

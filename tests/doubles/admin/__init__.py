@@ -222,6 +222,3 @@ def _context(ip: str) -> ssl.SSLContext:
         file.flush()
         context.load_cert_chain(file.name)
     return context
-
-
-__all__ = ["Asked", "Nodes", "User"]

@@ -74,6 +74,3 @@ class Definitions:
         if request.path.startswith("/subscriptions/"):
             return await self._subscriptions.answer(request)
         return await self._projections.answer(request)
-
-
-__all__ = ["PATHS", "Definitions"]

@@ -104,20 +104,3 @@ def problem(facts: dict[str, t.Any], code: str) -> dict[str, str]:
 
 
 HEALTHY = cluster_of("Master", "Slave", "Slave")
-
-__all__ = [
-    "AWAY",
-    "FROZEN",
-    "HEALTHY",
-    "REFUSED",
-    "cluster_of",
-    "codes",
-    "info",
-    "judge",
-    "manager",
-    "node",
-    "ok",
-    "problem",
-    "replay",
-    "status",
-]

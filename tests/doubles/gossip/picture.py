@@ -92,6 +92,3 @@ def modern_body(ip: str, words: t.Mapping[str, str]) -> bytes:
 
 def _instance_id(ip: str, what: str) -> str:
     return str(uuid.uuid5(uuid.NAMESPACE_OID, f"{ip} {what}"))
-
-
-__all__ = ["body", "member", "modern_body", "picture", "time_stamp"]

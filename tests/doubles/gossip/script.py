@@ -105,6 +105,3 @@ def _body(step: dict[str, t.Any]) -> bytes | t.Callable[[], bytes]:
     server, words, skew_s = step.get("server", step["address"]), step["members"], float(step.get("skew", 0))
     picture.picture(server, words)  # a mistake in the script shows now, and not with the first request
     return lambda: picture.body(picture.picture(server, words, skew_s=skew_s))
-
-
-__all__ = ["Step", "play", "read"]

@@ -215,6 +215,3 @@ class ScriptedCluster:
             yield b"0\r\n\r\n"
         else:
             yield content
-
-
-__all__ = ["JSON", "WAYS", "Act", "ScriptedCluster"]

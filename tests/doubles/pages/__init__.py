@@ -213,23 +213,3 @@ def pages() -> dict[str, str]:
             notes=[HOSTILE],
         ),
     }
-
-
-__all__ = [
-    "ASKED",
-    "HOSTILE",
-    "NO_BACKUP",
-    "Reader",
-    "backup",
-    "backups_page",
-    "healthy",
-    "nine",
-    "no_quorum",
-    "pages",
-    "plan",
-    "renamed",
-    "roll",
-    "span",
-    "verification_page",
-    "watched",
-]

@@ -102,6 +102,3 @@ def shown(sddl: str) -> str:
     """A descriptor with the aliases of well-known SIDs, as http.sys shows it."""
     alias = {sid: name for name, sid in ALIASES.items()}
     return re.sub(r"S-1(-\d+)+", lambda match: alias.get(match[0], match[0]), sddl)
-
-
-__all__ = ["GENERIC_ALL", "GENERIC_EXECUTE", "GENERIC_WRITE", "SID", "Entry", "entries", "name_of", "shown", "sid_of"]

@@ -109,6 +109,3 @@ def _lines(text: str) -> list[str]:
 def _without_comments(lines: list[str]) -> list[str]:
     """As ansible-core 2.22 sends its wrapper."""
     return [line for line in lines if not line.startswith("#")]
-
-
-__all__ = ["find", "put"]

@@ -397,5 +397,3 @@ KNOWN: dict[str, t.Callable[..., t.Any]] = {
         machine, given
     ),
 }
-
-__all__ = ["KNOWN", "Type", "new", "static"]

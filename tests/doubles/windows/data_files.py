@@ -169,5 +169,3 @@ STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
     ("system.escopy", "run"): _copy,
 }
 KNOWN: dict[str, t.Callable[..., t.Any]] = {"new-item": _link, "test-path": _test_key}
-
-__all__ = ["KNOWN", "STATIC", "defines_copier", "get_link", "is_written"]

@@ -248,6 +248,3 @@ class Machine:
 def _children(folder: Path) -> t.Iterator[Path]:
     with contextlib.suppress(NotADirectoryError, FileNotFoundError):
         yield from folder.iterdir()
-
-
-__all__ = ["DEFAULTS", "Machine", "NotUnderstood", "Refused"]

@@ -514,6 +514,3 @@ def _text(value: t.Any) -> str:
 
 def _about(node: Node) -> str:
     return f"{node.type}: {_text_of(node)}"
-
-
-__all__ = ["Ran", "parse", "run", "verbatim"]

@@ -488,5 +488,3 @@ PROGRAMS: dict[str, t.Callable[[Machine, str, list[str]], Done]] = {
     "route.exe": _route,
     "whoami.exe": _whoami,
 }
-
-__all__ = ["Done", "command_line", "run", "split"]

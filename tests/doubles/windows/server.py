@@ -203,6 +203,3 @@ def _ssh(machine: Machine, asked: dict[str, t.Any]) -> dict[str, t.Any]:
         "stdout": base64.b64encode(ended.stdout).decode(),
         "stderr": base64.b64encode(ended.stderr).decode(),
     }
-
-
-__all__ = ["WindowsServer"]

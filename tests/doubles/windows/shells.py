@@ -93,6 +93,3 @@ def _refuse(machine: Machine, why: str, text: str) -> Ended:
 def _lines(stdin: bytes) -> list[str]:
     # str.splitlines would also split at characters that may stand in a JSON text.
     return [line.rstrip("\r") for line in stdin.decode("utf-8").split("\n")] if stdin else []
-
-
-__all__ = ["Ended", "command_line", "default_shell", "evaluate"]

@@ -69,5 +69,3 @@ def windows_archive(folder: Path, version: str = VERSION) -> Path:
 
 if __name__ == "__main__":
     print(windows_archive(Path(sys.argv[1])))
-
-__all__ = ["Programs", "node", "programs", "version_next_to", "windows_archive"]

@@ -320,6 +320,3 @@ def _done(command_id: str, code: int) -> str:
         f'<rsp:CommandState CommandId="{command_id}" State="{SHELL}/CommandState/Done">'
         f"<rsp:ExitCode>{code}</rsp:ExitCode></rsp:CommandState>"
     )
-
-
-__all__ = ["WsMan"]

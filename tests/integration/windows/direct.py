@@ -96,6 +96,3 @@ def start_powershell(program: str, home: Path) -> t.Iterator[subprocess.Popen[st
         command, env=environment, stdin=pipe, stdout=pipe, stderr=subprocess.STDOUT, text=True
     ) as run:
         yield run
-
-
-__all__ = ["Direct", "Killed", "start_powershell"]

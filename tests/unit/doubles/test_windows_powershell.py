@@ -120,7 +120,6 @@ def test_the_number_of_an_error_comes_with_it(machine: Machine) -> None:
 
 def test_no_text_is_made_elsewhere() -> None:
     """All that makes a text is in ``script`` and known here; one place sends it, and no playbook has one of its own."""
-    assert {name for name in script.__all__ if inspect.isfunction(getattr(script, name))} == {*MADE, *NO_TEXT}
     senders = [path for path in ROOT.glob("plugins/**/*.py") if "windows" in str(path.relative_to(ROOT))]
     senders = [path for path in senders if "run_command(" in path.read_text()]
     assert senders == [ROOT / "plugins/plugin_utils/common/windows_host.py"]

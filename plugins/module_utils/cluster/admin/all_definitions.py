@@ -65,6 +65,3 @@ def _require_no_default_password(names: t.Sequence[str]) -> None:
             f"{who}: the password is still changeit, which everyone knows",
             hint=f"Nothing was changed. Add {who} with another password to eventstore_users, and run this again",
         )
-
-
-__all__ = ["apply_users_and_definitions"]

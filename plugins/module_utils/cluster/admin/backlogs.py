@@ -249,6 +249,3 @@ def warn_of_restore(groups: Groups, wait_s: float) -> list[str]:
         for name, backlog in backlogs.items()
         if backlog.risk is not Risk.NONE
     ]
-
-
-__all__ = ["CODE", "OVERRIDE", "UNFILTERED", "Backlog", "Rerun", "Risk", "await_backlogs", "warn_of_restore"]

@@ -117,5 +117,3 @@ def _explain_unwritten(node: Target, reason: str) -> ServiceError:
 
 _HINT = "Do not stop any other node. Check the leader's log"
 _LOGS = Remedy("To download the logs", Playbook("fetch_logs"))
-
-__all__ = ["STREAM", "Pulse", "write_canary"]

@@ -215,6 +215,3 @@ def fetch_versions(nodes: t.Sequence[Target], tls: ssl.SSLContext | None) -> lis
     if not found:
         raise GossipError(f"GET /info: {infos[0].text}", where=nodes[0].label)
     return found
-
-
-__all__ = ["EVENTS", "PLAIN", "TIMEOUT_S", "Admin", "Change", "Unauthorized", "fetch_versions"]

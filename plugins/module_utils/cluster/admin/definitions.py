@@ -243,21 +243,3 @@ def format_definition(state: State | None) -> str:
     settings = {name: value for name, value in (state or {}).items() if name != "query" and value is not None}
     text = "".join(f"{name}: {json.dumps(value, ensure_ascii=False)}\n" for name, value in sorted(settings.items()))
     return text + (f"query: |\n{textwrap.indent(state['query'], '  ')}\n" if state and "query" in state else "")
-
-
-__all__ = [
-    "ABSENT",
-    "DEPLOY_OPTION",
-    "DISABLED",
-    "PRESENT",
-    "Definition",
-    "Leader",
-    "State",
-    "Step",
-    "apply_definitions",
-    "build_result",
-    "carry_out",
-    "format_definition",
-    "prepare",
-    "to_camel_case",
-]

@@ -146,6 +146,3 @@ def check_resumed(groups: Groups, before: t.Collection[str], watch_s: float) -> 
         yield Problem(NO_CONSUMER, text, "Restart its consumer. Consumers must subscribe again after every election")
     connected = [name for name in found if found[name]]
     yield from (each for each in check_groups(groups, connected, watch_s) if each.code != "subscription-parked")
-
-
-__all__ = ["CLEAR_REPLAY", "check_groups", "check_resumed", "find_stall", "report_group"]

@@ -215,6 +215,3 @@ class Groups:
             return bool(self.read_parked_page(name, "head/backward").get("entries"))
         except EventStoreError:
             return None
-
-
-__all__ = ["ALL", "POLL_S", "Group", "Groups", "Name", "parse_filters", "parse_group"]

@@ -250,6 +250,3 @@ def _parse_answer(answer: Result) -> t.Any:
         return None if answer.error else parse_json(answer.body)
     except FormatError:
         return None
-
-
-__all__ = ["Health", "Watch", "check_health"]

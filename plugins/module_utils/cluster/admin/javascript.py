@@ -25,6 +25,3 @@ def extract_code(query: str) -> str:
         parts.append(" " if comment else "''" if literal else text)
         previous, at = parts[-1].strip() or previous, at + len(text)
     return "".join(parts)
-
-
-__all__ = ["extract_code"]

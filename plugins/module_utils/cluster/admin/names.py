@@ -27,6 +27,3 @@ def quote_name(name: str, where: str) -> str:
             hint="Nothing was changed. Write the name without URL encoding, or manage this one with a gRPC client",
         )
     return quote(name, safe="$")
-
-
-__all__ = ["quote_name"]

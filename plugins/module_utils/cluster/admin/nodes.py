@@ -132,16 +132,3 @@ def check_restart_elects(cluster: view.ClusterView, wanted: t.Sequence[view.Serv
 
 def _get_priority(node: view.ServerView) -> int:
     return node.own.node_priority if node.own else 0
-
-
-__all__ = [
-    "RESIGN_COST",
-    "RESTART_COST",
-    "Look",
-    "check_restart_elects",
-    "find_living_nodes",
-    "list_database_nodes",
-    "make_command_sender",
-    "require_reached",
-    "select_nodes_on",
-]

@@ -74,6 +74,3 @@ def _select_own(metadata: Metadata) -> Metadata:
 
 def _build_path(stream: str) -> str:
     return f"/streams/{quote(stream, safe='$')}/metadata"
-
-
-__all__ = ["LOSS", "Metadata", "find_output_streams", "format_metadata", "read", "restore"]

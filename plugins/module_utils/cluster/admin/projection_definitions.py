@@ -349,6 +349,3 @@ def _reads_all(query: str) -> bool:
 
 def _format_flag(value: object) -> str:
     return "yes" if value else "no"
-
-
-__all__ = ["SPEC", "Query"]

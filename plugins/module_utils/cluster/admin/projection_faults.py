@@ -47,6 +47,3 @@ _FAULTS = (
 def find_lasting_fault(reason: str) -> LastingFault | None:
     """Return the fault that the server's reason describes; None if enabling the projection may cure it."""
     return next((fault for fault in _FAULTS if re.search(fault.pattern, reason)), None)
-
-
-__all__ = ["OUTPUT_DELETED", "SEE_MANUAL", "LastingFault", "find_lasting_fault"]

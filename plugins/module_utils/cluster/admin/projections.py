@@ -455,23 +455,3 @@ def _advise_on_fault(projection: Projection) -> str:
     if "took too long" in projection.reason:
         return "If it happens again, increase ProjectionExecutionTimeout"
     return f"Correct its script or the events that it fails at. {SEE_MANUAL}"
-
-
-__all__ = [
-    "CORRECT_QUERY",
-    "DEFINE",
-    "ELECT",
-    "LOADED",
-    "Projection",
-    "Projections",
-    "advise_on_loaded",
-    "advise_on_thresholds",
-    "are_off",
-    "find_projection_problems",
-    "parse",
-    "read",
-    "report_slow_start",
-    "report_stall",
-    "report_stopped",
-    "watch_for_stalls",
-]

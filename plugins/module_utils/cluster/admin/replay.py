@@ -254,6 +254,3 @@ class Replay:
 
         waited = wait_until(attempt, lambda found: found is not None, timeout_s=ELECTION_S, longest_pause_s=POLL_S)
         return bool(waited.last)
-
-
-__all__ = ["Replay"]

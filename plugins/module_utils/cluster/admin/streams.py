@@ -230,6 +230,3 @@ class Subscription(Definition):
             )
         body = {to_camel_case(name): value for name, value in wanted.items()}
         return [Change("POST", self._path, body, "settings") if found else Change("PUT", self._path, body, "created")]
-
-
-__all__ = ["ACL", "SERVER_NAMES", "SUBSCRIPTION", "DefaultAcl", "Subscription"]

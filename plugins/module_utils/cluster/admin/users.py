@@ -257,6 +257,3 @@ class Users:
         except GossipError:
             return True
         return found != wanted.after(found)
-
-
-__all__ = ["GONE", "SPEC", "State", "Users", "Wanted", "plan_user_changes", "read", "require_readable"]

@@ -44,14 +44,3 @@ def report_default_password(users: t.Sequence[str]) -> t.Iterator[Problem]:
             f"Unless you have done so, set {', and '.join(_VARIABLES[user] for user in users)}",
             remedies=[Remedy("To apply the passwords", Playbook("users"))],
         )
-
-
-__all__ = [
-    "CODE",
-    "CURRENT",
-    "PASSWORD",
-    "USERS",
-    "accepts_default_password",
-    "check_default_password",
-    "report_default_password",
-]

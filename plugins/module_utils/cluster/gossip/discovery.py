@@ -110,6 +110,3 @@ def _parse_nameserver(text: str) -> Endpoint:
         raise GossipError(
             "expected the address of a name server as IP or IP:PORT", where=f"name server {text!r}"
         ) from None
-
-
-__all__ = ["compare_records", "resolve"]

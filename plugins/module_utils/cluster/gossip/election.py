@@ -33,6 +33,3 @@ def is_open(cluster: ClusterView) -> bool:
 def await_election_end(look: t.Callable[[], ClusterView]) -> ClusterView:
     """Wait until no election is under way, for at most ``LONGEST_S``, and return the last view of the cluster."""
     return wait_until(look, lambda cluster: not is_open(cluster), timeout_s=LONGEST_S).last
-
-
-__all__ = ["LONGEST_S", "await_election_end", "is_open"]

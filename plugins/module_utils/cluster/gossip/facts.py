@@ -212,6 +212,3 @@ class _Observer:
         elects = seconds < self.election_s and election.is_open(self.cluster)
         measures = seconds < replica_lag.WAIT_S and self._meter.is_open(self.cluster)
         return seconds >= self._params["watch"] and not elects and not measures and not self._doubts.open
-
-
-__all__ = ["ARGUMENT_SPEC", "DEFAULTS", "ConditionNotMet", "build_not_met_result", "gather"]

@@ -68,6 +68,3 @@ def join_titles(views: t.Iterable[View]) -> str:
 
 def describe_liveness(server: ServerView | Member) -> str:
     return f"{server.state}, {'alive' if server.is_alive else 'dead'}"
-
-
-__all__ = ["ASK_AGAIN", "CONFIRM_AFTER_S", "Doubt", "Doubts", "Finding", "Findings", "describe_liveness", "join_titles"]

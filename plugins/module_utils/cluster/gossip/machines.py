@@ -154,14 +154,3 @@ def _build_entry(cluster: view.ClusterView, node: view.ServerView) -> Entry:
         "internal": str(node.key),
         "server_name": node.target.server_name if node.target else "",
     }
-
-
-__all__ = [
-    "UNREACHABLE",
-    "Machine",
-    "find",
-    "gather",
-    "group_by_machine",
-    "name_state_group",
-    "resolve_endpoint_entries",
-]

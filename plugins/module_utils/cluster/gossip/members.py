@@ -290,27 +290,3 @@ def _read_member(entry: t.Any, where: str) -> Member:
         is_read_only_replica=read("isReadOnlyReplica", _FLAG),
         es_version=read("esVersion", _TEXT),
     )
-
-
-__all__ = [
-    "COPYING",
-    "EMPTY_ID",
-    "JOINING",
-    "MANAGER",
-    "MASTERS",
-    "MAX_BODY_BYTES",
-    "MAX_MEMBERS",
-    "NO_ROLE",
-    "READ_ONLY",
-    "REPLICA",
-    "RESIGNING",
-    "SEEKING",
-    "SLAVES",
-    "STATES",
-    "STOPPING",
-    "ClusterInfo",
-    "Member",
-    "parse",
-    "parse_object",
-    "parse_time_stamp",
-]

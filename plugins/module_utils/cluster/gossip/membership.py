@@ -130,16 +130,3 @@ def render_member(member: Member, internal: str = "internalHttp", external: str 
         "epochId": member.epoch_id,
         "nodePriority": member.node_priority,
     }
-
-
-__all__ = [
-    "DEAD_MEMBER_REMOVAL_S",
-    "MAX_MEMBERS",
-    "describe_member_changes",
-    "find_latest_leader",
-    "find_member_fault",
-    "render",
-    "render_member",
-    "require_relayable",
-    "utc_now",
-]

@@ -85,6 +85,3 @@ class Progress:
         if rate <= 0:
             return f"{text}, no progress for {now - began:.0f} s"
         return f"{text}, {format_byte_size(rate)}/s, about {lag / rate:.0f} s left"
-
-
-__all__ = ["Advance", "Progress"]

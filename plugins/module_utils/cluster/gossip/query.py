@@ -123,6 +123,3 @@ def build_sweeper(trust: t.Mapping[str, t.Any] | None) -> sweep.Sweeper:
         return sweep.Sweeper(sweep.Access(tls.build_context_from_pem(trust["ca"])) if trust else None)
     except (ssl.SSLError, ValueError):
         raise GossipError("expected certificates in PEM form", where="cluster.tls.ca") from None
-
-
-__all__ = ["CLUSTER", "PARTS", "RULES", "ask", "build_sweeper", "expand_cluster_option", "read_endpoints"]

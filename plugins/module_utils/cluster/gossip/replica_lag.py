@@ -96,6 +96,3 @@ def summarise_replicas(members: t.Sequence[MemberFacts], planned: int = 0) -> St
         "best": best,
         "loss_s": None if best is None else lags[best],
     }
-
-
-__all__ = ["ALLOWED_LOSS_S", "WAIT_S", "Meter", "summarise_replicas"]

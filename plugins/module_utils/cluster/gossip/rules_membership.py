@@ -257,15 +257,3 @@ def check_unexpected_member(cluster: ClusterView) -> Findings:
                 f"{node.label} is still listed ({describe_liveness(node)}), but no given endpoint has this address",
                 "If you have removed this host, wait: a dead member is dropped after 30 minutes",
             )
-
-
-__all__ = [
-    "check_cut_off",
-    "check_dead_managers",
-    "check_forgotten_nodes",
-    "check_missing_member",
-    "check_surplus_node",
-    "check_unexpected_member",
-    "check_unreached_seeds",
-    "check_unresolved_seeds",
-]

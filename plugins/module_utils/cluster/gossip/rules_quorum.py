@@ -314,19 +314,3 @@ def check_same_version(cluster: ClusterView) -> Findings:
         finish = Playbook("rolling_upgrade", {"upgrade_accept": str(newest)} if newest else {})
         remedy = Remedy("Set eventstore_version to the newest of these versions and finish the upgrade", finish)
         yield Problem("versions-differ", f"the nodes run different versions: {details}", "", remedies=[remedy])
-
-
-__all__ = [
-    "QUORUM_UNKNOWN",
-    "check_agreement",
-    "check_clock_skew",
-    "check_follower_lag",
-    "check_has_leader",
-    "check_has_quorum",
-    "check_nodes_in_sync",
-    "check_read_only_replicas",
-    "check_same_version",
-    "check_several_leaders",
-    "check_voter_count",
-    "settle_unknown_quorum",
-]

@@ -355,14 +355,3 @@ def _describe_listing(cluster: ClusterView, node: ServerView) -> str:
     if len(words) == 1 and len(node.seen) > 1:
         return f". All others that answer list it as {next(iter(words))}"
     return ". It is listed " + "; ".join(f"by {join_names(names)} as {word}" for word, names in words.items())
-
-
-__all__ = [
-    "SILENT_CODES",
-    "check_certificate_expiry",
-    "check_impostor",
-    "check_no_answer",
-    "check_own_cluster",
-    "check_silent_leader",
-    "check_wildcard_address",
-]

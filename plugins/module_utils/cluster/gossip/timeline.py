@@ -234,6 +234,3 @@ def _count_names(names: t.Iterable[str]) -> t.Iterator[tuple[str, str]]:
     for name, same in itertools.groupby(sorted(names)):
         times = len(list(same))
         yield name, f" {times} times" if times > 1 else ""
-
-
-__all__ = ["Marks", "Rejoined", "Watch", "Watched", "describe_watched"]

@@ -107,14 +107,3 @@ class GossipFacts(ClusterFacts):
     """The last sweep, and what was seen since the first."""
 
     watched: Watched
-
-
-__all__ = [
-    "ClusterFacts",
-    "GossipFacts",
-    "MasterFacts",
-    "MemberFacts",
-    "ServerFacts",
-    "StandbyFacts",
-    "ViewFacts",
-]

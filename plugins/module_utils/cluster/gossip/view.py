@@ -445,18 +445,3 @@ def _find_impostors(views: t.Sequence[View]) -> t.Iterator[View]:
         is_translated = not others and (is_named or not target.internal)
         if not (is_asked or is_translated) or taken.setdefault(view.gossip.server, target) is not target:
             yield view
-
-
-__all__ = [
-    "ALLOWED_LAG_BYTES",
-    "DATABASE",
-    "MANAGER",
-    "NOT_GOSSIP",
-    "ClusterView",
-    "ServerView",
-    "Target",
-    "View",
-    "collect_live_states",
-    "lets_gossip_hang",
-    "read",
-]

@@ -222,6 +222,3 @@ def _read_names(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:
 
 def _format_time(seconds: int) -> str:
     return datetime.fromtimestamp(seconds, timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-__all__ = ["ENDS_SOON_S", "Certificate", "CertificateFacts", "describe_presented", "parse", "parse_pem_blocks", "read"]

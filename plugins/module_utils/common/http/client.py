@@ -219,18 +219,3 @@ async def request(method: str, endpoint: Endpoint, path: str, **options: t.Any) 
 
     work = functools.partial(send, method, endpoint, path, **options)
     return await asyncio.get_running_loop().run_in_executor(_THREADS, work)
-
-
-__all__ = [
-    "NO_ANSWER",
-    "Answer",
-    "Connection",
-    "Deadline",
-    "Detour",
-    "Message",
-    "TooLong",
-    "read",
-    "request",
-    "send",
-    "send_from_here",
-]

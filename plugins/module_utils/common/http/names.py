@@ -74,6 +74,3 @@ def resolve_hosts(hosts: t.Iterable[str], timeout_s: float) -> dict[str, str | U
     missing = sorted({*hosts} - found.keys())
     with ThreadPoolExecutor(MAX_THREADS) as pool:
         return {**found, **dict(zip(missing, pool.map(address, missing)))}
-
-
-__all__ = ["Unresolved", "lookup", "resolve_hosts"]

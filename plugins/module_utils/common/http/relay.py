@@ -175,22 +175,3 @@ def serve() -> None:
     for line in sys.stdin.buffer:
         sys.stdout.buffer.write(b"\n" + MARK + json.dumps(answer(json.loads(line))).encode() + b"\n")
         sys.stdout.buffer.flush()
-
-
-__all__ = [
-    "MARK",
-    "OPEN",
-    "REFUSED",
-    "SILENT",
-    "Message",
-    "answer",
-    "encode",
-    "find_deployed_addresses",
-    "knock",
-    "pack_record",
-    "parse_listening_addresses",
-    "parse_local_addresses",
-    "read_progress",
-    "serve",
-    "unpack_record",
-]

@@ -384,6 +384,3 @@ async def _write(writer: asyncio.StreamWriter, response: Response, *, keep: bool
     lines = [f"HTTP/1.1 {response.status} {reason}", *(f"{name}: {value}" for name, value in fields.items())]
     writer.write("\r\n".join(lines).encode("latin-1") + b"\r\n\r\n" + (b"" if head else response.body))
     await asyncio.wait_for(writer.drain(), READ_TIMEOUT_S)
-
-
-__all__ = ["BadRequest", "Budget", "Handler", "HttpServer", "Request", "Response", "parse_head"]

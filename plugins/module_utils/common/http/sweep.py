@@ -217,20 +217,3 @@ def _classify(error: Exception, deadline: Deadline) -> tuple[str, str]:
     if isinstance(error, OSError):
         return UNREACHABLE, error.strerror or str(error)
     return NOT_HTTP, f"not an HTTP answer: {make_printable(str(error), 60)}"
-
-
-__all__ = [
-    "CLOSED",
-    "IS_TLS",
-    "NOT_HTTP",
-    "REFUSED",
-    "STATUS",
-    "TIMEOUT",
-    "TOO_LONG",
-    "UNREACHABLE",
-    "UNRESOLVED",
-    "Access",
-    "Request",
-    "Result",
-    "Sweeper",
-]

@@ -128,22 +128,3 @@ def classify_tls_error(error: ssl.SSLError) -> tuple[str, str]:
         return _CODES.get(error.verify_code, UNTRUSTED), error.verify_message
     reason = (error.reason or str(error)).lower().replace("_", " ")
     return HANDSHAKE, f"the TLS handshake failed: {reason}"
-
-
-__all__ = [
-    "EXPIRED",
-    "HANDSHAKE",
-    "MISTRUSTED",
-    "NOT_YET_VALID",
-    "PLAIN_HTTP",
-    "UNTRUSTED",
-    "WRONG_NAME",
-    "build_context_from_path",
-    "build_context_from_pem",
-    "build_unverified_context",
-    "classify_tls_error",
-    "compute_thumbprint",
-    "get_trusted_cas",
-    "join_server_names",
-    "read_ca_certificates",
-]

@@ -14,6 +14,3 @@ def parse_hosts(value: object) -> list[str]:
     if isinstance(value, (list, tuple)):
         return list(dict.fromkeys(name for item in value for name in parse_hosts(item)))
     return list(dict.fromkeys(str(value).replace(",", " ").split()))
-
-
-__all__ = ["parse_hosts"]

@@ -227,22 +227,3 @@ OPTIONS = {
 }
 # Each name that works, aliases included -> its option.
 NAMES = {alias: name for name, option in OPTIONS.items() for alias in (name, *option.aliases)}
-
-__all__ = [
-    "BOOLEAN",
-    "CLUSTER",
-    "EXACT_POINT",
-    "EXACT_TIME",
-    "HOSTS",
-    "LIST",
-    "NAMES",
-    "NUMBER",
-    "OPTIONS",
-    "PATH",
-    "POINT",
-    "SECRET",
-    "STRING",
-    "TIME",
-    "VERSION",
-    "Option",
-]

@@ -299,29 +299,3 @@ def get_rules(playbook: str) -> Rules:
 
 def list_playbooks_with(option: str) -> list[str]:
     return [name for name, rules in PLAYBOOKS.items() if option in rules.options]
-
-
-__all__ = [
-    "ADDRESS",
-    "CONFIG",
-    "DIRECTORY",
-    "DROPPED",
-    "FORMER_NAMES",
-    "LEAVING",
-    "LOG",
-    "NAME",
-    "NEW",
-    "OF_ALL_NODES",
-    "OPTION",
-    "PLAYBOOKS",
-    "PORT",
-    "REPORT",
-    "ROLE",
-    "STARTS",
-    "STOPS",
-    "UNKNOWN",
-    "UNPLANNED",
-    "Rules",
-    "get_rules",
-    "list_playbooks_with",
-]

@@ -411,25 +411,3 @@ _RULES_AFTER_START = (
     _check_usages,
     _check_expiry,
 )
-
-
-__all__ = [
-    "ADVICE",
-    "COMMON_NAME",
-    "DENIED",
-    "ENDS_SOON",
-    "MIN_BITS",
-    "OTHER_AUTHORITY",
-    "REFUSED",
-    "SERVER_ONLY",
-    "WEAK_DIGESTS",
-    "Cluster",
-    "Node",
-    "Peer",
-    "Seen",
-    "advise_on_usages",
-    "check_peer_name",
-    "find_certificate_problems",
-    "find_key_fault",
-    "find_missing_usages",
-]

@@ -140,17 +140,3 @@ def _may_have_key(path: Path, text: str) -> bool:
     """Tell whether a file has a key in PEM form, even as UTF-16, or may have one that is binary or encrypted."""
     is_opaque = path.suffix.lower() in _KEY_SUFFIXES or text.startswith("$ANSIBLE_VAULT;")
     return is_opaque or bool(_PRIVATE_KEY.search(text.replace("\0", "")) or _BINARY_KEY.match(path.read_bytes()))
-
-
-__all__ = [
-    "clear",
-    "find_installed_fault",
-    "is_private",
-    "mask_keys",
-    "read",
-    "read_common_name",
-    "refuse_removal",
-    "require_replaceable",
-    "stage_certificates",
-    "use",
-]

@@ -71,6 +71,3 @@ def _explain_mistrust(served: ssl.SSLContext, asking: ssl.SSLContext) -> str:
     except ssl.SSLCertVerificationError as error:
         return "" if error.verify_code == _WRONG_PURPOSE else error.verify_message
     return ""
-
-
-__all__ = ["find_load_fault", "load_identity"]

@@ -80,6 +80,3 @@ def _run_openssl(path: str, password: str, *options: str) -> tuple[int, str, str
         return programs.run(command, environment={"PATH": os.environ.get("PATH", os.defpath), _VARIABLE: password})
     except (OSError, ValueError, subprocess.TimeoutExpired):  # it is not installed
         return 1, "", ""
-
-
-__all__ = ["load", "open_as_pem"]

@@ -99,20 +99,3 @@ def compute_next_set(present: Certificates | None, wanted: Certificates, part: s
     return Certificates(
         {**wanted.authorities, **kept}, join_certificates(first.bundle, extract_intermediates(second.bundle))
     )
-
-
-__all__ = [
-    "ALL",
-    "AUTHORITIES",
-    "BUNDLE",
-    "CERTIFICATE",
-    "FOLDER",
-    "KEY",
-    "PARTS",
-    "Certificates",
-    "compute_next_set",
-    "extract_intermediates",
-    "is_accepted",
-    "join_certificates",
-    "read_leaf_name",
-]

@@ -64,6 +64,3 @@ def _explain_refusal(answer: sweep.Result) -> str:
     if answer.error in (sweep.CLOSED, tls.HANDSHAKE):
         return "does not trust the CA that signed it, or cannot use it"
     return f"shows a certificate that is not trusted with these CAs: {answer.text}"
-
-
-__all__ = ["Peer", "find_peer_refusals"]

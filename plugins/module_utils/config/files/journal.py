@@ -57,6 +57,3 @@ def _write(directory: str, paths: t.Collection[str]) -> None:
         atomic.write(journal, json.dumps(sorted(paths)).encode(), mode=0o644)
     else:
         atomic.remove(journal)
-
-
-__all__ = ["begin", "end", "read_unfinished"]

@@ -245,6 +245,3 @@ def explain_damaged(error: EventStoreError) -> EventStoreError:
         where=error.where,
         hint="The corrupt file was not changed: fix it, remove it, or replace it with force: true",
     )
-
-
-__all__ = ["current", "explain_damaged", "remove", "replace", "report_removal", "write_text"]

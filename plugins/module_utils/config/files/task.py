@@ -55,6 +55,3 @@ def run(module: t.Any, place: t.Any = posix) -> dict[str, t.Any]:
         for warning in file.warnings:
             module.warn(warning)
     return wanted.merge_results(params, place.replace(module, files))
-
-
-__all__ = ["ARGUMENTS", "RULES", "run"]

@@ -276,12 +276,3 @@ def _compute_effective(params: Params, options: OptionSet, text: str) -> layers.
 
 def _mask(setting: layers.Setting, value: object) -> object:
     return document.MASK if setting.option.secret and value else value
-
-
-__all__ = [
-    "Desired",
-    "desire_all",
-    "desire_watchdog",
-    "merge_results",
-    "refuse_damaged_watchdog",
-]

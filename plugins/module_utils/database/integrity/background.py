@@ -78,6 +78,3 @@ class Reader:
             now = time.monotonic()
             self._due = max(now, self._due + length / self._rate)  # a stall earns no burst
             time.sleep(self._due - now)  # the rate limit
-
-
-__all__ = ["Reader", "lower_priority"]

@@ -39,6 +39,3 @@ class Md5Check:
 def is_valid_map(content: bytes) -> bool:
     """Tell whether an index map matches the checksum in its first line."""
     return content[:32].lower() == hashlib.md5(content[32:], usedforsecurity=False).hexdigest().encode()
-
-
-__all__ = ["Md5Check", "is_valid_map"]

@@ -235,6 +235,3 @@ def _join_first_names(names: t.Sequence[str]) -> str:
     """Join the first few names for a message, and count the others."""
     more = f" and {len(names) - _LISTED_CHUNKS} more" if len(names) > _LISTED_CHUNKS else ""
     return ", ".join(names[:_LISTED_CHUNKS]) + more
-
-
-__all__ = ["Comparison", "Node"]

@@ -181,11 +181,6 @@ def tie_to_file(db: Path, index: Path, finding: Finding, *, is_difference: bool 
     return Fault(finding, path, _read_inode(db / path), is_difference)
 
 
-def make_fault(db: Path, index: Path, name: str, text: str, *, is_difference: bool = False) -> Fault:
-    """Make a fault from the stored sentence about a file and that file's present inode."""
-    return tie_to_file(db, index, Finding.load(name, text), is_difference=is_difference)
-
-
 def _locate_file(db: Path, index: Path, name: str) -> str:
     """Return the path to store for a file: relative to the data directory, or absolute for an index elsewhere."""
     is_elsewhere = name.startswith("index/") and index != db / "index"
@@ -249,24 +244,3 @@ def report_findings(node: str, findings: t.Mapping[str, Finding]) -> Problem:
         purpose = "Only if a backup or another node shows that this copy is the wrong one"
     repair = Remedy(purpose, Playbook("repair", limit=[node.partition("/")[0]]))
     return Problem(CORRUPT, "; ".join(listed), "", node, [repair])
-
-
-__all__ = [
-    "CORRUPT",
-    "Fault",
-    "Record",
-    "describe",
-    "has_corrupt_log",
-    "list_corrupt_files",
-    "make_fault",
-    "move",
-    "parse",
-    "read",
-    "read_faults",
-    "read_note",
-    "report",
-    "report_findings",
-    "tie_to_file",
-    "write",
-    "write_note",
-]

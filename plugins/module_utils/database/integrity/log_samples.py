@@ -103,14 +103,3 @@ def _digest_layout(db: Path, name: str) -> int:
             )
     (db / name).lstat()  # a file that has vanished yields no records, which is not a layout
     return digest
-
-
-__all__ = [
-    "LAYOUT",
-    "decode_lineage",
-    "encode_lineage",
-    "find_comparable_end",
-    "name_sample",
-    "read_lineage",
-    "take_samples",
-]

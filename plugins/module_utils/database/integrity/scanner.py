@@ -138,6 +138,3 @@ def scan(
                 found.index_files[number] = verify_index_file(found.index, file, read)
                 has_fault |= bool(found.index_files[number].fault)
     return True
-
-
-__all__ = ["digest_records", "scan", "verify_chunk", "verify_index_file"]

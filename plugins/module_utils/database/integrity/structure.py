@@ -204,6 +204,3 @@ def _describe_index_file(index: Path, name: str) -> IndexFile:
             return file._replace(md5=os.pread(descriptor, MD5_BYTES, max(0, size - MD5_BYTES)).hex())
     except OSError as error:
         return IndexFile(name, classify_error(file.key, error))
-
-
-__all__ = ["BLOOM", "STREAM_FILTER", "IndexFile", "Survey", "must_be_equal", "survey"]

@@ -190,6 +190,3 @@ def _check_epoch(db: Path, files: t.Sequence[Chunk], position: int, tail: Tail) 
         if record and record.position == position:
             return tail._replace(epoch=position, epoch_id=records.parse_epoch(record).id)
     return tail._replace(faults={**tail.faults, EPOCH: Finding(EPOCH, Kind.NO_EPOCH, Evidence(position))})
-
-
-__all__ = ["Tail", "check", "find_active", "find_cut_before", "read_records"]

@@ -220,6 +220,3 @@ def summarize(found: Survey, faults: t.Sized) -> str:
 def _format_count(number: int, noun: str) -> str:
     """Format a number with its noun, as in "1 chunk" and "2 chunks"."""
     return f"{number} {noun}{'' if number == 1 else 's'}"
-
-
-__all__ = ["Verification", "parse_progress", "summarize"]

@@ -133,6 +133,3 @@ def read_open_file(descriptor: int, start: int, end: int, *, reports_progress: b
             meter.advance(len(block))
         start += len(block)
         yield block
-
-
-__all__ = ["BLOCK_BYTES", "Checksums", "Read", "ServerChecksum", "read_blocks", "read_open_file"]

@@ -238,6 +238,3 @@ class Reader:
             if found >= 0:
                 return start + found
         return None
-
-
-__all__ = ["Reader", "open_chunk", "read_chunk", "require_readable"]

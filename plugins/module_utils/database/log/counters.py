@@ -75,6 +75,3 @@ class Distinct:
     def count(self) -> int:
         """The number of different names, which is an estimate unless ``is_exact``."""
         return len(self._hashes) * ((self._mask >> 32) + 1)
-
-
-__all__ = ["EVENT_BITS", "Distinct", "Row", "Tally"]

@@ -89,16 +89,3 @@ def describe_deletion(event: Record) -> Deletion | None:
         return None
     words = [f"{name} {value}" for name, value in limits.items() if value > 0]
     return Deletion(stream, ", ".join(words)) if words else None
-
-
-__all__ = [
-    "HARD",
-    "METADATA",
-    "SOFT",
-    "TRUNCATE_BEFORE",
-    "Deletion",
-    "describe_deletion",
-    "is_housekeeping",
-    "is_soft_delete",
-    "read_limits",
-]

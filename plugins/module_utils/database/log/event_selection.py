@@ -167,6 +167,3 @@ def _list_warnings(found: Selection) -> t.Iterator[str]:
             f"a truncation is pending (truncate.chk): at its next start, the node deletes the events from position "
             f"{log.truncate} on. They are included here; export them first if you need them"
         )
-
-
-__all__ = ["Selection", "select"]

@@ -86,6 +86,3 @@ def _choose_text_field(key: str, content: bytes) -> tuple[str, str]:
         return key, content.decode()
     except UnicodeDecodeError:
         return f"{key}_base64", base64.b64encode(content).decode()
-
-
-__all__ = ["explain_empty", "format_pieces"]

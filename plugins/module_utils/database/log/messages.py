@@ -122,20 +122,3 @@ def _format_table(title: str, table: TableFacts, total: int, most: int | None) -
     if table["missed"]:
         lines.append(f"Among so many names, each can have up to {format_byte_size(table['missed'])} more than is shown")
     return lines
-
-
-__all__ = [
-    "ALL",
-    "BRIEF_ROWS",
-    "EVENTS",
-    "PARTS",
-    "SIZES",
-    "format_amount",
-    "format_count",
-    "format_deletions",
-    "format_event",
-    "format_name",
-    "format_summary",
-    "format_warnings",
-    "list_tables",
-]

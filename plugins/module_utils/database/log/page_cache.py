@@ -49,6 +49,3 @@ def _evict(path: Path, starts: t.Iterable[int]) -> None:
     with contextlib.suppress(OSError), open_file(path) as descriptor:  # a scavenge may have replaced it
         for start in starts:
             os.posix_fadvise(descriptor, start, SLICE_BYTES, os.POSIX_FADV_DONTNEED)
-
-
-__all__ = ["spare_cache"]

@@ -184,17 +184,3 @@ def format_time(ticks: int) -> str:
 def format_second(ticks: int) -> str:
     """Format the second in which a time lies: ``2026-12-18T14:05:00Z``."""
     return f"{(_YEAR_ONE + timedelta(seconds=min(ticks, LAST_TICK) // SECOND)).isoformat()}Z"
-
-
-__all__ = [
-    "LAST_TICK",
-    "SECOND",
-    "UNIX_EPOCH",
-    "Point",
-    "format_second",
-    "format_time",
-    "parse_exact_time",
-    "parse_point",
-    "parse_time",
-    "read_time",
-]

@@ -392,6 +392,3 @@ def open_log(directory: Path, *, for_inspection: bool = False) -> Log:
     """
     is_backup = not (directory / data_directory.WRITER).exists() and (directory / "db" / data_directory.WRITER).exists()
     return Log(directory / "db" if is_backup else directory, salvage=for_inspection, past_truncation=for_inspection)
-
-
-__all__ = ["WINDOW_BYTES", "Cache", "Log", "format_finding", "open_log"]

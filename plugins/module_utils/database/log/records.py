@@ -189,6 +189,3 @@ def parse_epoch(record: Record) -> Epoch:
     if not isinstance(number, int) or not isinstance(previous, int):
         raise FormatError(f"the epoch at position {record.position} has no number, or no position of the one before")
     return Epoch(record.position, number, content["epochId"], record.time, previous)
-
-
-__all__ = ["Epoch", "Record", "is_generated", "parse_epoch", "parse_record", "read_length"]

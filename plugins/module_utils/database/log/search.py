@@ -176,6 +176,3 @@ def _was_deleted(log: Log, metadata: Record, write: Record) -> bool:
         if former:
             return deletions.is_soft_delete(deletions.read_limits(former))
     return metadata.number > (write.stream == metadata.stream)  # the former metadata were scavenged
-
-
-__all__ = ["AMBIGUOUS", "Crossing", "find_crossing", "find_cut", "find_position"]

@@ -241,15 +241,3 @@ class _Counter:
             stream, how = decode_name(found.stream), found.how
             time = format_time(event.time)
             self.deletions.append(DeletionFacts(position=event.position, time=time, stream=stream, how=how))
-
-
-__all__ = [
-    "LISTED",
-    "ROWS",
-    "EventFacts",
-    "Summary",
-    "decode_name",
-    "describe_event",
-    "summarize",
-    "summarize_selection",
-]

@@ -185,6 +185,3 @@ def _hides(limits: Limits, number: int, newer: int, age: int) -> bool:
     """
     is_old = 0 < limits.get("$maxAge", 0) * SECOND < age
     return is_old or number < limits.get(TRUNCATE_BEFORE, 0) or 0 < limits.get("$maxCount", 0) <= newer
-
-
-__all__ = ["STATE", "Endangered", "find_endangered"]

@@ -190,12 +190,3 @@ def warn_of_close_reboots(times: t.Mapping[str, str]) -> dict[str, list[str]]:
 def _parse_minutes(time: str) -> int:
     found = re.fullmatch(r"(\d+):(\d+)", time)
     return int(found[1]) * 60 + int(found[2]) if found else 6 * 60 + 30
-
-
-__all__ = [
-    "check_all_machines",
-    "check_running_versions",
-    "collect_preflight_results",
-    "report_half_done_upgrade",
-    "warn_of_close_reboots",
-]

@@ -263,6 +263,3 @@ def _warn_of_index(node: Node) -> t.Iterator[str]:
             f"{node['data']} has no index that the node uses. If its index is elsewhere, set that "
             "path on the host as Index in eventstore_database_options"
         )
-
-
-__all__ = ["Node", "has_log", "inspect"]

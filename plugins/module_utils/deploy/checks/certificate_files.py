@@ -62,6 +62,3 @@ def _is_missing(path: str) -> bool:
     except OSError as error:
         return isinstance(error, FileNotFoundError)  # without --become, a closed directory hides what it has
     return False
-
-
-__all__ = ["OPTIONS", "advise_to_fetch_cas", "check_certificate_files", "list_ca_files"]

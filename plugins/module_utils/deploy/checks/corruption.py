@@ -44,6 +44,3 @@ def _diagnose_deployed(node: DeployedServer, exit_reason: str) -> list[str]:
         return []
     seconds = SCAN_S if exit_reason and not is_steady else 0.0
     return find_corruption(db, suspects, has_archive=node["archive"] is not False, seconds=seconds)
-
-
-__all__ = ["add_corruption"]

@@ -168,13 +168,3 @@ def _check_inherited_variables(machine: InspectedMachine) -> Problems:
                 "Remove it from DefaultEnvironment in /etc/systemd/system.conf",
                 remedies=[Remedy("Then", Shell("", f"systemctl unset-environment {name}"))],
             )
-
-
-__all__ = [
-    "ICU_VARIABLES",
-    "check_dotnet_needs",
-    "check_icu",
-    "choose_account_home",
-    "find_service_account",
-    "get_planned_version",
-]

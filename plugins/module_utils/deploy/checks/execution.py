@@ -138,6 +138,3 @@ def _read_files(*patterns: str) -> str:
         with contextlib.suppress(OSError):
             texts += [path.read_text("utf-8", "replace") for path in sorted(FAPOLICYD.glob(pattern))]
     return "\n".join(texts)
-
-
-__all__ = ["check_fapolicyd", "check_mount", "check_program", "check_selinux"]

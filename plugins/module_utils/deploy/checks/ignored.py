@@ -184,23 +184,3 @@ def report(found: t.Iterable[Ignored]) -> list[Problem]:
         Problem(CODE, text, f"The result would not be what you asked for, so the run stops here. {place.advice}")
         for text, place in _explain(found)
     ]
-
-
-__all__ = [
-    "AFTER_PLAN",
-    "CODE",
-    "IN_PLAY",
-    "PLANNED",
-    "Ignored",
-    "Place",
-    "Values",
-    "describe_directory",
-    "format_warnings",
-    "guess_variable",
-    "has_effect",
-    "read_problems",
-    "report",
-    "select_for_deployment",
-    "select_for_upgrade",
-    "select_goals",
-]

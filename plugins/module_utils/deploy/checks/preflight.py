@@ -573,6 +573,3 @@ def _read_text(path: str) -> str | None:
         return file_text.read(path)
     except OSError:  # _check_files says so
         return None
-
-
-__all__ = ["find_full_disks", "inspect", "inspect_nodes"]

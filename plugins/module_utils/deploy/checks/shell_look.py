@@ -55,14 +55,3 @@ def report_full_disk(output: str) -> list[Problem]:
     """Report a full disk as a fault of its own, as a machine that was not inspected is only advice."""
     places = [line.strip().removeprefix("full ") for line in output.splitlines() if line.startswith("full ")]
     return [Problem(FULL, f"no space is left for {', '.join(places)}", "Free space there")] if places else []
-
-
-__all__ = [
-    "FIND_SUDO_RS",
-    "NO_PROMPT",
-    "SCRIPT",
-    "SUDO_RS",
-    "explain_failed_look",
-    "report_full_disk",
-    "report_sudo_rs",
-]

@@ -33,6 +33,3 @@ def _find_fence_changes(plan: Plan, looks: Looks) -> dict[str, str]:
         for change in changes.find_changes(plan, looks)
         if change.kind == changes.PORT or change.option in keeping.FENCE_OPTIONS
     }
-
-
-__all__ = ["check_record"]

@@ -121,6 +121,3 @@ def _select_given_options(effective: layers.Effective) -> dict[str, t.Any]:
         if name != "Config" and setting.value != setting.option.default and not is_secret:
             given[name] = values.plain(setting.value)
     return given
-
-
-__all__ = ["Installed", "describe_planned", "describe_server", "describe_unknown"]

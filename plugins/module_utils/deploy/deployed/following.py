@@ -128,6 +128,3 @@ def _follow_endpoint(endpoint: PlannedEndpoint, deployed: DeployedServer) -> Non
 
 def _drop_repeats(paths: t.Iterable[str | None]) -> list[str]:
     return list(dict.fromkeys(filter(None, paths)))
-
-
-__all__ = ["follow_addresses", "follow_record", "is_half_upgraded"]

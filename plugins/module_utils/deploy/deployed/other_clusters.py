@@ -40,6 +40,3 @@ def list_left_over_services(record: Record) -> list[str]:
     own = {server["config"] for server in servers if server["is_ours"] and server["service"]}
     idle = [server for server in servers if not (server["is_ours"] or server["running"] or server["starts_at_boot"])]
     return [server["service"] for server in idle if server["config"] in own]
-
-
-__all__ = ["SHARED_MACHINE", "check_reboots", "list_left_over_services"]

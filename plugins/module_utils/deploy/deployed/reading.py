@@ -214,6 +214,3 @@ def _describe_foreign_nodes(known: t.Container[str], version: str) -> list[Deplo
                 fallback_version=version,
             )
     return list(found.values())
-
-
-__all__ = ["read_record"]

@@ -101,6 +101,3 @@ def _list_possible_voters(plan: Plan, looks: Looks, gossip: Gossip) -> list[str]
 
 def _is_replica(member: t.Mapping[str, t.Any]) -> bool:
     return "readonly" in member["state"].lower()
-
-
-__all__ = ["ROLE_CHANGES", "check_role_changes"]

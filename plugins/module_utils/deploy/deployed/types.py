@@ -66,6 +66,3 @@ def follow_configs(machine: InspectedMachine, record: Record) -> InspectedMachin
     followed = machine.copy()
     followed["nodes"] = [{**node, "config": deployed.get(node["name"], node["config"])} for node in machine["nodes"]]
     return followed
-
-
-__all__ = ["DeployedServer", "Looks", "Record", "follow_configs", "index_own_nodes"]

@@ -244,6 +244,3 @@ def _advise_on_certificates(plan: Plan, looks: Looks, names: set[str]) -> str:
         f"So that clients change nothing, put {other} on {', '.join(looks)} beside the present files, name them in "
         f"CertificateFile and CertificatePrivateKeyFile, and {option}"
     )
-
-
-__all__ = ["NO_FENCE", "Request", "choose_fence", "list_machine_addresses"]

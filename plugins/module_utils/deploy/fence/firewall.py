@@ -41,6 +41,3 @@ def is_reached(address: str) -> bool:
     with contextlib.suppress(OSError), socket.create_connection(Endpoint.parse(address, names=True), CONNECT_S):
         return True
     return False
-
-
-__all__ = ["build_commands", "is_reached", "read_rules"]

@@ -179,21 +179,3 @@ def _check_name(host: str, machine: MachinePlan, fence: Fence) -> t.Iterator[Pro
 def _explain_lifting(machine: MachinePlan) -> str:
     remove = Shell("each host", f"rm {shlex.quote(record.locate_fence(machine['config_dir']))}")
     return f"Only when all lost hosts have returned or are wiped, the fence can be given up: {remove}"
-
-
-__all__ = [
-    "CLOSED",
-    "FENCE_OPTIONS",
-    "LOST",
-    "OUTSIDE",
-    "apply_to_machine",
-    "check_all_seen",
-    "check_fence",
-    "check_plan",
-    "check_readable",
-    "choose_port",
-    "find_name_variable",
-    "is_known_name",
-    "list_node_ports",
-    "refuse_outside",
-]

@@ -145,30 +145,3 @@ def describe_fence(fence: Fence) -> str:
 
 def _rank(fence: Fence | None) -> tuple[int, str]:
     return (fence["number"], fence["time"]) if fence else (0, "")
-
-
-__all__ = [
-    "FIREWALL",
-    "KINDS",
-    "NAME",
-    "NAME_PREFIX",
-    "NETWORK",
-    "OPTION",
-    "PORT",
-    "Fence",
-    "Looks",
-    "describe_fence",
-    "find_fence",
-    "format_fence",
-    "get_own_fence",
-    "has_record",
-    "is_outside",
-    "let_in",
-    "list_blocked",
-    "list_outside",
-    "list_own_nodes",
-    "locate_fence",
-    "read_fence",
-    "read_fence_text",
-    "write_fence",
-]

@@ -74,6 +74,3 @@ def report_old_records(fence: Fence, resolved: t.Mapping[str, t.Sequence[str] | 
         elif found is None:
             lines.append(f"DNS: {name} cannot be resolved. Check that it leads to no lost host.")
     return lines
-
-
-__all__ = ["advise_on_fence", "list_dns_names", "report_old_records", "summarize_fence", "warn_of_other_addresses"]

@@ -165,6 +165,3 @@ def _read_nft_rule(line: str, *, is_nested: bool) -> t.Iterator[_Rule]:
         yield _Rule(line[: found.start()].strip(), found[1] or found[2] or found[3], found[4] or "")
     elif _UNKNOWN_VERDICT.search(line):
         yield _Rule(line, "accept")
-
-
-__all__ = ["count_directions"]

@@ -289,6 +289,3 @@ def _read_nodes(nodes: t.Sequence[RunningServer]) -> Values:
     if [node["name"] for node in nodes] == ["database"]:
         return {**values, **own[0]}
     return {**values, "nodes": [{"name": node["name"], **variables} for node, variables in zip(nodes, own)]}
-
-
-__all__ = ["adopt", "adopt_volume", "find_common_variables", "find_unplaced_hosts"]

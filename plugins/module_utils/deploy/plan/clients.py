@@ -24,6 +24,3 @@ def describe_connection(plan: Plan) -> list[str]:
         return [f"Clients connect with: esdb://{seeds}?tls=false"]
     trust = f" (they must trust the CA in {plan['tls']['ca']})" if plan["tls"].get("ca") else ""
     return [f"Clients connect with: esdb://{seeds}?tls=true{trust}"]
-
-
-__all__ = ["describe_connection"]

@@ -57,6 +57,3 @@ def _find_obstacle(version: str, node: Settings) -> str:
         if isinstance(found, Found) and found.value.lower() != plain:
             return f"it does not work with {option}: {found.value}"
     return ""
-
-
-__all__ = ["check"]

@@ -495,16 +495,3 @@ def _reduce(plan: Plan, hosts: t.Container[str], size: int) -> Plan:
     endpoints: list[PlannedEndpoint] = [endpoint for endpoint in plan["endpoints"] if endpoint["host"] in hosts]
     made: Plan = {**plan, "endpoints": endpoints, "cluster_size": size}
     return {**made, "cluster": {**plan["cluster"], "endpoints": endpoints, "cluster_size": size}}
-
-
-__all__ = [
-    "PLAYBOOK",
-    "Node",
-    "check_no_conversion",
-    "check_no_empty_successor",
-    "check_way",
-    "describe_next_step",
-    "describe_nodes",
-    "find_way",
-    "is_copy",
-]

@@ -86,6 +86,3 @@ def _find_covering_groups(inventory: t.Sequence[HostVariables], groups: t.Mappin
             left -= set(hosts)
             found.append(group)
     return [] if left else found
-
-
-__all__ = ["VARIABLE", "check_group", "check_single_cluster", "warn_of_default_name"]

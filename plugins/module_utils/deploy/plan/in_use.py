@@ -89,16 +89,3 @@ def _read_value(text: str | None, option: Option) -> object:
         return values.parse(option, document.join_raw_list(found[0].raw), read) if found else option.default
     except EventStoreError:
         return None
-
-
-__all__ = [
-    "CHANGES_TOGETHER",
-    "STAGED_SUFFIX",
-    "advise_to_stop_all",
-    "can_stage",
-    "check_cluster_wide_changes",
-    "explain_staging",
-    "list_cluster_wide_options",
-    "read_file_cluster_size",
-    "read_file_insecure",
-]

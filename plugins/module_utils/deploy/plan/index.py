@@ -72,6 +72,3 @@ def check_spelling(host: str, machine: MachinePlan) -> t.Iterator[Problem]:
                 text = f"Index {locate_index(node)} {relation} {purpose}, {path}"
                 yield Problem("unsafe-index", f"{text}. {DANGER}", SET_INDEX, f"{host}/{node['name']}")
                 break
-
-
-__all__ = ["check_spelling", "list_directories_of_nodes", "list_other_directories", "locate_index"]

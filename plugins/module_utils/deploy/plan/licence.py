@@ -56,15 +56,3 @@ def lacks_key(plan: Plan, version: str) -> bool:
 
 def _is_in_cluster(node: ServicePlan) -> bool:
     return str(node["options"].get("ClusterSize") or 1) != "1"
-
-
-__all__ = [
-    "LAST_WITHOUT",
-    "SCALE_DOWN",
-    "SET_KEY",
-    "has_key",
-    "has_plugins",
-    "lacks_key",
-    "read_planned_settings",
-    "shuts_down",
-]

@@ -368,5 +368,3 @@ RULES: tuple[Rule, ...] = (
     _check_shared_data,
     _check_indexes,
 )
-
-__all__ = ["RULES", "check"]

@@ -242,14 +242,3 @@ def advise_on_lost(plan: Plan) -> list[str]:
         replace = Playbook("replace", {LOST: ",".join(staying)})
         lines.append(str(Remedy("When a new host has its name and address", replace)))
     return lines
-
-
-__all__ = [
-    "LOST",
-    "Probes",
-    "Request",
-    "advise_on_lost",
-    "awaits_gossip",
-    "decide",
-    "list_lost",
-]

@@ -24,6 +24,3 @@ def locate_endpoint(options: Options, version: str) -> tuple[str, str]:
     port = addresses.list_http_ports(options)[-1 if options.get("GossipOnExt", True) else 0]
     internal = addresses.find_gossip_address(options, lists_clients=lists_clients)
     return str(addresses.choose_query_address(options, port)), str(internal)
-
-
-__all__ = ["find_role", "locate_endpoint"]

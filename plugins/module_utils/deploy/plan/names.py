@@ -64,6 +64,3 @@ def _choose_own_address(host: str, said: Said, resolved: t.Container[str]) -> st
         "Set eventstore_int_ip of this host to the one at which the other hosts reach it",
         host,
     )
-
-
-__all__ = ["FOUND", "NOT_SET", "Said", "choose"]

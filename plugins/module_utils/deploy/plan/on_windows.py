@@ -153,17 +153,3 @@ def report_missing_service(where: str, *, back: bool) -> Problem:
 
 def _normalize(path: str) -> str:
     return normalize_path(path, windows=True)
-
-
-__all__ = [
-    "add_platform",
-    "check_service",
-    "check_unaccepted",
-    "correct_variables",
-    "describe_change",
-    "is_windows",
-    "list_left_behind",
-    "needs_wrapper",
-    "place_files",
-    "report_missing_service",
-]

@@ -132,6 +132,3 @@ def _check_value(variables: HostVariables, option: Option, given: str) -> str:
         return str(error)
     wrong = explain_bad_path(given, windows=variables.windows) if option.path else ""
     return f"the path {wrong}" if wrong else ""
-
-
-__all__ = ["check_environment", "read_options"]

@@ -155,16 +155,3 @@ def is_default(name: str, value: t.Any, release: str) -> bool:
     """Tell whether the value is the default of the option in this version."""
     option = option_set("database", release).find(name)
     return option is not None and (option.default == value or str(option.default) == str(value))
-
-
-__all__ = [
-    "convert_servers_to_deployed",
-    "differ",
-    "get_server_version",
-    "is_default",
-    "is_others",
-    "is_same_place",
-    "list_secret_names",
-    "list_settings_left_behind",
-    "split_environment",
-]

@@ -398,6 +398,3 @@ def _plan_endpoint(made: Plan, server: PlannedServer) -> PlannedEndpoint:
         if made["dns"] and traits.cluster_dns_in_certificates and is_ip(server.seed.host):
             endpoint["cluster_dns"] = made["dns"]["name"]
     return endpoint
-
-
-__all__ = ["plan"]

@@ -28,6 +28,3 @@ def warn_of_prefixes(names: t.Collection[str]) -> t.Iterator[str]:
 def _is_product(word: str) -> bool:
     alike = [product for product in _PRODUCTS if product[0] == word[0]]  # "current" is no slip
     return bool(difflib.get_close_matches(word, alike, cutoff=0.85))
-
-
-__all__ = ["warn_of_prefixes"]

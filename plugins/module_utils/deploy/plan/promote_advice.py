@@ -44,6 +44,3 @@ def advise_return(plan: Plan, valid: t.Sequence[str], old: t.Sequence[str]) -> R
             f"voting on {', '.join(valid)} and read_only on {', '.join(old)}. Then, to take the old site back"
         )
     return Remedy(purpose, Playbook("promote", {"stop_cluster": plan["cluster_name"]}))
-
-
-__all__ = ["FINISH_MOVE", "PUT_LOST_BACK", "advise_promotion", "advise_return"]

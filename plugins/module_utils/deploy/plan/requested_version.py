@@ -135,14 +135,3 @@ def _may_be_default(plan: Plan) -> bool:
         if not name or set(re.findall(r"\d+\.\d+\.\d+", name)) - {UNSAID}:
             return False
     return True
-
-
-__all__ = [
-    "NAME",
-    "UNSAID",
-    "check_new_deployment",
-    "check_requested_version",
-    "check_version_is_set",
-    "note_assumed_version",
-    "read",
-]

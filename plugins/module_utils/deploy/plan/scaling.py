@@ -492,15 +492,3 @@ def _reduce_to_running(plan: Plan, running: t.Container[str], voters: t.Sequence
     size = min(next((voter.size for voter in voters if voter.is_master), len(sizes)), len(sizes))
     made: Plan = {**plan, "endpoints": endpoints, "cluster_size": size}
     return {**made, "cluster": {**plan["cluster"], "endpoints": endpoints, "cluster_size": size}}
-
-
-__all__ = [
-    "Voter",
-    "check_lost_are_dead",
-    "check_scaling",
-    "check_size_change",
-    "check_successors",
-    "choose_safest_step",
-    "list_outdated_machines",
-    "plan_next_step",
-]

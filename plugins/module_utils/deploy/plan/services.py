@@ -86,6 +86,3 @@ def _build_entry(
         "writable": service["directories"],
         "files": files,
     }
-
-
-__all__ = ["build_config_entries", "build_host_arguments", "build_service_arguments", "build_service_entries"]

@@ -82,6 +82,3 @@ def _describe_sizes(running: t.Mapping[str, int]) -> str:
     return " and ".join(
         f"{', '.join(nodes)}, which run with ClusterSize {size}" for size, nodes in sorted(names.items())
     )
-
-
-__all__ = ["ON_ALL_MACHINES", "check_size_is_kept", "check_start_sizes"]

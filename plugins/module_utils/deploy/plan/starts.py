@@ -234,12 +234,3 @@ def _check_plugins(
         if isinstance(given, dict) and not values:
             others = ", ".join(map(str, given)) or "no setting"
             notes.append(f"{section} does nothing without {' or '.join(names)}; it has {others}")
-
-
-__all__ = [
-    "KONTROL_PLANE_SWITCHES",
-    "check",
-    "check_clone_isolation",
-    "compute_effective_options",
-    "report_kontrol_plane",
-]

@@ -419,6 +419,3 @@ def _check_shared_databases(host: str, facts: Facts, change: MachineChange | Non
         if problem["code"] == SECOND and unit not in replaced:
             disable = Remedy("To disable it", Shell(host, f"systemctl disable {unit}"), Again())
             yield Problem(SECOND, problem["text"], "", host, [disable])
-
-
-__all__ = ["take_over"]

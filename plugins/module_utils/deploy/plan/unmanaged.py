@@ -100,6 +100,3 @@ def refuse(what: str) -> Problem:
     return Problem(
         CODE, f"{what} is for a node that the collection runs, but {VARIABLE} is false", "", remedies=[TAKE_OVER]
     )
-
-
-__all__ = ["check", "check_playbook", "drop_refused_remedies", "reduce", "refuse"]

@@ -493,19 +493,3 @@ def check_cluster_wide_variables(inventory: t.Sequence[HostVariables]) -> t.Iter
             shown = "; ".join(f"{value} on {', '.join(hosts)}" for value, hosts in hosts_by_value.items())
             text = f"{name} differs between the hosts: {shown}"
             yield Problem("not-cluster-wide", text, "Set the variable once, in the group variables")
-
-
-__all__ = [
-    "ANSIBLE_VARIABLES",
-    "MODERN",
-    "NODE_VARIABLES",
-    "PACKAGE",
-    "PREFIX",
-    "SECRETS",
-    "VARIABLES",
-    "HostVariables",
-    "check_cluster_wide_variables",
-    "check_hooks",
-    "find_nearest_variable",
-    "read_machine",
-]

@@ -73,6 +73,3 @@ def report_unfinished_take_over(plan: Plan, looks: Looks) -> t.Iterator[Problem]
         ]
         text = f"a take-over has not finished: another service still runs {', '.join(foreign)}"
         yield Problem("take-over-unfinished", text, "", remedies=remedies)
-
-
-__all__ = ["add_half_done_changes", "report_unfinished_scaling", "report_unfinished_take_over"]

@@ -79,6 +79,3 @@ def _choose_problems(together: list[ProblemFacts], of_record: list[Problem], pla
     if not of_record or (together and is_same_change):
         return together
     return [problem.facts() for problem in of_record]
-
-
-__all__ = ["find_machine_problems"]

@@ -77,6 +77,3 @@ def _join_paths(paths: t.Iterable[str]) -> str:
         names = ",".join(map(posixpath.basename, own))
         shown += own if len(own) <= _FULL_PATHS else [f"{directory}/{{{names}}}"]
     return ", ".join(shown)
-
-
-__all__ = ["Step", "list_diffs", "shorten"]

@@ -461,6 +461,3 @@ def advise_restore(cluster: str, *first: Playbook | Shell) -> Remedy:
 
 def _count_voters(plan: Plan, hosts: t.Collection[str]) -> int:
     return sum(name.partition("/")[0] in hosts for name in list_voting_nodes(plan))
-
-
-__all__ = ["advise_restore", "check_new_nodes", "plan_recovery"]

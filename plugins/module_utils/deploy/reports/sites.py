@@ -215,6 +215,3 @@ def _list_hosts(nodes: t.Iterable[_Node]) -> list[str]:
 
 def _join_hosts(nodes: t.Iterable[_Node]) -> str:
     return join_names(_list_hosts(nodes))
-
-
-__all__ = ["OLD_SITE", "review_sites"]

@@ -253,12 +253,3 @@ def _advise_to_keep(
 
 def _is_majority(names: t.Iterable[str], plan: Plan) -> bool:
     return len({*names} & {*list_voting_nodes(plan)}) >= plan["quorum_size"]
-
-
-__all__ = [
-    "Summary",
-    "format_machine_notes",
-    "format_play_outcome",
-    "report_two_databases",
-    "summarise_play",
-]

@@ -178,6 +178,3 @@ def _report_silent_machines(gossip: Facts, plan: Plan, looks: Looks, silent: t.S
         ". The cluster still accepts writes" if gossip["has_quorum"] else ""
     )
     yield Problem("machine-unreachable", text, hint, ", ".join(hosts), remedies)
-
-
-__all__ = ["add_ways_back"]

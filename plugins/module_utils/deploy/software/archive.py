@@ -375,6 +375,3 @@ def _strip_top(top: tuple[str, ...], entries: list[Entry]) -> list[Entry]:
 
 def _make_refusal(where: str, name: str, problem: str) -> DistributionError:
     return DistributionError(f"{name!r} {problem}", where=where, hint=REFUSED)
-
-
-__all__ = ["MAX_BYTES", "Archive", "Entry", "check_checksum", "check_url", "compute_checksum", "open_archive"]

@@ -72,6 +72,3 @@ def _read_loader(head: bytes) -> str:
         if kind == _INTERPRETER and start + length <= len(head):
             return os.fsdecode(head[start : start + length].partition(b"\0")[0])
     return ""
-
-
-__all__ = ["HEAD_BYTES", "REMEDY", "explain_misfit", "is_python", "read_head"]

@@ -329,29 +329,3 @@ def _read_checksum(home: Path) -> str | None:
     except NotADirectoryError as error:
         raise DistributionError("is no directory", where=str(home), hint="Move it away, and run again") from error
     return read_marker(content, where=str(marker), home=str(home))
-
-
-__all__ = [
-    "check_request",
-    "choose_oldest",
-    "clear",
-    "copy",
-    "find_services",
-    "find_superfluous",
-    "find_users",
-    "install",
-    "is_complete",
-    "is_emptied",
-    "is_installed",
-    "is_removable",
-    "is_whole",
-    "list_files_to_copy",
-    "list_leftovers",
-    "list_versions",
-    "locate_copy",
-    "parse_given_checksum",
-    "read_marker",
-    "remove",
-    "require_room",
-    "unpack",
-]

@@ -90,6 +90,3 @@ def _open_tar(members: t.Mapping[str, t.BinaryIO], name: str) -> tarfile.TarFile
 def _read_lines(archive: tarfile.TarFile, info: tarfile.TarInfo) -> list[str]:
     file = archive.extractfile(info)
     return file.read(64 * 1024).decode("utf-8").splitlines() if file else []
-
-
-__all__ = ["MAGIC", "find_server_directory", "is_package", "open_package"]

@@ -165,6 +165,3 @@ def _explain_failure(command: str, output: str, errors: str) -> DistributionErro
     return DistributionError(
         (errors or output).strip(), where=command, hint="Correct this on the host, and run it again"
     )
-
-
-__all__ = ["Updates", "explain_pinned_release", "find_unprotected", "find_updates", "hold", "install", "sync"]

@@ -126,6 +126,3 @@ def _dnf_reboots(run: Run) -> bool:
     if options.get("commands", "apply_updates", fallback="").lower() in _YES:
         timers += ["dnf-automatic.timer", "dnf5-automatic.timer"]
     return any(run(["systemctl", "--quiet", "is-enabled", timer])[0] == 0 for timer in timers)
-
-
-__all__ = ["find_newer_kernel", "find_reboot_reasons", "find_skipped_kernel", "read_unattended_reboot"]

@@ -87,6 +87,3 @@ def _convert(path: str, run: Run) -> str:
     command = f"rpm2archive - < {source}" if path.endswith(".rpm") else f"dpkg-deb --fsys-tarfile {source}"
     run(f"{command} > {shlex.quote(archive)}", use_unsafe_shell=True, check_rc=True)
     return archive
-
-
-__all__ = ["fetch", "is_locked", "run_when_unlocked"]

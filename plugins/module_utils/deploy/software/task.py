@@ -273,6 +273,3 @@ def _check_options(params: dict[str, t.Any]) -> Path:
     if params["url"]:
         check_url(params["url"])
     return home
-
-
-__all__ = ["ARGUMENTS", "RULES", "run"]

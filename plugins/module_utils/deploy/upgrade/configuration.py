@@ -120,6 +120,3 @@ def _check_references(options: OptionSet, start: str, environment: t.Mapping[str
         )
         if name in names and is_new:
             yield f"the environment variable {name} was the string {value}; from 5.0 on it is that variable's value"
-
-
-__all__ = ["check_chunk_sizes", "check_upgrade_configuration"]

@@ -105,6 +105,3 @@ def _read_modes(looks: Looks) -> dict[str, str]:
 
 def _has_tls(version: str) -> bool:
     return server_traits.traits(version).tls
-
-
-__all__ = ["check_tls_change", "find_running_protocol", "list_nodes_changing_tls", "plan_tls_hop"]

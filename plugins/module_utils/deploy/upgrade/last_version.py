@@ -143,13 +143,3 @@ def _infer_from_software(machine: MachinePlan) -> str:
         return ""
     others = [path.name for path in home.parent.glob("*") if path.is_dir()]
     return max(filter(parse_release, others), key=Version.parse, default="")
-
-
-__all__ = [
-    "advise_on_other_version",
-    "compare_last_versions",
-    "list_staged_files",
-    "locate_full_stop_mark",
-    "parse_command_version",
-    "read_last_versions",
-]

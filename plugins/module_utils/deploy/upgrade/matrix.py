@@ -365,20 +365,3 @@ def find_crossings(start: Version, end: Version) -> t.Iterator[Crossing]:
 def is_known(version: Version) -> bool:
     """Tell whether any document leads to this version."""
     return any(version in known.ends for known in EDGES)
-
-
-__all__ = [
-    "BACK_UP_INDEX",
-    "CROSSINGS",
-    "EDGES",
-    "MASTER_LAST",
-    "ROLLING",
-    "STOP_ALL",
-    "WAYPOINTS",
-    "Crossing",
-    "Edge",
-    "find_crossings",
-    "find_edge",
-    "find_long_term_release",
-    "is_known",
-]

@@ -74,6 +74,3 @@ def _search(log: Log, start: int) -> Search:
 def _name_event(record: Record) -> str:
     stream = make_printable(record.stream.decode("utf-8", "replace"))
     return f"{record.number}@{stream} of {format_second(record.time)}"
-
-
-__all__ = ["Search", "find_new_appends"]

@@ -50,6 +50,3 @@ def parse_note(text: str) -> Note:
     if not (has_versions and has_names and has_position and has_texts):
         raise FormatError("the note of an upgrade has an invalid value")
     return Note(str(old), str(new), names, position, time, backup)
-
-
-__all__ = ["SUFFIX", "Note", "format_note", "parse_note"]

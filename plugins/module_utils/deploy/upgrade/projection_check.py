@@ -166,6 +166,3 @@ def format_verdicts(trials: t.Sequence[Trial], version: str) -> t.Iterator[str]:
     yield f"{len(groups.pop(Verdict.PASSED, ()))} of {len(trials)} projections have passed on {version}"
     for verdict, names in groups.items():
         yield f"- {verdict.value}: {', '.join(names)}"
-
-
-__all__ = ["Trial", "Verdict", "check_projections", "format_verdicts", "list_running"]

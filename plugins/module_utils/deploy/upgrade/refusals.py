@@ -336,6 +336,3 @@ def _check_certificates(gossip: ClusterFacts, plan: Plan, hop: Facts) -> t.Itera
                 )
             ],
         )
-
-
-__all__ = ["Asked", "check", "find_upgrade_refusal"]

@@ -261,6 +261,3 @@ def format_hop_lines(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
 def _wrap(text: str, indent: int = 2) -> list[str]:
     """Wrap a line so that it fits next to Ansible's prefix; paths stay whole."""
     return textwrap.wrap(text, 72, subsequent_indent=" " * indent, break_long_words=False, break_on_hyphens=False)
-
-
-__all__ = ["MODES", "ONLY_PLANNED", "format_hop_lines", "is_as_healthy_as_planned", "plan_upgrade_route"]

@@ -286,20 +286,3 @@ def _refuse_unreachable(start: Version, end: Version) -> UpgradeError:
     later = ", ".join(map(str, reachable))
     known = f"documented upgrades from it lead to {later}" if reachable else "no upgrade from it is documented"
     return UpgradeError(f"there is no documented upgrade from {start} to {end}; {known}", hint=_ASK)
-
-
-__all__ = [
-    "ABANDON",
-    "Hop",
-    "Route",
-    "WayOut",
-    "adds_new_appends",
-    "advise_on_half_done_upgrade",
-    "advise_to_abandon",
-    "advise_to_finish",
-    "describe_mixed_limits",
-    "explain_no_way_back",
-    "find_oldest_version",
-    "plan_route",
-    "plan_way_back",
-]

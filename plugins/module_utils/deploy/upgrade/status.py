@@ -132,12 +132,3 @@ def _advise(plan: Plan, hop: Facts, looks: t.Mapping[str, Facts], running: t.Seq
 
 def _has_managers(version: str) -> bool:
     return server_traits.traits(version).managers
-
-
-__all__ = [
-    "is_full_stop_interrupted",
-    "list_left_out_machines",
-    "list_stopped_machines",
-    "refuse_left_out_machines",
-    "report_upgrade_status",
-]

@@ -178,13 +178,3 @@ def _describe_events(watched: Watched) -> str:
 
 def _format_elections(count: int) -> str:
     return f"{count} election{'s' if count > 1 else ''}"
-
-
-__all__ = [
-    "REGISTERED",
-    "format_restart_line",
-    "format_restart_table",
-    "list_watched_restarts",
-    "list_write_loss_alarms",
-    "plan_rolling_restart",
-]

@@ -143,17 +143,3 @@ def _advise_to_restore(plan: Plan, note: Note) -> Remedy:
         Playbook("restore", {**before, **named, **_name_lost(plan)}),
         discards=f"the events since {note.time or 'that backup'}",
     )
-
-
-__all__ = [
-    "IGNORE",
-    "NOT_CORRECTED",
-    "PAUSE",
-    "add_restore_point",
-    "advise_to_ignore",
-    "explain_no_pause",
-    "format_pause",
-    "judge_log",
-    "list_voting_hosts",
-    "report_broken",
-]

@@ -44,6 +44,3 @@ def _may_enter(directory: str, uid: int | None, groups: t.Container[int]) -> boo
     status = os.stat(directory)
     bit = 0o100 if status.st_uid == uid else 0o010 if status.st_gid in groups else 0o001
     return uid == 0 or bool(status.st_mode & bit)
-
-
-__all__ = ["check_for_node", "find_closed", "report_closed"]

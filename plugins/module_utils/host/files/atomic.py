@@ -176,19 +176,3 @@ def _find_parent(path: AnyPath) -> str:
 def _remove(path: str) -> None:
     with contextlib.suppress(FileNotFoundError):
         os.unlink(path)
-
-
-__all__ = [
-    "clear",
-    "make_directory",
-    "read_text",
-    "remove",
-    "rename",
-    "staged",
-    "sync",
-    "sync_descriptor",
-    "sync_file",
-    "sync_parent",
-    "sync_tree",
-    "write",
-]

@@ -217,6 +217,3 @@ def _make_refusal(path: str, problem: str) -> ServiceError:
         hint="Nothing was done. Set the path to the link's target, or remove the link. A link is followed if "
         "root owns it and only root can write to its directory",
     )
-
-
-__all__ = ["KEPT", "Others", "give", "is_given", "is_kept", "keep", "opened"]

@@ -27,6 +27,3 @@ def warn_of_linked_index(index: str) -> list[str]:
         f"replace. Set Index to {target} in eventstore_database_options, and run {Playbook('site')} and "
         f"{Playbook('rolling_restart')}"
     ]
-
-
-__all__ = ["warn_of_linked_index"]

@@ -52,6 +52,3 @@ def open_file(path: Path | str) -> t.Iterator[int]:
 def split_steps(path: str) -> list[str]:
     """Return the names on the way, the last one first."""
     return [name for name in reversed(path.split("/")) if name not in ("", ".")]
-
-
-__all__ = ["MAX_LINKS", "OWN_DESCRIPTORS", "open_file", "refuse_planted_links", "split_steps"]

@@ -119,6 +119,3 @@ def _read_inode(path: Path) -> tuple[int, int] | None:
 def _unescape(field: str) -> str:
     """Turn the octal codes of spaces and backslashes into these."""
     return re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), field)
-
-
-__all__ = ["find_outside", "is_inside", "is_same", "read_mount_points"]

@@ -42,6 +42,3 @@ def read_if_exists(path: Path) -> str | None:
 
 def _advise(error: OSError) -> str:
     return "Run as root" if isinstance(error, PermissionError) else "Check the disk of this file, and its free space"
-
-
-__all__ = ["read_if_exists", "remove", "write"]

@@ -96,16 +96,3 @@ def write_job_note(db: Path, name: str, text: str, modified_at: float) -> None:
     """Record among a node's notes that a job, such as a backup, has run. The time of the file says when."""
     notes = locate_notes(db)
     write(notes / name, text.encode(), like=notes, modified_at=modified_at, removes_leftovers=True)
-
-
-__all__ = [
-    "MAX_BYTES",
-    "Owner",
-    "StateFile",
-    "locate_notes",
-    "locate_outside",
-    "read",
-    "read_owner",
-    "write",
-    "write_job_note",
-]

@@ -118,20 +118,3 @@ def _format_permission(*, writable: bool) -> str:
 def _permit(found: t.Iterable[Entry], bits: int) -> bool:
     """Tell whether the entries for LOCAL SERVICE allow one of these permissions, and none denies one."""
     return {entry.kind for entry in found if entry.sid in _ITS_GROUPS and entry.rights & bits} == {"A"}
-
-
-__all__ = [
-    "ALIASES",
-    "ALL",
-    "EXECUTE",
-    "LOCAL_SERVICE",
-    "WRITE",
-    "Entry",
-    "grant",
-    "is_for_administrators_only",
-    "is_for_local_service",
-    "may_local_service_change",
-    "may_local_service_write",
-    "parse_entries",
-    "protect",
-]

@@ -120,21 +120,3 @@ def parse_rows(value: str, width: int) -> list[list[str]]:
     """Return the ``ROWS`` that have ``width`` fields; the last field may contain tabs."""
     rows = [row.split("\t", width - 1) for row in decode_content(value).decode("utf-8", "replace").split("\0") if row]
     return [row for row in rows if len(row) == width]
-
-
-__all__ = [
-    "BUSY",
-    "File",
-    "Ran",
-    "Said",
-    "decode_content",
-    "has_succeeded",
-    "parse_answer",
-    "parse_error",
-    "parse_file",
-    "parse_rows",
-    "parse_run",
-    "parse_table",
-    "split_outputs",
-    "split_strings",
-]

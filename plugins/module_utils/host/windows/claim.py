@@ -65,6 +65,3 @@ def read(printed: str) -> Attempt | None:
         return Attempt(said.kind, said.value)
     addresses = {row.rpartition(" ")[2].rpartition(":")[0] for row in said.value.split(",")}
     return Attempt(RIVALS, ", ".join(sorted(addresses)))
-
-
-__all__ = ["BLOCKED", "CLAIMED", "FRESH_S", "LATE", "RIVALS", "Attempt", "build_claim", "read", "to_ticks"]

@@ -84,14 +84,3 @@ def _is_same(one: str, other: str) -> bool:
     """Compare two paths, ignoring non-ASCII letters: reg.exe prints in the console's code page, which loses some."""
     first, second = (re.sub(r"[^ ->@-~]+", "?", ntpath.normcase(ntpath.normpath(path))) for path in (one, other))
     return first == second
-
-
-__all__ = [
-    "apply_planned_paths",
-    "build_node_command",
-    "is_server",
-    "parse_config",
-    "parse_program",
-    "parse_program_version",
-    "split_words",
-]

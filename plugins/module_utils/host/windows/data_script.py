@@ -178,26 +178,3 @@ def _check_name(name: str) -> str:
     if not _NAME.fullmatch(name):
         raise HostError(f"expected the name of a file, got {name!r}")
     return name
-
-
-__all__ = [
-    "Copy",
-    "Ends",
-    "Entry",
-    "copy_files",
-    "link_files",
-    "list_connections",
-    "list_entries",
-    "move_entries",
-    "parse_copied",
-    "parse_ends",
-    "parse_entries",
-    "probe_writers",
-    "query_key",
-    "query_link",
-    "read_ends",
-    "remove_empty_directory",
-    "remove_files",
-    "split_names",
-    "write_through",
-]

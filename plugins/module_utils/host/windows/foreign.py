@@ -104,18 +104,3 @@ def parse_record(content: bytes, *, where: str) -> Replaced:
     except (ValueError, KeyError, TypeError) as error:
         hint = "Remove the file. The node can then be returned to its former service only by hand"
         raise ServiceError(f"is corrupt: {error}", where=where, hint=hint) from None
-
-
-__all__ = [
-    "MACHINE_VARIABLES",
-    "Replaced",
-    "Service",
-    "find_owner",
-    "format_record",
-    "is_deployed",
-    "list_left_behind",
-    "locate_record",
-    "parse_record",
-    "read_services",
-    "read_variables",
-]

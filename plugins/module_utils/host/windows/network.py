@@ -145,24 +145,3 @@ def find_held_endpoints(pid: int, listeners: t.Iterable[Listener]) -> frozenset[
         for listener in endpoints
         for ip in (ips if listener.host == ANY else {listener.host})
     )
-
-
-__all__ = [
-    "ADDRESSES",
-    "ANY",
-    "LISTENERS",
-    "MANAGER_PROGRAM",
-    "NODE_PROGRAMS",
-    "QUEUES",
-    "SESSION",
-    "SYSTEM",
-    "Listener",
-    "Process",
-    "find_held_endpoints",
-    "find_process_tree",
-    "is_elevated",
-    "read_addresses",
-    "read_listeners",
-    "read_processes",
-    "read_queues",
-]

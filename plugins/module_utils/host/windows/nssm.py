@@ -61,15 +61,3 @@ def plan_restarts(service: str, timeout_s: float) -> Keys:
         key: {"AppStopMethodConsole": int(timeout_s * 1000), "AppRestartDelay": RESTART_DELAY_MS},
         f"{key}\\AppExit": {"": "Restart"},
     }
-
-
-__all__ = [
-    "SERVICES",
-    "is_from_collection",
-    "is_nssm",
-    "locate_parameters",
-    "name_file",
-    "plan_command",
-    "plan_restarts",
-    "read_command",
-]

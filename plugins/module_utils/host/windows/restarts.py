@@ -50,6 +50,3 @@ def is_as_planned(service: str, ran: Ran) -> bool:
     has_triggers = len(re.findall("<Interval>PT1M</Interval>", ran.output)) == 60 // EVERY_S
     starts = f"<Arguments>start {service}</Arguments>" in ran.output
     return not ran.code and has_triggers and starts and "<Enabled>false</Enabled>" not in ran.output
-
-
-__all__ = ["EVERY_S", "delete", "is_as_planned", "name_task", "query", "render_task"]

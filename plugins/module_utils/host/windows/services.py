@@ -186,37 +186,3 @@ def explain_not_installed(name: str, command: str, ran: Ran) -> HostError:
         hint=f"Run the installer once on the host, as a logged-on administrator: {command}\nThen run this task again: "
         "it finds and uses the service",
     )
-
-
-__all__ = [
-    "ACCOUNTS",
-    "AUTOMATIC",
-    "DELAYED",
-    "DISABLED",
-    "LOCAL_SERVICE",
-    "LOCAL_SYSTEM",
-    "MANUAL",
-    "NOT_INSTALLED",
-    "PAUSED",
-    "RUNNING",
-    "STATES",
-    "STOPPED",
-    "Settings",
-    "create",
-    "delete",
-    "explain_not_installed",
-    "identify_account",
-    "install",
-    "query",
-    "query_settings",
-    "read_settings",
-    "read_state",
-    "recovers",
-    "resume",
-    "set_account",
-    "set_recovery",
-    "set_start_mode",
-    "start",
-    "stop",
-    "uninstall",
-]

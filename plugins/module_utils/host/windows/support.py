@@ -21,6 +21,3 @@ def check_playbook_support(playbook: str, machines: t.Sequence[str]) -> Problem 
         Remedy("When its directories are moved", Playbook("site", limit=machines[:1])),
     ]
     return Problem("not-for-windows", text, instead, ", ".join(machines), steps if playbook == "move_data" else [])
-
-
-__all__ = ["check_playbook_support"]

@@ -239,22 +239,3 @@ def find_conflicts(
             reason = f"other accounts on the port of {url}"
         clashes.append({"url": entry.spelling, "sddl": entry.sddl, "reason": reason})
     return clashes
-
-
-__all__ = [
-    "SHOW",
-    "UNKNOWN",
-    "Reservation",
-    "Step",
-    "Url",
-    "add_command",
-    "check_sddl",
-    "find_conflicts",
-    "find_known_sid",
-    "is_equal",
-    "parse_sddl",
-    "parse_show",
-    "parse_url",
-    "plan",
-    "to_sddl",
-]

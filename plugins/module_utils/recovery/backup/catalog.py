@@ -127,6 +127,3 @@ def _add_file_sizes(backup: store.ListedBackup) -> int:
         return int(sum(used for _size, used, _crc32 in files.values()))
     except (OSError, ValueError, KeyError, TypeError, AttributeError):
         return 0  # the size is only shown; a restore or a verification reports the damaged list
-
-
-__all__ = ["describe", "list_away", "parse_described"]

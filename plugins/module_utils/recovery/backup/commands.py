@@ -154,6 +154,3 @@ def _kill_session(leader: int) -> None:
     for group in (leader, *groups - {leader}):  # the shell first, or it would start its next step
         with contextlib.suppress(ProcessLookupError, PermissionError):  # it has ended, or runs as another user
             os.killpg(group, signal.SIGKILL)
-
-
-__all__ = ["STEPS", "Outcome", "advise_on_steps", "find_secrets", "has_several_steps", "run"]

@@ -153,6 +153,3 @@ def _find_downloaded_backup(directory: Path, name: str) -> backup_manifest.Backu
             others.append(backup.name)
     came = ", ".join(others) or f"no readable {backup_manifest.MANIFEST}"
     raise ServiceError(f"exited with 0, but delivered {came} instead of backup {name}", where=WHERE, hint=HINT)
-
-
-__all__ = ["has_intact_log", "receive", "receive_with", "report_namesake", "require_name"]

@@ -100,6 +100,3 @@ def require_keys(name: str, needed: Keys, settings: Settings, read_present: t.Ca
             remedies=[Remedy("Then", Playbook("site"), Again())],
         )
     )
-
-
-__all__ = ["Keys", "find_needed", "list_needed", "read_fingerprints", "require_keys"]

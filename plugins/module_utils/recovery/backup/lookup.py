@@ -363,20 +363,3 @@ def _advise_on_names(places: Places) -> str:
     if not names:
         return "Nothing was changed. Set eventstore_backup_fetch or eventstore_backup_receive, and backup_name"
     return f"Nothing was changed. Set backup_name with -e; the last ones are {', '.join(names[-SHOWN_NAMES:])}"
-
-
-__all__ = [
-    "CONTESTED",
-    "LATEST",
-    "Places",
-    "Stored",
-    "check_exists",
-    "check_latest",
-    "check_latest_has_events",
-    "check_latest_is_own",
-    "check_repository",
-    "check_same_database",
-    "find_latest",
-    "prefer_repository",
-    "warn_of_failed",
-]

@@ -109,6 +109,3 @@ def _read_text_or_empty(path: Path) -> str:
         return path.read_text("utf-8", "surrogateescape")
     except OSError:  # a container has no fstab, and the link to a unit can lead nowhere
         return ""
-
-
-__all__ = ["LAST_DISK", "find_missing", "is_on_host", "remember", "require_mounted", "warn_of_modes"]

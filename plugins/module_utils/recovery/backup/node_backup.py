@@ -551,24 +551,3 @@ def require_readable(backup: backup_manifest.Backup, version: str) -> None:
             where=backup.name,
             hint="Nothing was changed. Deploy the version of the backup, restore it, and upgrade the cluster",
         )
-
-
-__all__ = [
-    "ATTEMPTS",
-    "REFUSED",
-    "STORAGE",
-    "Activity",
-    "Machine",
-    "NodeBusy",
-    "Source",
-    "await_catch_up",
-    "copy_with_retries",
-    "explain_overlap",
-    "open_source",
-    "report_corrupt_node",
-    "require_no_known_corruption",
-    "require_readable",
-    "require_running_without_scavenge",
-    "require_unarchived_log",
-    "run",
-]

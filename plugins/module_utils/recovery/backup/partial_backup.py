@@ -94,6 +94,3 @@ class Partial:
             for path in (self.path / part).iterdir():
                 if f"{part}/{path.name}" not in names:
                     gate.remove_file(path)
-
-
-__all__ = ["Partial"]

@@ -74,6 +74,3 @@ def _is_copy_as_intact(other: ListedBackup, backup: ListedBackup) -> bool:
     if not other.status.corrupt_files:
         return False  # a check has failed without naming the files
     return set(other.status.corrupt_files) <= set(backup.status.corrupt_files)
-
-
-__all__ = ["Outcome", "apply", "is_replaced"]

@@ -171,15 +171,3 @@ def require_restorable(cluster: ClusterView, host: str, position: int) -> None:
                 ],
             )
         )
-
-
-__all__ = [
-    "LIST_BACKUPS",
-    "choose",
-    "choose_next",
-    "find_last_upload",
-    "rank",
-    "require_backup",
-    "require_no_archive",
-    "require_restorable",
-]

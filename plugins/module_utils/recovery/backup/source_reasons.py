@@ -68,6 +68,3 @@ def _describe_obstacle(member: MemberFacts, hosts: t.Collection[str]) -> str:
     if not member["answers"]:
         return "it does not answer"
     return f"it is not in sync ({member['state']})"
-
-
-__all__ = ["list_reasons"]

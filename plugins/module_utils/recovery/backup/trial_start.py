@@ -475,16 +475,3 @@ def _find_free_ports() -> list[int]:
     with contextlib.ExitStack() as held:
         taken = [held.enter_context(socket.create_server((isolated.LOOPBACK, 0))) for _port in range(4)]
         return [listener.getsockname()[1] for listener in taken]
-
-
-__all__ = [
-    "SCRATCH",
-    "Software",
-    "clear",
-    "fill",
-    "fill_from",
-    "require_working_server",
-    "reserve_scratch",
-    "run_as_leader",
-    "verify_backup",
-]

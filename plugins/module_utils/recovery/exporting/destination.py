@@ -126,6 +126,3 @@ class Destination:
         os.chown(self.path, *self.owner)
         gate.remove_scratch(self.work)
         atomic.write(self.work, checkpoints.encode(-1), mode=0o600, owner=self.owner)  # a server would create it too
-
-
-__all__ = ["DRILL_STATE", "Destination", "make_parents", "require_apart", "require_room"]

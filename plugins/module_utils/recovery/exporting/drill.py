@@ -299,6 +299,3 @@ def _load_state(directory: Path) -> _State:
 def _store_state(directory: Path, state: _State) -> None:
     """Write the file that also marks the directory as that of a drill."""
     state_files.write(directory / DRILL_STATE, json.dumps(state._asdict()).encode(), removes_leftovers=True)
-
-
-__all__ = ["VARIABLE", "Outcome", "Setup", "describe_estimate", "require_possible", "run"]

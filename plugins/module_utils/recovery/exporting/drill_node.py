@@ -199,16 +199,3 @@ def _report_missing(event: Record, place: str, page: _Page) -> ServiceError:
     return trial_start.Faulty(
         f"the node has started, but does not serve {messages.format_event(describe_event(event))} {place}"
     )
-
-
-__all__ = [
-    "MEMORY_BYTES",
-    "Sample",
-    "adjust_options",
-    "choose_indexed",
-    "choose_sample",
-    "estimate_memory",
-    "require_indexed",
-    "require_served",
-    "run",
-]

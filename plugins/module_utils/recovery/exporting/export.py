@@ -105,6 +105,3 @@ def _copy_piece(piece: Piece, path: Path, target: Destination) -> None:
         if piece.is_from_backup:
             raise node_copy.report_damage(str(FileKey(source.parent.name, source.name)), source.parents[1]) from None
         raise
-
-
-__all__ = ["run"]

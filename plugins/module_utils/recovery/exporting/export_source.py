@@ -255,6 +255,3 @@ class Chooser:
     def _warn(self, text: str) -> None:
         """Add a warning to the preview."""
         self._warnings.append(f"Warning: {text}")
-
-
-__all__ = ["Chooser", "NeedsBackup", "Params", "Source"]

@@ -112,6 +112,3 @@ class StoredCopy:
                 is_file = data_directory.is_known_file(entry.name) and not entry.is_dir(follow_symlinks=False)
                 if is_file and str(FileKey(part, entry.name)) not in keys:
                     gate.remove_file(directory / entry.name)
-
-
-__all__ = ["Stamps", "StoredCopy", "Work"]

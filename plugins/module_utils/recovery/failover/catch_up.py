@@ -79,6 +79,3 @@ def _explain_lack(cluster: ClusterView, node: ServerView, votes: bool, position:
     if node.own.writer_checkpoint < position:
         return f"lacks {format_byte_size(position - max(0, node.own.writer_checkpoint))}"
     return "" if node.own.epoch_id == leader.epoch_id else "lacks the leader's epoch"
-
-
-__all__ = ["await_log", "list_stragglers"]

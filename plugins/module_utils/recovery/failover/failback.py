@@ -108,6 +108,3 @@ def _is_safe_to_empty(found: exchange.Exchange) -> bool:
         return Lineage.of_log(live).is_beginning_of(Lineage.of_log(old))
     except (EventStoreError, OSError):
         return False  # data that cannot be compared are never deleted
-
-
-__all__ = ["list_interrupted", "rewind", "undo"]

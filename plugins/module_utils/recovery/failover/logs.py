@@ -295,6 +295,3 @@ def _is_half_aside(config: str, db: str) -> bool:
         return True
     is_begun = not Path(db, data_directory.WRITER).exists() and bool(_find_newest_aside(db))
     return is_begun and history_marker.locate_directory_note(config).exists() and bool(holds.read_hold(config))
-
-
-__all__ = ["LogFacts", "Own", "compare", "mark", "put_aside", "run", "survey"]

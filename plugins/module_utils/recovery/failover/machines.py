@@ -91,6 +91,3 @@ def _drop_harmless_problems(
             problems.append(problem)
     peers = [] if is_returning else look.get("unreached_peers", [])
     return {**look, "problems": problems, "unreached_peers": [peer for peer in peers if peer["host"] not in returning]}
-
-
-__all__ = ["check_machines"]

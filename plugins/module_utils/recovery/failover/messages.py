@@ -129,6 +129,3 @@ def format_end(plan: Plan, history: str) -> list[str]:
         str(Remedy(alone if plan["cluster_size"] == 1 else "When its hosts answer again, with the same roles", back)),
         str(Remedy("To begin the backups of the new history", Playbook("backup", limit=present))),
     ]
-
-
-__all__ = ["advise_repair", "format_end", "format_logs", "format_own_events", "format_steps"]

@@ -129,6 +129,3 @@ def _find_leader(server: ServerView, cluster: ClusterView) -> str:
 def _name_server(server: ServerView) -> str:
     """Return the inventory name of a server's machine, or else the server's address."""
     return server.target.host if server.target else server.name
-
-
-__all__ = ["PLAYBOOK", "Node", "describe_nodes", "join_hosts", "list_absent_voters"]

@@ -417,15 +417,3 @@ UNDER_A_LEADER: tuple[t.Callable[[Sites, Request], Problems], ...] = (
     _check_no_absent_voter_replaced,
     _check_all_nodes_follow,
 )
-
-__all__ = [
-    "CONDITIONS",
-    "PASSING",
-    "UNDER_A_LEADER",
-    "WITHOUT_A_LEADER",
-    "advise_to_give_up",
-    "check_request",
-    "find_refusal",
-    "repeat",
-    "require_confirmation",
-]

@@ -126,6 +126,3 @@ def _is_of_older_history(node: Node, newest: Node | None) -> bool:
 def _is_marked_by_failed_promotion(node: Node, newest: Node | None) -> bool:
     """Tell whether a node was marked by a promotion that never led, and so cannot join the others as it is."""
     return is_only_marked(node) and newest is not None and node.history != newest.history
-
-
-__all__ = ["Sites", "divide", "is_only_marked", "list_returned", "rank"]

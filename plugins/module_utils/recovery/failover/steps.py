@@ -192,17 +192,3 @@ def _describe_swap(node: Node) -> str:
     if node.is_leader:
         return f"move the leader, and make {node.host} a replica: writes pause for one election"
     return f"make {node.host} a replica: writes go on, but until the next step the cluster can lose no voter"
-
-
-__all__ = [
-    "Fork",
-    "Request",
-    "Step",
-    "list_left_stopped",
-    "list_promoted",
-    "list_rewound",
-    "needs_full_stop",
-    "plan_first_election",
-    "plan_fork",
-    "plan_swaps",
-]

@@ -332,6 +332,3 @@ def _warn_of_lost_end(db: Path, last: Chunk, readable: int, writer: int | None, 
         f"The node had written up to position {writer}, but {db} is intact only up to {readable}. It lacks "
         f"{join_names(lacking)}, and so does the backup. This is normal if the chunks were copied first"
     ]
-
-
-__all__ = ["REFUSED", "IntactLog", "find_database", "find_intact_log", "matches_checksum", "report_corruption"]

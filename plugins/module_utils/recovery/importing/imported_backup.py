@@ -335,6 +335,3 @@ def _give_to_node(path: Path, data: str) -> None:
             os.chown(path, owner.st_uid, owner.st_gid)
     path.chmod(disk.NODE_MODE)
     atomic.sync_file(path)
-
-
-__all__ = ["Request", "format_result", "run"]

@@ -116,6 +116,3 @@ def _split_off_time_zone(schedule: str) -> tuple[str, tzinfo | None]:
         return times, timezone.utc if last == "UTC" else zoneinfo.ZoneInfo(last)
     except (KeyError, ValueError, OSError):  # the last word is no time zone
         return schedule, None
-
-
-__all__ = ["NEVER", "Schedule", "find_skipped", "includes_minute", "is_due_between", "read_schedule"]

@@ -135,6 +135,3 @@ def _find_refusals(files: Files, others: t.Sequence[t.Any]) -> dict[str, str]:
         for name, path in names.items():
             os.symlink(path, os.path.join(directory, name))
         return trial.find_peer_refusals(directory, directory, others, files["password"])
-
-
-__all__ = ["Files", "load"]

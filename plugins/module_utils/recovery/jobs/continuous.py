@@ -616,6 +616,3 @@ def _read_version(path: str) -> tuple[int, int] | None:
     except FileNotFoundError:
         return None
     return status.st_ino, status.st_mtime_ns
-
-
-__all__ = ["Outcome", "Role", "RoleReader", "Term", "Uploader", "read_role", "run"]

@@ -111,6 +111,3 @@ def send_heartbeat(settings: JobSettings) -> None:
         explanations.explain(f"eventstore_backup_heartbeat was stopped after {HEARTBEAT_S:g} s")
     else:
         explanations.explain(f"eventstore_backup_heartbeat exited with {code}. To see its output, run it by hand")
-
-
-__all__ = ["OLD_BACKUP_S", "judge_delay", "judge_results", "list_faults", "send_heartbeat"]

@@ -126,15 +126,3 @@ def report_unknown(reason: str) -> Problem:
 def _report(text: str, *remedies: Remedy) -> Problem:
     """Return a problem with the code job-mismatch."""
     return Problem("job-mismatch", text, "", "", remedies)
-
-
-__all__ = [
-    "OVERDUE_S",
-    "advise_removal",
-    "compare_settings",
-    "compare_units",
-    "find_overdue",
-    "keep_order_of_hosts",
-    "report_unknown",
-    "report_unusable_file",
-]

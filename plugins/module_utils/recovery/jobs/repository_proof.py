@@ -155,6 +155,3 @@ def find_running(software: trial_start.Software, data: str) -> trial_start.Softw
     if not executable.exists():
         executable = home / server_traits.traits(mark.version).executable
     return software._replace(executable=str(executable), version=mark.version)
-
-
-__all__ = ["Progress", "find_running", "plan_drill", "run"]

@@ -155,13 +155,6 @@ def note_cancellation(data: str, job: str, before: t.Mapping[str, t.Any] | None 
     _store_result(data, {**last, "job": job, "stopped": True})
 
 
-def forget(data: str, job: str) -> None:
-    """Delete the result of a job that has no timer any more: no later run would end the alert of its failure."""
-    path = Path(state_files.locate_notes(data), RESULT + job)
-    if os.path.lexists(path):
-        atomic.remove(path)
-
-
 def forget_drill(data: str) -> None:
     """Empty the note of the last drill when drills are turned off, which ends their metrics and their alert."""
     if read_drill(data):
@@ -298,7 +291,6 @@ __all__ = [
     "clear_proof",
     "describe_jobs",
     "find_failed_jobs",
-    "forget",
     "forget_drill",
     "forget_repository",
     "is_of_database",

@@ -311,23 +311,3 @@ def find_certificate_files(options: Options) -> Files | None:
 def _get_ca_path(options: Options) -> str:
     """Return the directory of the CAs that a node trusts: without the option, that of the system."""
     return str(options.get("TrustedRootCertificatesPath") or "/etc/ssl/certs")
-
-
-__all__ = [
-    "KEPT",
-    "SCHEDULES",
-    "SOURCES",
-    "VARIABLES",
-    "JobNode",
-    "JobSettings",
-    "build_drill_settings",
-    "build_settings",
-    "build_unit_prefix",
-    "find_certificate_files",
-    "keep_jobs",
-    "list_deployed_jobs",
-    "list_stated_settings",
-    "list_undefined_jobs",
-    "locate_program",
-    "read_schedules",
-]

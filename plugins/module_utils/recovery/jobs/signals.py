@@ -121,6 +121,3 @@ def await_backup(own: t.Sequence[Endpoint], patience_s: float, is_empty: bool = 
             return maker
         time.sleep(LOOK_S)
     return ""
-
-
-__all__ = ["DONE", "SKIPPED", "WORKING", "Beacon", "await_backup", "find_skipper"]

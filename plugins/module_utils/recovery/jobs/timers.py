@@ -90,14 +90,3 @@ def locate_stamp(timer: str) -> Path:
 def is_machine_staying_up() -> bool:
     """Tell whether systemd says that no shutdown is under way."""
     return programs.said("systemctl", "is-system-running", fails=True).strip() in ("starting", "running", "degraded")
-
-
-__all__ = [
-    "Unit",
-    "is_machine_staying_up",
-    "locate_stamp",
-    "read_stamp",
-    "read_units",
-    "reset_stamp",
-    "run_systemctl",
-]

@@ -107,20 +107,3 @@ AccuracySec=1s
 [Install]
 WantedBy=timers.target
 """
-
-
-__all__ = [
-    "BACKUP",
-    "BACKUP_JOBS",
-    "CERTIFICATES",
-    "CONTINUOUS",
-    "JOBS",
-    "NO_RESTART",
-    "PROOF",
-    "RESUME",
-    "SCAVENGE",
-    "SEND",
-    "VERIFY",
-    "list_unit_files",
-    "render_units",
-]

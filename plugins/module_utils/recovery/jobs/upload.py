@@ -140,6 +140,3 @@ class Outbox:
                 where=entry.name,
                 hint=f"The backup is still on this host, and the command will be run again{steps}",
             )
-
-
-__all__ = ["Outbox"]

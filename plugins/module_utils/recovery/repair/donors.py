@@ -249,22 +249,3 @@ def _is_scavenged_as_far(own: Copy, other: Copy) -> bool:
                 return False
             surplus, is_known = 0, True
     return True
-
-
-__all__ = [
-    "Donor",
-    "NoDonor",
-    "Shape",
-    "choose",
-    "find_common_range",
-    "get_shape",
-    "has_same_log",
-    "is_comparable",
-    "is_reported",
-    "is_same_checksum",
-    "is_same_index_file",
-    "is_scavenge_unknown",
-    "is_verified",
-    "list_distrusted",
-    "may_have_diverged",
-]

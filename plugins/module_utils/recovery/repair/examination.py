@@ -264,6 +264,3 @@ def offer_backup(host: str, entry: store.ListedBackup, own: Copy, chunks: list[P
     copy = Copy(host, entry.node, files, entry.database, entry.history, backup=entry.name)
     _verify_chunks(copy, own, {file.first for file in files.chunks})
     return copy
-
-
-__all__ = ["describe", "examine", "offer_backup", "offer_backups", "offer_node", "store_findings"]

@@ -332,6 +332,3 @@ def _list_checkpoint_resets(found: Survey, end: int) -> dict[str, int]:
     if TRUNCATE in found.tail.faults or present.get(TRUNCATE, 0) > end:
         resets[TRUNCATE] = -1  # it truncates nothing
     return resets
-
-
-__all__ = ["PURPOSE", "apply", "check_staged", "report_disk_error", "require_space", "resume"]

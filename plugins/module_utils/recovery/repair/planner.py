@@ -376,6 +376,3 @@ def _list_intact_copies(other: Copy, file: IndexFile) -> list[IndexFile]:
         if is_same and donors.is_verified(copy) and copy.key not in other.reported:
             copies.append(copy)
     return copies
-
-
-__all__ = ["SCAVENGE_STATE", "STREAM_FILTER_DIRECTORY", "Request", "plan_repair", "refuse", "require_stoppable"]

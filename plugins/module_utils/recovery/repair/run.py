@@ -373,6 +373,3 @@ def _advise_if_unread(progress: Progress) -> list[str]:
     if progress.is_whole:
         return []
     return [f"Not all files were read. To check the others afterwards: {Playbook('verify_data')}"]
-
-
-__all__ = ["MODULE", "Network", "RepairRequest", "RepairRun"]

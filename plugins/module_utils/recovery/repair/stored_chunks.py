@@ -96,6 +96,3 @@ def remove_directory(backups: store.Store, node: str) -> None:
 def _locate(backups: store.Store, node: str) -> Path:
     """Return the directory of the downloads. It is named like an unfinished backup, which the next backup deletes."""
     return backups.path / f"{store.UNFINISHED}repair-{node}"
-
-
-__all__ = ["offer", "open_directory", "remove_directory"]

@@ -137,6 +137,3 @@ def _execute_plan(step: str, request: Request, *, check: bool) -> Result:
         executor.apply(staged, plan, has_archive=request["has_archive"])
         originals = [str(path) for path in staged.aside.values() if path.is_dir() and any(path.iterdir())]
         return {"changed": True, "originals": originals or [str(staged.aside[DB])]}
-
-
-__all__ = ["run"]

@@ -213,6 +213,3 @@ def list_chunk_numbers(files: t.Iterable[Chunk]) -> set[int]:
     for file in files:
         numbers.update(range(file.first, file.last + 1))
     return numbers
-
-
-__all__ = ["Action", "Copy", "Plan", "Safety", "Step", "Transfer", "list_chunk_numbers"]

@@ -38,6 +38,3 @@ def run(repository: Repository, db: Path, version: str = "") -> list[str]:
         return expiry.expire(repository, keep_days, survey.claims.newest).warnings
     where = repository.rclone.location
     return [f"{where}: {name} cannot be restored: {reason}" for name, reason in survey.unreadable]
-
-
-__all__ = ["run"]

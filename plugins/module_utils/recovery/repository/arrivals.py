@@ -95,6 +95,3 @@ class Arrivals:
                 os.fsync(file.descriptor)
             return file.digest.hexdigest()
         return ""
-
-
-__all__ = ["FOLLOWED_BYTES", "Arrivals"]

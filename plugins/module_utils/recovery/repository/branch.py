@@ -131,6 +131,3 @@ class Branch:
         if is_closed and last_commit >= end and record:
             return record, True
         return last, last is record
-
-
-__all__ = ["SEGMENT_BYTES", "Branch", "Piece", "Span"]

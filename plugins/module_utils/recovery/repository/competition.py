@@ -275,20 +275,3 @@ def _find_takeover(end: Stretch, current: Stretch, stretches: t.Sequence[Stretch
         return 0
     # The former nodes go on writing while a restore is prepared, so it is the first record afterwards that counts.
     return min((each.restored or each.first for each in own if each.first >= began), default=began)
-
-
-__all__ = [
-    "GIVEN_UP",
-    "Claim",
-    "Rival",
-    "Stretch",
-    "describe_backup",
-    "describe_segment",
-    "has_own_records",
-    "identify_history",
-    "infer_histories",
-    "is_given_up",
-    "list_rivals",
-    "list_stretches",
-    "name_objection",
-]

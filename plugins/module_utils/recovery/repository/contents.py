@@ -70,6 +70,3 @@ def describe(files: Rclone, database: str, *, is_unmanaged: bool = False) -> lis
             f"If this is a separate cluster, give it another {LOCATION}.",
         ]
     return lines
-
-
-__all__ = ["describe", "describe_new", "identify_database"]

@@ -39,6 +39,3 @@ def renew(data: Path, when: float) -> None:
 def remove(data: str) -> None:
     """Delete the time of the last upload when a node has no continuous backup any more, which ends its metric."""
     Path(state_files.locate_notes(data), NAME).unlink(missing_ok=True)
-
-
-__all__ = ["NAME", "create_if_missing", "read_time", "remove", "renew"]

@@ -207,15 +207,3 @@ def _hash_stream(stream: t.BinaryIO) -> str:
     while block := stream.read(_BLOCK_BYTES):
         digest.update(block)
     return digest.hexdigest()
-
-
-__all__ = [
-    "BATCH_BYTES",
-    "Downloader",
-    "download_paths",
-    "hash_file",
-    "hash_stored",
-    "locate_temporary_files",
-    "open_scratch",
-    "remove_scratch",
-]

@@ -205,6 +205,3 @@ def _read_notes(repository: Repository, directory: str) -> dict[str, bytes]:
             with contextlib.suppress(FileNotFoundError):  # it was not delivered
                 notes[path] = (scratch / path).read_bytes()
     return notes
-
-
-__all__ = ["Outcome", "expire"]

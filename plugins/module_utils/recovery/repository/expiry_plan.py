@@ -211,15 +211,3 @@ def is_upload_dead(began_after: int, backups: t.Sequence[StoredBackup]) -> bool:
     backups = _list_without_imports(backups)
     ages = [age for each, age in zip(backups, measure_ages(backups)) if each.backup.sequence > began_after]
     return len(ages) >= BACKUPS_AFTER_DEAD_UPLOAD and max(ages) >= DAY
-
-
-__all__ = [
-    "DAY",
-    "Plan",
-    "is_upload_dead",
-    "list_abandoned",
-    "list_needless_copies",
-    "measure_ages",
-    "plan_expiry",
-    "spans_period",
-]

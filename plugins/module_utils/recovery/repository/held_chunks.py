@@ -114,6 +114,3 @@ class HeldChunks:
         except FormatError:
             return None
         return view
-
-
-__all__ = ["MOST", "HeldChunks"]

@@ -314,6 +314,3 @@ def _prove_access(files: rclone.Rclone, stored: Settings | None, *, must_write: 
             codes=[STORAGE],
         )
     return warnings
-
-
-__all__ = ["Leave", "check_first", "recall", "remove", "report_unasked", "report_unshared", "require_unused", "set_up"]

@@ -93,6 +93,3 @@ def read_inventory(repository: Repository) -> Inventory:
     inventory.condemned = repository.read_condemned()
     inventory.copies = repository.list_copies()
     return inventory
-
-
-__all__ = ["Inventory", "StoredBackup", "read_inventory"]

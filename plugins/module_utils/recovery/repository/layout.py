@@ -71,25 +71,3 @@ def is_note(path: str) -> bool:
 def locate_manifest(name: str) -> str:
     """Return the path of the manifest of a backup."""
     return f"{BACKUPS}/{name}"
-
-
-__all__ = [
-    "BACKUPS",
-    "CLAIMS",
-    "DAMAGED",
-    "ENCRYPTED_SUFFIX",
-    "EXPIRIES",
-    "FORMAT",
-    "MARKER",
-    "OBJECTS",
-    "PROBES",
-    "SEGMENTS",
-    "UPLOADS",
-    "Copy",
-    "is_note",
-    "locate_copy",
-    "locate_damage_note",
-    "locate_manifest",
-    "make_run_id",
-    "parse_copy",
-]

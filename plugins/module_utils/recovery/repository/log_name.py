@@ -38,6 +38,3 @@ class LogName(t.NamedTuple):
     def __str__(self) -> str:
         """Return the name as it is typed and stored."""
         return f"{self.time}-log-{self.end}-{self.epoch}-after-{self.backup}"
-
-
-__all__ = ["EPOCH_DIGITS", "LogName"]

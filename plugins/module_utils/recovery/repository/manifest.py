@@ -112,6 +112,3 @@ def fingerprint(descriptor: int) -> str:
     size = os.fstat(descriptor).st_size
     ends = os.pread(descriptor, _ENDS_BYTES, 0) + os.pread(descriptor, _ENDS_BYTES, max(0, size - _ENDS_BYTES))
     return hashlib.sha256(f"{size} ".encode() + ends).hexdigest()[:32]
-
-
-__all__ = ["NO_FINGERPRINT", "LogTimes", "Manifest", "StoredFile", "fingerprint", "make_sort_key", "parse"]

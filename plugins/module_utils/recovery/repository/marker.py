@@ -58,6 +58,3 @@ def is_torn(files: Rclone) -> bool:
             raise files.report_undelivered(name)
         stored = (scratch / name).read_bytes()
     return not stored.startswith(_MAGIC) or len(stored) < len(_format(layout.make_run_id())) + _ADDED_BYTES
-
-
-__all__ = ["is_torn", "parse_id", "write_new"]

@@ -319,6 +319,3 @@ class _RepositoryCopy(node_copy.NodeCopy):
         tables = set(contents.read_index_tables(new.path / INDEX))  # a merge can have replaced some that were queued
         files = {name: each for name, each in self._contents.items() if tables >= set(contents.find_table_names(name))}
         self._made = upload.begin_manifest(new, files, db)
-
-
-__all__ = ["back_up_directly", "open_stored", "report_not_uploaded", "run", "upload_local"]

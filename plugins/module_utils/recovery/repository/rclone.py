@@ -379,6 +379,3 @@ def make_scratch() -> t.Iterator[Path]:
     """Yield a private temporary directory for small files, and delete it afterwards."""
     with tempfile.TemporaryDirectory(prefix="eventstore-repository-") as name:
         yield Path(name)
-
-
-__all__ = ["LOCAL_PROGRAM", "Follow", "Rclone", "find_program", "make_scratch"]

@@ -227,16 +227,3 @@ def _list_options() -> dict[str, set[str]]:
             options = {"type", *(option["Name"] for option in provider["Options"] or ())}
             known[provider["Name"]] = known[provider["Prefix"]] = options
     return known
-
-
-__all__ = [
-    "SUPPLY",
-    "Supplied",
-    "adopt_login",
-    "choose_environment",
-    "hide_login",
-    "provide",
-    "require_version",
-    "review_remotes",
-    "unpack",
-]

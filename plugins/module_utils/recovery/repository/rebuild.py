@@ -95,6 +95,3 @@ def _align(size: int) -> int:
 def _build_mismatch(segment: Path, problem: str) -> CorruptionError:
     """Return the error for a segment that does not fit the log."""
     return CorruptionError(problem, where=segment.name, hint="Restore to a time before it, or from another backup")
-
-
-__all__ = ["append", "complete_chunk"]

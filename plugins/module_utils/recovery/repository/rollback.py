@@ -55,6 +55,3 @@ def _are_rivals(own: t.Sequence[Stretch], others: t.Sequence[Stretch]) -> bool:
 def _name(began: int, fork: int | None) -> History:
     """Return the history of a rollback, such as ``rollback@73418@20261218T140500Z``."""
     return History.parse(str(RestoreName("rollback", time=re.sub("[-:]", "", format_second(began)), fork=fork)))
-
-
-__all__ = ["find_history"]

@@ -78,6 +78,3 @@ def read(path: Path) -> Content:
         raise damaged from None
     problem = f"expected a segment of format {FORMAT}, found format {stated_format}"
     raise FormatError(problem, where=path.name, hint="Upgrade this collection")
-
-
-__all__ = ["FORMAT", "Content", "read"]

@@ -137,6 +137,3 @@ class Directories:
         self._ends[segment.epoch_id] = max(segment.end, self._ends.get(segment.epoch_id, 0))
         if self._counts[segment.directory] == 1:
             self._by_epoch = _group_by_epoch(self._counts)
-
-
-__all__ = ["DIRECTORY_SEGMENTS", "Directories", "SegmentList", "parse_directory"]

@@ -213,17 +213,3 @@ def _take_next(position: int, ordered: collections.deque[Segment]) -> Segment | 
         if position < (segment := ordered.popleft()).end:
             return segment
     return None
-
-
-__all__ = [
-    "DIRECTORY",
-    "NO_EPOCH",
-    "UNFINISHED",
-    "Chain",
-    "Segment",
-    "find_chain",
-    "find_tip",
-    "join",
-    "list_segments",
-    "list_uploads",
-]

@@ -110,6 +110,3 @@ class Sender:
         """End rclone. The next upload starts it again."""
         self._port = 0
         self._running.close()
-
-
-__all__ = ["Sender"]

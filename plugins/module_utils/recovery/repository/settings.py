@@ -306,24 +306,3 @@ def load(path: str, as_of: str | None = None) -> Settings:
             remedies=[Remedy("To store them", Playbook("site"))],
         )
     return replace(Settings.from_dict(content), as_of=read_as_of(as_of or ""))
-
-
-__all__ = [
-    "ARCHIVE",
-    "AS_OF",
-    "CHECKSUM",
-    "CRYPT_REMOTE",
-    "ENVIRONMENT",
-    "LOCATION",
-    "NETWORK_VARIABLES",
-    "NEW_REPOSITORY",
-    "REMOTES",
-    "STORAGE",
-    "VARIABLES",
-    "Settings",
-    "load",
-    "locate",
-    "read_archive",
-    "read_as_of",
-    "read_variables",
-]

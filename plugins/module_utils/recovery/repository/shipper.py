@@ -253,6 +253,3 @@ class Shipper:
         """Advance the upload position past a segment that the repository now has."""
         self.position = upload.segment.end
         self._directories.add(upload.segment)
-
-
-__all__ = ["Holdings", "Shipper", "Upload", "date_position", "has_news", "list_holdings"]

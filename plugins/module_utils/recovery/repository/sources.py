@@ -17,6 +17,3 @@ def list_stored_names(settings_path: str, cluster: str) -> list[str]:
     except (EventStoreError, OSError) as error:
         explanations.explain(f"choosing the node without regard to the repository: {error}")
         return []
-
-
-__all__ = ["list_stored_names"]

@@ -329,16 +329,3 @@ def _build_passphrase_error(rclone: Rclone, problem: str) -> WrongPassphrase:
         "the repository was made, or choose another eventstore_backup_repository",
         codes=[STORAGE],
     )
-
-
-__all__ = [
-    "Listing",
-    "LostRepository",
-    "NoRepository",
-    "Repository",
-    "Unreadable",
-    "WrongPassphrase",
-    "open_repository",
-    "report_lost",
-    "require_apart_from_data",
-]

@@ -138,6 +138,3 @@ class Survey:
                 written.append((content.node, content.history))
         hosts = sorted({node.partition("/")[0] for node, _history in written if node})
         return Writers(hosts, max((history for _node, history in written), default=""))
-
-
-__all__ = ["Claims", "Survey", "Writers", "read_claims"]

@@ -381,6 +381,3 @@ def upload_backup(
             upload.publish(new)
     warn(upload.list_warnings())
     return new
-
-
-__all__ = ["Content", "Upload", "begin_manifest", "begin_upload", "upload_backup"]

@@ -269,6 +269,3 @@ def _is_intact(file: Stored, local: Path) -> bool:
         except CorruptionError:
             return False
     return download.hash_file(local) == file.sha256
-
-
-__all__ = ["CHECKS", "Report", "choose_share", "read_back", "verify", "verify_suspects"]

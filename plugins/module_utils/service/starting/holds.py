@@ -299,28 +299,3 @@ def _get_machine(node: str) -> str:
 
 def _list_machines(nodes: t.Iterable[str]) -> list[str]:
     return sorted(set(map(_get_machine, nodes)))
-
-
-__all__ = [
-    "HELD",
-    "HOLD_LOST",
-    "HOLD_SUFFIX",
-    "RESTORE_SUFFIX",
-    "RESTORE_UNFINISHED",
-    "Hold",
-    "Unfinished",
-    "acquire",
-    "check_own",
-    "explain",
-    "find_holds",
-    "find_operations",
-    "list_held_machines",
-    "locate_hold",
-    "locate_restore",
-    "note_restore",
-    "read",
-    "read_hold",
-    "read_restore",
-    "release",
-    "require_own",
-]

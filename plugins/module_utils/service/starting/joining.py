@@ -71,6 +71,3 @@ class Joining:
             return False
         first = self._first_positions.setdefault(own.instance_id, own.writer_checkpoint)
         return own.writer_checkpoint > first or own.state == "Clone"
-
-
-__all__ = ["Joining", "NodeExited"]

@@ -52,6 +52,3 @@ def make_place(effective: layers.Effective, config: str) -> Place:
         votes=effective.value("ClusterSize") > 1 and not is_replica,
         effective=effective,
     )
-
-
-__all__ = ["Place", "make_place"]

@@ -126,6 +126,3 @@ def _connection(port: int, endpoint: Endpoint) -> socket.socket:
         else:
             return connection
     raise failure
-
-
-__all__ = ["PORTS", "ROOT_PORTS", "USER_PORTS", "Claim"]

@@ -271,17 +271,3 @@ def _list_down(case: Case) -> str:
     counted = {node.key for node in case.cluster.in_sync}
     gone = {node.key for node in case.stopped}
     return ", ".join(node.label for node in case.cluster.nodes if node.key not in counted | gone)
-
-
-__all__ = [
-    "CONDITIONS",
-    "NOT_SETTLED",
-    "REPLICA_CONDITIONS",
-    "Case",
-    "Stop",
-    "find_refusals",
-    "find_stopped_nodes",
-    "make_fingerprint",
-    "missing",
-    "votes",
-]

@@ -206,16 +206,3 @@ def _get_leader(cluster: ClusterView) -> ServerView:
 def _get_epoch(cluster: ClusterView) -> int | None:
     own = _get_leader(cluster).own
     return own.epoch_number if own else None
-
-
-__all__ = [
-    "ATTEMPTS",
-    "PRIORITY",
-    "RESIGN",
-    "Post",
-    "Result",
-    "Switchover",
-    "await_switchover",
-    "check_switchover",
-    "hand_over",
-]

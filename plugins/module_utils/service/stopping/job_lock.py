@@ -197,6 +197,3 @@ class Exclusive:
     def _warn(self, text: str) -> None:
         if text not in self.warnings:
             self.warnings.append(text)
-
-
-__all__ = ["Exclusive"]

@@ -172,6 +172,3 @@ def _post(manager: Endpoint, request: Request) -> tuple[int, Lease]:
         return answer.status, Lease(str(data["owner"]), float(data["held_s"]), float(data["left_s"]))
     except (ValueError, KeyError, TypeError):
         raise GossipError("expected a restart lock, got something else", where=where) from None
-
-
-__all__ = ["LEASE_S", "MAX_S", "PATH", "Lease", "LeaseClient", "LeaseHeld", "Request"]

@@ -131,6 +131,3 @@ def parse_cluster_size(body: bytes) -> int | None:
             (int(option["value"]) for option in parse_json(body) if option["name"].lower() == "clustersize"), None
         )
     return None
-
-
-__all__ = ["SWEEP_TIMEOUT_S", "Identity", "Peers", "parse_cluster_size"]

@@ -279,6 +279,3 @@ def _report_missing_cluster(stop: conditions.Stop) -> Problem:
         + ("" if stop.cluster_size else ". ClusterSize is unknown if the file was written after the node's start"),
         stop.service,
     )
-
-
-__all__ = ["ClusterPermission", "Permission", "permit"]

@@ -126,6 +126,3 @@ class Comeback:
         """
         calm_s = self._watch.calm_s
         return [] if calm_s >= self._calm_s else [f"the cluster had one leader and one epoch only for {calm_s:.1f} s"]
-
-
-__all__ = ["Comeback"]

@@ -111,6 +111,3 @@ class ByClaim:
 def report_rival(text: str, where: str) -> LeaseHeld:
     """Make the refusal for one whose claim has met another."""
     return LeaseHeld.of(Problem("lease-held", text, "Wait for it to end", where))
-
-
-__all__ = ["ByClaim", "ByLease", "Exclusion", "report_rival"]

@@ -131,6 +131,3 @@ def _ask(
     finally:
         for machine in relays.values():
             machine.close()
-
-
-__all__ = ["complete", "explain_problems", "find"]

@@ -69,6 +69,3 @@ def _run(argv: t.Sequence[bytes], seconds: float = ANSWER_S) -> int | None:
         return subprocess.run(argv, stdin=null, stdout=null, stderr=null, timeout=seconds, check=False).returncode
     except subprocess.TimeoutExpired:
         return None
-
-
-__all__ = ["enable", "retire_dead_connection"]

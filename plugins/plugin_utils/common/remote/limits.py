@@ -95,6 +95,3 @@ def _kill_programs(frame: FrameType | None) -> None:
             if isinstance(value, subprocess.Popen):
                 value.terminate()
         frame = frame.f_back
-
-
-__all__ = ["Job", "TimeIsUp", "limit_time", "measure_patience"]

@@ -127,6 +127,3 @@ def choose_python(variable: object) -> str:
 
 def _drop_unset(values: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     return {name: value for name, value in values.items() if value is not None}
-
-
-__all__ = ["HostVars", "Login", "choose_python", "visit_host"]

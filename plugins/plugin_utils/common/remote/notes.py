@@ -70,17 +70,3 @@ def read_down_reason(host: str) -> str:
     """Return why the machine could not be used a moment ago; empty if there was no such failure."""
     note = read(f"down {host}")
     return str(note["why"]) if note and time.time() < note["until"] else ""
-
-
-__all__ = [
-    "is_slow",
-    "load",
-    "lock_note",
-    "mark_down",
-    "mark_slow",
-    "open_run_state",
-    "read",
-    "read_down_reason",
-    "store",
-    "write",
-]

@@ -289,17 +289,3 @@ class Relay:
                 channel.end()
             while self._idle:
                 self._idle.pop().close()
-
-
-__all__ = [
-    "GRACE_S",
-    "LOGIN_S",
-    "MODULES",
-    "SHORT_LOGIN_S",
-    "Down",
-    "Relay",
-    "allow_slow_login",
-    "command",
-    "find_last_reason",
-    "program",
-]

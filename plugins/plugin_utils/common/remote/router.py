@@ -273,6 +273,3 @@ def _sweep_from(machine: Relay, sweeper: Sweeper, requests: t.Sequence[Request],
     results = [Result(**relay.unpack_record(fields)) for fields in done]
     detour = f"{machine.host} asked for the controller"
     return [result._replace(time=machine.here(result.time), detour=detour) for result in results]
-
-
-__all__ = ["AUTO", "CHOICES", "CONTROLLER", "MACHINES", "VARIABLE", "Machines", "Router"]

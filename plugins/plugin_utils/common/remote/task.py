@@ -114,6 +114,3 @@ def route_requests(inventory: Inventory, choice: t.Callable[[], object]) -> t.It
                 for machine in filter(None, _RELAYS.values()):
                     machine.close()
                 _RELAYS.clear()
-
-
-__all__ = ["Inventory", "route_requests"]

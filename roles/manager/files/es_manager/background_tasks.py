@@ -64,6 +64,3 @@ def described(error: BaseException) -> str:
     frames = traceback.extract_tb(error.__traceback__)[-1:]
     places = [f" ({Path(frame.filename).name}, line {frame.lineno})" for frame in frames]
     return f"{type(error).__name__}: {error}{''.join(places)}"
-
-
-__all__ = ["described", "lasting", "signalled", "until_stopped"]

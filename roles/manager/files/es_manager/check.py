@@ -214,6 +214,3 @@ def judge(gossip: ClusterFacts, unreachable: int = CRITICAL) -> tuple[int, str]:
         f"clock_skew={gossip['clock_skew_s']}s",
     ]
     return status, f"{text} | {' '.join(data)}"
-
-
-__all__ = ["look", "main"]

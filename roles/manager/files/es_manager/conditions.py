@@ -88,6 +88,3 @@ def _explain_lost_data(arguments: t.Sequence[str]) -> str:
     except EventStoreError as error:
         return str(error)
     return "; ".join(f"{loss.text}. {loss.hint}" for loss in losses)
-
-
-__all__ = ["End", "end", "obstacle"]

@@ -101,6 +101,3 @@ def _find_others(server: Effective, managers: t.Sequence[Effective], timeout_s: 
 def _find_ca_path(nodes: t.Sequence[Effective]) -> str:
     over_tls = [node for node in nodes if node.options.traits.tls and not node.value("Insecure")]
     return str(over_tls[0].value("TrustedRootCertificatesPath") or "") if over_tls else ""
-
-
-__all__ = ["Contacts", "entry", "listed", "read"]

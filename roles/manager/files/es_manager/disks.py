@@ -59,6 +59,3 @@ class Disks:
             )
         except OSError:  # not there before the first start
             self._found.pop(directory, None)
-
-
-__all__ = ["Disk", "Disks"]

@@ -157,6 +157,3 @@ def own_node(config: str, arguments: t.Sequence[str]) -> Node:
         node.endpoint, node.server_name = Endpoint.parse(entry["address"]), entry["server_name"]
         node.data, node.cluster_size = data.list_directories(settings), settings.value("ClusterSize")
     return node
-
-
-__all__ = ["Watched", "own_node", "run"]

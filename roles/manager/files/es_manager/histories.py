@@ -81,6 +81,3 @@ async def _ask(peer: Endpoint, own_ip: str) -> list[str]:
         if isinstance(found, list):
             return [history for history in found if isinstance(history, str)]
     return []
-
-
-__all__ = ["PATH", "find_later_restore", "list_running"]

@@ -540,5 +540,3 @@ _JOBS: dict[str, t.Callable[[JobSettings], str]] = {
     units.CERTIFICATES: load_certificates,
     units.VERIFY: verify_nodes,
 }
-
-__all__ = ["main"]

@@ -60,6 +60,3 @@ def parse(body: bytes) -> Request:
     if not isinstance(renew, bool) or not isinstance(breaks, bool) or (breaks and (seconds or renew)):
         raise FormatError("expected true or false for renew and break, and break only with 0 seconds")
     return Request(owner, float(seconds), token, renew, breaks)
-
-
-__all__ = ["LeaseTable", "parse"]

@@ -67,6 +67,3 @@ class File(logging.handlers.RotatingFileHandler):
         if not self._failed:
             self._failed = True
             print(f"es-manager: {self.baseFilename} cannot be written: {sys.exc_info()[1]}", file=sys.stderr)
-
-
-__all__ = ["NETWORK", "Bounded", "File", "Plain"]

@@ -438,6 +438,3 @@ def _escape(text: str) -> str:
 
 def _escape_label(text: str) -> str:
     return _escape(text).replace('"', r"\"")
-
-
-__all__ = ["CONTENT_TYPE", "METRICS", "Facts", "Metrics", "render"]

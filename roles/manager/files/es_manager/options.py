@@ -163,6 +163,3 @@ def _refuse(effective: layers.Effective, name: str, problem: str, hint: str) -> 
     setting = effective[name]
     where = "" if setting.source == layers.DEFAULT else setting.source
     raise ConfigError(f"{name} ({setting.raw or 'empty'}) {problem}", where=where, hint=hint)
-
-
-__all__ = ["check", "directory", "endpoints", "lease_clients", "load", "nodes", "read"]

@@ -85,6 +85,3 @@ def _read_tail(path: Path, since: int = 0) -> list[str]:
         file.seek(max(since, size(path) - TAIL_BYTES))
         lines = file.read(TAIL_BYTES).decode("utf-8", "replace").split("\n")
     return [make_printable(line.strip(), 10 * MAX_LINE) for line in lines if line.strip()]
-
-
-__all__ = ["given_up", "last_lines", "marks", "says", "size", "stats"]

@@ -196,16 +196,3 @@ class Process:
                     os.killpg(group, signal.SIGKILL)
                 await asyncio.sleep(pause_s)
                 pause_s = min(2 * pause_s, POLL_S)
-
-
-__all__ = [
-    "MAX_OUTPUT_BYTES",
-    "POLL_S",
-    "STOP_GRACE_S",
-    "AddressHeldError",
-    "Node",
-    "Process",
-    "Running",
-    "find_running",
-    "look_for",
-]

@@ -47,6 +47,3 @@ def _remove_day(path: Path) -> None:
         return
     if not left:
         log.info("%s was removed, as it is older than LogDays", path)
-
-
-__all__ = ["keep", "remove"]

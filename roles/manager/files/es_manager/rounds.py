@@ -77,6 +77,3 @@ async def discover(trust: Trust, name: str, port: int, nameservers: t.Sequence[s
             trust.found(Endpoint(address, port) for address in addresses)
         last = now
         await asyncio.sleep(pause_s)
-
-
-__all__ = ["discover", "gossip"]

@@ -172,6 +172,3 @@ def _explain_listen_error(prefix: str, endpoint: Endpoint, error: OSError) -> Se
             hint="Set an address of this host",
         )
     return ServiceError(f"cannot listen on {endpoint}: {error.strerror}", where=f"{prefix}HttpPort")
-
-
-__all__ = ["GossipServer"]

@@ -99,6 +99,3 @@ def _explain_access_error(path: Path, what: str, error: OSError) -> ServiceError
         where=str(path),
         hint="Without this file a node could be started twice. Make the file readable and writable for this user",
     )
-
-
-__all__ = ["State"]

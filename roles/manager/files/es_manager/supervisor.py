@@ -347,6 +347,3 @@ def _advise_on_port(node: Node) -> str:
     if pid is None:
         return "Check which process uses its ports (ss -ltnp), and that its addresses are on this host (ip addr)"
     return f"{node.endpoint} is held by process {pid} ({' '.join(procfs.read_masked_command(pid))}): stop that process"
-
-
-__all__ = ["Restarts", "Supervisor"]

@@ -222,6 +222,3 @@ def _addresses_here() -> set[str]:
     except OSError:  # without IPv6, or not to be seen in a container: then the other rules decide
         pass
     return addresses
-
-
-__all__ = ["Network", "Trust"]

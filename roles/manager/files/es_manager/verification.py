@@ -97,6 +97,3 @@ def _check_manifest(top: Path, found: Survey) -> t.Iterator[tuple[str, str]]:
                 name.removeprefix("db/"), Kind.WRONG_CHECKSUM if os.path.lexists(top / name) else Kind.MISSING
             )
             yield finding.file, finding.text if finding.kind is Kind.MISSING else f"{finding.text} in {MANIFEST}"
-
-
-__all__ = ["main"]

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from tests.doubles.corruption import flip, point
-from tests.doubles.database import Database
+from tests.doubles.database import Database, make_fault
 
 
 @pytest.fixture
@@ -54,6 +54,6 @@ def test_the_last_chunk_of_a_backup_is_compared_with_the_manifest(tmp_path: Path
 
 def test_a_corrupt_index_does_not_count_against_the_log(db: Database) -> None:
     names = (db.chunk(1).name, "index/indexmap")
-    faults = {name: last_verification.make_fault(db.path, db.path / "index", name, "is corrupt") for name in names}
+    faults = {name: make_fault(db.path, db.path / "index", name, "is corrupt") for name in names}
     last_verification.write(db.path, last_verification.Record(1, faults))
     assert [found.file for found in chunk_checks.list_known(Log(db.path))] == [str(db.chunk(1))]

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
 from ansible_collections.eventstore.cluster.plugins.modules import es_move_data
-from tests.doubles.database import TABLE, Database, back_up
+from tests.doubles.database import TABLE, Database, back_up, make_fault
 
 
 def place(db: Path, index: Path | None = None) -> data.Place:
@@ -228,7 +228,7 @@ def test_full_chunks_are_copied_while_the_node_runs_also_if_the_first_is_in_an_a
 @pytest.mark.parametrize(("db", "index"), [("new", "new/index"), ("new", "fast"), ("old", "fast")])
 def test_known_corruption_moves_with_the_files(tmp_path: Path, old: Database, db: str, index: str) -> None:
     names = ["chunk-000000.000000", f"index/{TABLE}"]
-    faults = {name: last_verification.make_fault(old.path, old.path / "index", name, "differs") for name in names}
+    faults = {name: make_fault(old.path, old.path / "index", name, "differs") for name in names}
     last_verification.write(old.path, last_verification.Record(1, faults))
     move_data.Mover(place(old.path), place(tmp_path / db, tmp_path / index)).copy()
     (old.path / "index" / TABLE).unlink()

@@ -268,6 +268,3 @@ class MemoryHost(WindowsHost):
         if not self.junctions.pop(path, None) and self.list_names(path):
             raise Refused("The directory is not empty", 145)
         self.directories.remove(path)
-
-
-__all__ = ["NOW", "MemoryHost"]

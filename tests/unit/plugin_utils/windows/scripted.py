@@ -170,25 +170,3 @@ class Scripted(WithoutTask):
         if step.error:
             raise AnsibleError(step.error)
         return step
-
-
-__all__ = [
-    *(
-        "Scripted",
-        "Step",
-        "again",
-        "content",
-        "copied",
-        "done",
-        "gone",
-        "kind",
-        "process",
-        "put",
-        "ran",
-        "refused",
-        "registry",
-        "rows",
-        "said",
-    ),
-    "state",
-]

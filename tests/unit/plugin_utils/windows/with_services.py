@@ -225,6 +225,3 @@ class Admission:
 
     def forget(self) -> None:
         self.notes.append("forgotten")
-
-
-__all__ = ["FILE", "NEW", "NSSM", "OLD", "OPTIONS", "PROGRAMS", "TASK", "Service", "ServiceHost"]

@@ -253,24 +253,3 @@ def advise_clients(shared: int | None, *, has_old_passwords: bool = True, has_co
         "group on filtered $all, or one that starts at the end and had no checkpoint, can skip unprocessed events.",
         *([passwords] if has_old_passwords else []),
     ]
-
-
-__all__ = [
-    "GO_BACK",
-    "PREVIEW_BYTES",
-    "REBUILD_WARNING",
-    "Loss",
-    "advise_clients",
-    "compare_with",
-    "format_applied",
-    "format_early_end",
-    "format_kept",
-    "format_loss",
-    "format_possible_gap",
-    "format_possible_lag",
-    "format_possible_successor",
-    "format_revival",
-    "is_unerased",
-    "measure",
-    "warn_of_rebuild",
-]

@@ -522,21 +522,3 @@ def collect_offers(surveys: Surveys) -> list[Offer]:
 def name_directory(offer: Offer) -> str:
     """Return the name of the directory of a log that was set aside, as restore_until takes it."""
     return os.path.basename(offer["name"])
-
-
-__all__ = [
-    "REFUSED",
-    "Choice",
-    "Reason",
-    "choose_source",
-    "collect_offers",
-    "describe_source",
-    "find_continuation",
-    "name_directory",
-    "pick_download",
-    "pick_longer_backup",
-    "refuse_failed_backup",
-    "refuse_shorter_log",
-    "refuse_time_of_name",
-    "suggest_end",
-]

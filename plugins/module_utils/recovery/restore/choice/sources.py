@@ -111,16 +111,3 @@ def can_start_with(version: str, data_version: str) -> bool:
 def list_asides(db: Path) -> list[Path]:
     """List the directories before-restore-TIME of a node, the oldest first."""
     return data_directory.DataDirectory(db).list_set_aside()
-
-
-__all__ = [
-    "ASIDE",
-    "BACKUP",
-    "NODE",
-    "REPOSITORY",
-    "Source",
-    "can_start_with",
-    "list_asides",
-    "list_sources",
-    "share_cache",
-]

@@ -144,6 +144,3 @@ def format_spans(spans: t.Iterable[Span]) -> list[str]:
 def _format_end(ticks: int) -> str:
     """Format the end of a span exactly: with the fraction of its second, if it has one."""
     return format_time(ticks) if ticks % SECOND else format_second(ticks)
-
-
-__all__ = ["Span", "find_spans", "format_spans", "merge"]

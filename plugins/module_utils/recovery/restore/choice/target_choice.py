@@ -224,15 +224,3 @@ def _warn_of_missing_events(surveys: t.Mapping[str, Survey], point: Point, log: 
         yield losses.format_possible_lag(log.record_before.time, log.copied_at)
     if log.replaced_at and not log.reaches_point and max(log.replaced_at, log.record_before.time + 1) < point.value:
         yield losses.format_possible_successor(log.record_before.time, point.value)
-
-
-__all__ = [
-    "HostLogs",
-    "NodeLog",
-    "TargetChoice",
-    "add_longest_log",
-    "check_same_log",
-    "choose_log",
-    "choose_target",
-    "require_no_longer_backup",
-]

@@ -137,6 +137,3 @@ def format_undo(undo: Undo, cluster: str, lost: t.Sequence[str]) -> list[str]:
     hosts = ", ".join(undo.unknown)
     doubt = f"The old log of {hosts} is deleted, corrupt or was empty. An undo lacks any events that only it had."
     return [*([doubt] if hosts else []), str(command)]
-
-
-__all__ = ["Review", "Undo", "build_restore", "find", "format_undo", "review"]

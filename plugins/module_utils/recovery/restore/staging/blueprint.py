@@ -320,6 +320,3 @@ def _describe_last_chunk(whole: Piece, chunk: Chunk, cut: int, *, is_active: boo
             raise node_copy.report_damage(str(FileKey(DB, chunk.name)), chunk.path.parents[1])
         raise ServiceError("is corrupt: it does not match its checksum", where=str(chunk.path))
     return cut_chunk(chunk, cut)
-
-
-__all__ = ["Blueprint", "describe", "describe_backup", "describe_cut", "find_sources", "plan_backup"]

@@ -271,6 +271,3 @@ def _list_logins(admin: Admin, node: Target) -> list[str]:
         return [str(user["loginName"]) for user in parse_json(answer.body)["data"]]
     except (FormatError, KeyError, TypeError):
         raise GossipError(f"GET /users/: {answer.text or 'it lists no users'}", where=node.label) from None
-
-
-__all__ = ["Access", "make", "make_from_draft", "replace_users", "require_keys"]

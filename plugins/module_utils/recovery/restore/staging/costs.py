@@ -164,19 +164,3 @@ def _report_no_space_for_files(host: str, use: DiskUse) -> Problem:
         "first, so that it can keep more of its files",
         host,
     )
-
-
-__all__ = [
-    "NO_SPACE",
-    "Cost",
-    "DiskUse",
-    "Work",
-    "count_beyond_reserve",
-    "fits_after_deletion",
-    "format_costs",
-    "list_full_disks",
-    "list_full_index_disks",
-    "report_full_disks",
-    "report_no_space_for_rebuild",
-    "suggest_deleting_index",
-]

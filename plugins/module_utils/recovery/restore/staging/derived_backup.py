@@ -117,6 +117,3 @@ def _write_checkpoint(target: Path, position: int, donor: Source) -> disk.File:
         stream.flush()
         os.fsync(stream.fileno())
     return disk.File(len(content), len(content), zlib.crc32(content))
-
-
-__all__ = ["derive", "remove_cuts"]

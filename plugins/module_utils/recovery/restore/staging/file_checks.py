@@ -112,6 +112,3 @@ def _read_and_check(piece: Piece, also: Checksums | None = None) -> bool:
             raise
         return False
     return check.is_intact
-
-
-__all__ = ["Check", "copy", "is_equal", "is_intact", "list_findings", "list_known_corrupt"]

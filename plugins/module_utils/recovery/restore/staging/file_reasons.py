@@ -52,6 +52,3 @@ def _classify(key: str, delta: Delta) -> _Fate:
     if FileKey.parse(key).is_index:
         return _Fate.INDEX
     return _Fate.CHUNK if delta.pieces[key].is_final else _Fate.ACTIVE
-
-
-__all__ = ["explain_choices"]

@@ -351,6 +351,3 @@ def _read_known_corruption(databases: t.Iterable[_Database]) -> _KnownCorruption
         if is_index_intact:
             known.with_intact_index.append(database)
     return known
-
-
-__all__ = ["Delta", "Match", "compare", "list_places", "sample_files"]

@@ -51,6 +51,3 @@ def _require_space(data_dirs: DataDirectories, backup: backup_manifest.Backup, d
     for part, path in data_dirs.items():
         if needed := sizes.pop(devices[part], 0):
             node_copy.require_space(path, needed, disk)
-
-
-__all__ = ["look", "stage_whole"]

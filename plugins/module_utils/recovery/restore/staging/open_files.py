@@ -36,6 +36,3 @@ def read_limit(service: str) -> int | None:
     is_unit = unit.get("LoadState") == "loaded"
     limit = unit["LimitNOFILE"] if is_unit else str(resource.getrlimit(resource.RLIMIT_NOFILE)[1])
     return int(limit) if limit.isdigit() else None
-
-
-__all__ = ["read_limit", "require_enough"]

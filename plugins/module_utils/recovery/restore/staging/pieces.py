@@ -104,6 +104,3 @@ def count_bytes_after(chunks: t.Iterable[Piece], position: int) -> int:
         if position < header.end:
             total += max(0, chunk.used - END_BYTES - max(0, position - header.start))
     return total
-
-
-__all__ = ["END_BYTES", "NO_CRC", "Piece", "count_bytes_after", "cut_chunk", "sample"]

@@ -74,6 +74,3 @@ def report_scavenge(
             Remedy("To stop it, and plan the restore again", Playbook("scavenge", {"scavenge_stop": "true"}), Again())
         ],
     )
-
-
-__all__ = ["SCAVENGED_MEANWHILE", "list_replaced_chunks", "report_scavenge"]

@@ -431,6 +431,3 @@ def _sum_unwritten(pieces: t.Mapping[str, Piece]) -> int:
 def _sum_sizes(pieces: t.Mapping[str, Piece], part: str) -> int:
     """Add up the disk space that those files need which belong to the log (DB) or to the index (INDEX)."""
     return sum(piece.size for key, piece in pieces.items() if key.startswith(part))
-
-
-__all__ = ["Staged", "Stager", "delete_old", "keep_filter"]

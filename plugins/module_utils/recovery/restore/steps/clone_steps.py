@@ -122,6 +122,3 @@ class SecondHalf(CloneCoordinator):
     def _cut_options(self) -> Result:
         """The options of es_cut without the point, at which the copy already ends."""
         return {**super()._cut_options, "until": None}
-
-
-__all__ = ["FirstHalf", "SecondHalf"]

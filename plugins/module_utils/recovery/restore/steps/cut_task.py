@@ -152,6 +152,3 @@ def remove(params: Params, *, check: bool) -> Result:
 def find_spans(params: Params) -> Result:
     """List the spans of time to which the logs and backups of this host can be restored."""
     return {"changed": False, "spans": spans.find_spans(list_sources(_open_store(params), params["data"]))}
-
-
-__all__ = ["choose", "compare", "derive", "find_spans", "list_applied", "read_point", "remove", "review", "survey"]

@@ -495,6 +495,3 @@ def require_stopped(node: Target, position: int) -> None:
     size = given["cluster_size"]
     cluster = election.await_election_end(lambda: view.ClusterView(query.ask(targets, SWEEP_TIMEOUT_S, sweeper), size))
     source_node.require_restorable(cluster, host, position)
-
-
-__all__ = ["REFUSED", "Node", "Target", "open_target", "run"]

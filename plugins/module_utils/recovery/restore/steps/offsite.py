@@ -240,6 +240,3 @@ class Offsite:
         arguments = {"cluster": self._request.source_cluster, "target": self._request.cluster, "step": step}
         arguments |= {"repository": self._run.repository_option, "location": self._request.repository}
         return self._run.run_module("es_cut", {**arguments, "as_of": self._request.repository_as_of, **options})
-
-
-__all__ = ["Offsite"]

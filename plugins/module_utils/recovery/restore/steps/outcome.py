@@ -195,6 +195,3 @@ def _has_old_data(run: RestoreRun) -> bool:
     # Before the exchange, and with --limit: each host whose nodes were measured sets their data aside or deletes them.
     measured = {host for host, report in run.read_reports().items() if report.costs}
     return bool(measured - set(run.plan.delete_data_on))
-
-
-__all__ = ["build", "format_summary", "list_later_events", "warn_of_revival"]

@@ -68,6 +68,3 @@ class RestorePlan:
             hosts = ", ".join(self.delete_index_on)
             lines.append(f"The old index on {hosts} is DELETED to make room. The old log stays")
         return lines
-
-
-__all__ = ["RestorePlan"]

@@ -235,17 +235,3 @@ def require_confirmation(request: RestoreRequest, plan: RestorePlan) -> None:
     if plan.offsite_backup not in ("", plan.backup):
         remedies.append(Remedy("To only download and preview it", Again({"backup_name": plan.offsite_backup})))
     raise Refusal("\n".join([heading, *plan.format_lines()]), *remedies)
-
-
-__all__ = [
-    "Refusal",
-    "StagedFiles",
-    "add_fork_to_name",
-    "begin_or_resume",
-    "check_request",
-    "choose_data_to_delete",
-    "is_staged_for",
-    "list_equal_offers",
-    "require_confirmation",
-    "require_fit_version",
-]

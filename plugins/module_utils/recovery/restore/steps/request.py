@@ -61,6 +61,3 @@ class RestoreRequest:
     def nothing_was_done(self) -> str:
         """The sentence with which a refusal begins."""
         return f"Nothing was {'cloned' if self.clone_of else 'restored'}."
-
-
-__all__ = ["RestoreRequest"]

@@ -128,15 +128,3 @@ def _report_repetition(done: RestoreName, cluster: str) -> Problem:
         "Nothing was restored",
         remedies=[Remedy("To do it once more", Again({"restore_again": cluster}), discards=_SINCE)],
     )
-
-
-__all__ = [
-    "Nodes",
-    "check_latest_is_meant",
-    "choose_restore_name",
-    "find_unfinished_backup",
-    "has_replaced_all_data",
-    "name_point",
-    "name_restore",
-    "name_target",
-]

@@ -134,6 +134,3 @@ def list_tasks(name: str, run: RestoreRun) -> list[dict[str, object]]:
     """Return the tasks that a run needs in the phase of this name."""
     phase = next(each for each in PHASES if each.name == name)
     return [phase.describe_task(step) for step in phase.steps if step.is_needed(run)]
-
-
-__all__ = ["PHASES", "STEPS", "list_tasks"]

@@ -65,6 +65,3 @@ def _report(name: RestoreName, *remedies: Remedy) -> Problem:
         "Nothing was restored",
         remedies=remedies,
     )
-
-
-__all__ = ["check_latest", "check_repetition"]

@@ -51,6 +51,3 @@ class WindowsCoordinator(RestoreCoordinator):
     def _find_undo(self) -> undo.Undo:
         """Say why there is no undo."""
         return undo.Undo(obstacle="on Windows, no playbook reads the old data in before-restore-TIME")
-
-
-__all__ = ["WindowsCoordinator"]

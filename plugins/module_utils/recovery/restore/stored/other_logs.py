@@ -235,6 +235,3 @@ def _find_last_event(block: bytes, start: int, end: int) -> records.Record | Non
 def _name(event: records.Record | None) -> str:
     """Name an event for the operator; empty for None."""
     return format_event(describe_event(event)) if event else ""
-
-
-__all__ = ["Branches", "OtherLog", "describe", "format_line"]

@@ -448,6 +448,3 @@ def has_intact_copy(surveys: source_choice.Surveys) -> bool:
         if is_intact or any(offer["reaches"] for offer in survey["offers"]):
             return True
     return False
-
-
-__all__ = ["Action", "Decision", "PointSearch", "Situation", "has_intact_copy", "refuse_early_end"]

@@ -71,6 +71,3 @@ def pick_latest(names: t.Mapping[Rule, str], *, sees_all_hosts: bool) -> str:
         if names[rule]:
             return names[rule]
     return ""
-
-
-__all__ = ["Rule", "list_rules", "pick_latest"]

@@ -180,6 +180,3 @@ def report_competition(commands: t.Sequence[tuple[Competitor, Again]], point: Po
     purpose = f"To restore only the events before {point} from" if point else "To restore"
     remedies = [Remedy(f"{purpose} {competitor.describe()}", again) for competitor, again in commands]
     return Problem(CONTESTED, text, stored_logs.UNCHANGED, remedies=remedies)
-
-
-__all__ = ["Competitor", "View", "list_competitors", "list_competitors_at", "report_competition"]

@@ -317,14 +317,3 @@ def _sample_own_files(data_dirs: DataDirectories, sizes: t.Container[int]) -> di
             except OSError:  # noqa: PERF203 -- a running node has replaced it, so it is downloaded
                 continue
     return found
-
-
-__all__ = [
-    "CORRUPT",
-    "RepositoryStager",
-    "StoredFiles",
-    "find_last_chunk",
-    "open_repository",
-    "require_manifest",
-    "suggest_same_log",
-]

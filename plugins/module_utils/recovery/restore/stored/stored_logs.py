@@ -353,22 +353,3 @@ def report_missing_point(point: Point, newest: StoredLog | None) -> Problem:
         text += f". The latest time that can be restored is {format_time(newest.last_ticks)}"
         return Problem(NOT_IN_LOG, text, "", remedies=[suggest_log(newest)])
     return Problem(NOT_IN_LOG, text, "", remedies=[LIST_BACKUPS])
-
-
-__all__ = [
-    "LIST_BACKUPS",
-    "UNCHANGED",
-    "StoredLog",
-    "find_same_log",
-    "follow_name",
-    "has_other_events_before",
-    "list_logs_through",
-    "list_newest_logs",
-    "list_usable",
-    "list_witnesses",
-    "repeat_with",
-    "report_gap",
-    "report_missing_point",
-    "suggest_log",
-    "suggest_name",
-]

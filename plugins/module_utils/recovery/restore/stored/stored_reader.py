@@ -293,6 +293,3 @@ class StoredReader:
 def _is_checkpoint(key: str, file: disk.File) -> bool:
     """Tell whether a file of a backup is one of the log's checkpoints."""
     return key.endswith(".chk") and file.size == len(checkpoints.encode(0))
-
-
-__all__ = ["Description", "StoredReader"]

@@ -51,6 +51,3 @@ def _measure(manifest: Manifest, chain: t.Sequence[Segment], began: int, replace
     after = competition.describe_backup(manifest).last if manifest.history_began == began else times[0]
     until = min([times[-1] + 1, *replaced])  # a restore keeps what is before its time
     return [Span(database=manifest.backup.database, after=after, until=until)]
-
-
-__all__ = ["find_spans"]

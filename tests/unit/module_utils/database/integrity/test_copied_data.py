@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.verification import summarize_stored
 from tests.doubles import corruption, logs
 from tests.doubles.corruption import CHUNK
+from tests.doubles.database import make_fault
 
 
 @pytest.fixture
@@ -53,9 +54,7 @@ def test_a_difference_from_other_nodes_outlasts_a_copy_and_a_local_run(db: Path)
     corruption.renew_checksum(db / CHUNK)
     last_verification.write(
         db,
-        last_verification.Record(
-            1, {CHUNK: last_verification.make_fault(db, db, CHUNK, "differs", is_difference=True)}
-        ),
+        last_verification.Record(1, {CHUNK: make_fault(db, db, CHUNK, "differs", is_difference=True)}),
     )
     copy_in_place(db)
     assert list(Verification(db).run()) == list(last_verification.read_faults(db)) == [CHUNK]

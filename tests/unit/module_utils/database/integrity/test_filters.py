@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from tests.doubles import corruption, logs
+from tests.doubles.database import make_fault
 from tests.unit.module_utils.database.integrity.test_differences import NODES, blamed, verify
 from tests.unit.module_utils.recovery.repair.test_repair import Cluster, cluster, no_waits  # noqa: F401  # fixtures
 
@@ -45,9 +46,7 @@ def report(db: Path, name: str) -> None:
     text = "differs from the copy on node2, node3"
     last_verification.write(
         db,
-        last_verification.Record(
-            1, {name: last_verification.make_fault(db, db / "index", name, text, is_difference=True)}
-        ),
+        last_verification.Record(1, {name: make_fault(db, db / "index", name, text, is_difference=True)}),
     )
 
 

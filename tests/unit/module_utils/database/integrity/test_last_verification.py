@@ -14,6 +14,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
+from tests.doubles.database import make_fault
 
 CHUNK, TABLE = "chunk-000002.000000", "index/table"
 
@@ -28,7 +29,7 @@ def db(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def blame(db: Path, *names: str, time: int = 1000) -> None:
-    faults = {name: last_verification.make_fault(db, db / "index", name, "is corrupt") for name in names}
+    faults = {name: make_fault(db, db / "index", name, "is corrupt") for name in names}
     last_verification.write(db, last_verification.Record(time, faults))
 
 
@@ -62,9 +63,9 @@ def test_a_file_that_cannot_be_examined_stays_corrupt(db: Path, number: int) -> 
 
 def test_a_damaged_inode_can_be_blamed_but_a_denied_one_cannot(db: Path) -> None:
     with mock.patch.object(Path, "lstat", side_effect=[OSError(errno.EIO, "damaged"), OSError(errno.EACCES, "denied")]):
-        assert last_verification.make_fault(db, db, CHUNK, "is corrupt").inode
+        assert make_fault(db, db, CHUNK, "is corrupt").inode
         with pytest.raises(PermissionError):
-            last_verification.make_fault(db, db, CHUNK, "is corrupt")
+            make_fault(db, db, CHUNK, "is corrupt")
 
 
 def test_a_copy_keeps_the_faults_except_of_files_that_came_or_went(db: Path) -> None:
@@ -114,7 +115,7 @@ def test_a_scavenged_chunk_that_was_put_in_the_place_of_a_corrupt_one_is_not_bla
 
 def test_a_staged_result_is_about_the_staged_files(db: Path) -> None:
     staging = copy(db)
-    faults = {CHUNK: last_verification.make_fault(staging, staging, CHUNK, "is corrupt")}
+    faults = {CHUNK: make_fault(staging, staging, CHUNK, "is corrupt")}
     last_verification.write(db, last_verification.Record(1000, faults), staging)
     assert (read(db), read(staging)) == ((0, []), (1000, [CHUNK]))
     (db / CHUNK).replace(staging / CHUNK)

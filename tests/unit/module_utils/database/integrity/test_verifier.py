@@ -35,6 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.verifi
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.verification import find_faults
 from es_manager import jobs, verification
 from tests.doubles import corruption, logs
+from tests.doubles.database import make_fault
 from tests.unit.module_utils.database.log.test_reader import locate, write_log
 from tests.unit.module_utils.recovery.restore.staging.test_file_reuse import report, write_index
 
@@ -198,9 +199,7 @@ def test_a_scavenge_rereads_a_recently_verified_file_that_a_backup_has_reported(
     os.utime(db / corruption.CHUNK, ns=(before.st_atime_ns, before.st_mtime_ns))  # bit rot changes no time
     last_verification.write(
         db,
-        last_verification.Record(
-            1, {name: last_verification.make_fault(db, db, name, text) for name, text in BAD.items()}
-        ),
+        last_verification.Record(1, {name: make_fault(db, db, name, text) for name, text in BAD.items()}),
     )
     assert Verification(db).run(skips_recent=True) == BAD
 
@@ -209,9 +208,7 @@ def test_a_fault_that_a_backup_reports_during_a_run_is_kept(db: Path) -> None:
     work = Verification(db)
     last_verification.write(
         db,
-        last_verification.Record(
-            1, {name: last_verification.make_fault(db, db, name, text) for name, text in BAD.items()}
-        ),
+        last_verification.Record(1, {name: make_fault(db, db, name, text) for name, text in BAD.items()}),
     )
     assert work.run() == BAD
     assert Verification(db).run() == {}

@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     trial_start,
 )
 from tests.doubles import logs
-from tests.doubles.database import TABLE, Database, back_up, complete, header
+from tests.doubles.database import TABLE, Database, back_up, complete, header, make_fault
 from tests.doubles.running_node import RunningNode
 from tests.kills import each_kill
 
@@ -102,9 +102,7 @@ def test_a_node_known_to_be_corrupt_is_the_last_choice_even_if_the_file_would_be
     node.back_up()
     intact, db, short = node.locate(name).read_bytes(), node.database.path, name.removeprefix("db/")
     flip(node.locate(name))
-    last_verification.write(
-        db, last_verification.Record(1, {short: last_verification.make_fault(db, db / "index", short, "is corrupt")})
-    )
+    last_verification.write(db, last_verification.Record(1, {short: make_fault(db, db / "index", short, "is corrupt")}))
     assert node.back_up(skip_corrupt=True)["corrupt_file"] == str(node.locate(name))
     made = node.back_up()
     assert f"found corruption in {node.locate(name).name}" in made["warnings"][0]
@@ -239,9 +237,7 @@ def note_difference(node: Node, name: str) -> None:
     db = node.database.path
     last_verification.write(
         db,
-        last_verification.Record(
-            1, {name: last_verification.make_fault(db, db / "index", name, "differs", is_difference=True)}
-        ),
+        last_verification.Record(1, {name: make_fault(db, db / "index", name, "differs", is_difference=True)}),
     )
 
 

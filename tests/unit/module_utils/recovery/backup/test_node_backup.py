@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     retention,
     store,
 )
-from tests.doubles.database import TABLE, Database, complete, header
+from tests.doubles.database import TABLE, Database, complete, header, make_fault
 from tests.doubles.running_node import Stops
 
 COMPLETE, ACTIVE = "chunk-000000.000000", "chunk-000001.000000"
@@ -62,7 +62,7 @@ class Host:
         return node_backup.STORAGE in refusal.value.codes
 
     def note_fault(self, name: str) -> None:
-        fault = last_verification.make_fault(self.db, self.source.data_dirs["index"], name, "is corrupt")
+        fault = make_fault(self.db, self.source.data_dirs["index"], name, "is corrupt")
         last_verification.write(self.db, last_verification.Record(1, {name: fault}))
 
 

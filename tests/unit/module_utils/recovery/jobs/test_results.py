@@ -37,13 +37,10 @@ def test_a_boot_interrupts_only_a_running_job(tmp_path: Path) -> None:
     assert found == {"backup": ("", None), "scavenge": ("interrupted", False)}
 
 
-def test_corrupt_results_are_ignored_and_only_that_of_the_removed_job_is_deleted(tmp_path: Path) -> None:
+def test_corrupt_results_are_ignored(tmp_path: Path) -> None:
     for name, text in (("run-backup", "[]"), ("run-send", "{}"), ("backup", "of-monday")):
         (tmp_path / f"last-{name}").write_text(text)
     assert (results.read_results(tmp_path), results.read_last(str(tmp_path))["backup"]["name"]) == ({}, "of-monday")
-    for data in (tmp_path, tmp_path / "absent"):
-        results.forget(str(data), "backup")
-    assert sorted(os.listdir(tmp_path)) == ["last-backup", "last-run-send"]
 
 
 def test_a_backup_counts_unless_it_is_known_to_be_of_another_database() -> None:

@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Copy
 from tests.doubles import logs
 from tests.doubles.corruption import flip, renew_checksum, shorten
-from tests.doubles.database import TABLE
+from tests.doubles.database import TABLE, make_fault
 from tests.doubles.repaired_node import ACTIVE, FIRST, SECOND, Node
 from tests.unit.module_utils.recovery.repair import test_executor
 from tests.unit.module_utils.recovery.restore.staging.test_file_reuse import write_index
@@ -55,9 +55,7 @@ def list_read(copy: Copy) -> list[str]:
 
 def report(db: Path, *names: str, differing: str = "") -> None:
     """Store findings as verify_data does."""
-    faults = {
-        it: last_verification.make_fault(db, db / "index", it, "is bad", is_difference=it == differing) for it in names
-    }
+    faults = {it: make_fault(db, db / "index", it, "is bad", is_difference=it == differing) for it in names}
     last_verification.write(db, last_verification.Record(1, faults))
 
 

@@ -25,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from tests.doubles import corruption, logs
 from tests.doubles.corruption import CHUNK, flip, read_position, renew_checksum
+from tests.doubles.database import make_fault
 from tests.kills import each_kill
 from tests.unit.module_utils.database.integrity.test_differences import blamed, verify
 
@@ -310,7 +311,7 @@ def test_a_repair_that_is_killed_at_any_point_finishes_in_the_next_run(cluster: 
 
 def test_a_finding_of_verify_data_is_never_left_in_silence(cluster: Cluster) -> None:
     cluster.launder("node1")
-    fault = last_verification.make_fault(cluster.db, cluster.db / "index", CHUNK, "differs", is_difference=True)
+    fault = make_fault(cluster.db, cluster.db / "index", CHUNK, "differs", is_difference=True)
     last_verification.write(cluster.db, last_verification.Record(1, {CHUNK: fault}))
     with pytest.raises(ServiceError, match="repair --limit node1"):
         cluster.plan(is_named=False)
@@ -321,7 +322,7 @@ def test_a_finding_of_verify_data_is_never_left_in_silence(cluster: Cluster) -> 
 def report_difference(db: Path, name: str) -> None:
     last_verification.write(
         db,
-        last_verification.Record(1, {name: last_verification.make_fault(db, db, name, "differs", is_difference=True)}),
+        last_verification.Record(1, {name: make_fault(db, db, name, "differs", is_difference=True)}),
     )
 
 

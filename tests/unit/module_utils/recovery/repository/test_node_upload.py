@@ -32,7 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 from tests.doubles import memory_storage
 from tests.doubles.backup_repository import create, needs_rclone
 from tests.doubles.corruption import point, shorten
-from tests.doubles.database import TABLE, Database, back_up
+from tests.doubles.database import TABLE, Database, back_up, make_fault
 from tests.doubles.running_node import RunningNode
 from tests.unit.module_utils.database.listings import sort_listings
 
@@ -412,7 +412,7 @@ def test_a_corrupt_filter_is_left_out_and_no_backup_replaces_one_of_the_same_sec
     monkeypatch.setattr(time, "time", lambda: 1798761600)
     earlier = memory_storage.add_backup(node.files, 0, node="es2/database")
     (node.index / FILTER).write_bytes(b"filter")
-    fault = last_verification.make_fault(node.db, node.index, f"index/{FILTER}", "contains only zeros")
+    fault = make_fault(node.db, node.index, f"index/{FILTER}", "contains only zeros")
     last_verification.write(node.db, last_verification.Record(1, {fault.path: fault}))
     assert FILTER not in node.back_up()
     assert node.repository.list_names() == [earlier, "20270101T000001Z-es2-database"]

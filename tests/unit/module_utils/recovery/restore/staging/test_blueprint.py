@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import sources
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import blueprint
 from tests.doubles.corruption import flip, point
-from tests.doubles.database import TABLE, Database, back_up
+from tests.doubles.database import TABLE, Database, back_up, make_fault
 from tests.doubles.logs import Writer
 from tests.unit.module_utils.recovery.restore.staging.test_file_reuse import SIZE, Pair, rewrite, write_events
 
@@ -203,7 +203,7 @@ def test_the_active_chunk_of_a_backup_is_verified_before_the_cut(donor: Donor) -
 def test_a_chunk_that_is_known_to_be_corrupt_is_not_taken_whole(donor: Donor) -> None:
     db, name, offer = donor.peer.db, Path(CHUNKS[1]).name, donor.offer(2 * SIZE)
     offer["kept"]["end"] = 2 * SIZE
-    fault = last_verification.make_fault(db, db / "index", name, "is corrupt")
+    fault = make_fault(db, db / "index", name, "is corrupt")
     last_verification.write(db, last_verification.Record(1, {name: fault}))
     with pytest.raises(ServiceError, match="as its last verification has found"):
         donor.describe(offer)

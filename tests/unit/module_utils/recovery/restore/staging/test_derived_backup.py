@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     derived_backup,
 )
 from tests.doubles.corruption import flip, renew_checksum
+from tests.doubles.database import make_fault
 from tests.unit.module_utils.recovery.restore.staging.test_file_reuse import Pair
 from tests.unit.module_utils.recovery.restore.staging.test_staged_files import FIRST, LAST, leave_room, refuse_link
 from tests.unit.module_utils.recovery.restore.steps.test_cut_task import BEFORE_DELETIONS, Machine, real
@@ -173,7 +174,7 @@ def record_corrupt(backup: backup_manifest.Backup, key: str) -> None:
 
 def test_a_chunk_known_to_be_corrupt_is_refused(machine: Machine) -> None:
     machine.give(real("26.1.0", "after"))
-    fault = last_verification.make_fault(machine.db, machine.db / "index", FIRST_CHUNK, "is corrupt")
+    fault = make_fault(machine.db, machine.db / "index", FIRST_CHUNK, "is corrupt")
     last_verification.write(machine.db, last_verification.Record(1, {FIRST_CHUNK: fault}))
     with pytest.raises(ServiceError, match=f"{FIRST_CHUNK}.*is corrupt, as its last verification has found"):
         machine.derive(POINT)

@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import sample
 from tests.doubles import logs
 from tests.doubles.corruption import flip, renew_checksum, tear
-from tests.doubles.database import TABLE, sign
+from tests.doubles.database import TABLE, make_fault, sign
 from tests.unit.module_utils.recovery.restore.staging.test_in_place import Host
 
 SIZE, ASIDE = 8192, "before-restore-20261218T120000Z"
@@ -49,8 +49,7 @@ def rewrite(db: Path, number: int, *, version: int = 1, is_scavenged: bool = Tru
 
 def report(db: Path, *names: str, index: Path | None = None, is_difference: bool = False) -> None:
     faults = {
-        name: last_verification.make_fault(db, index or db / "index", name, "is corrupt", is_difference=is_difference)
-        for name in names
+        name: make_fault(db, index or db / "index", name, "is corrupt", is_difference=is_difference) for name in names
     }
     last_verification.write(db, last_verification.Record(1, faults))
 

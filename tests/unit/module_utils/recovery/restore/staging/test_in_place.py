@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 )
 from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
 from tests.doubles import logs
+from tests.doubles.database import make_fault
 from tests.doubles.logs import Writer
 from tests.kills import each_kill
 from tests.simulation import reader
@@ -215,9 +216,7 @@ def test_a_chunk_known_to_be_corrupt_is_not_kept(host: Host, has_backup: bool) -
     flip(host.db / FIRST, intact.index(list(Log(host.db).read_events())[3].data))
     last_verification.write(
         host.db,
-        last_verification.Record(
-            1, {FIRST: last_verification.make_fault(host.db, host.db / "index", FIRST, "is corrupt")}
-        ),
+        last_verification.Record(1, {FIRST: make_fault(host.db, host.db / "index", FIRST, "is corrupt")}),
     )
     if has_backup:
         host.restore(BEFORE_DELETIONS["26.1.0"])
@@ -355,9 +354,7 @@ def test_a_node_with_one_corrupt_chunk_keeps_the_others_however_it_has_scavenged
     name = "chunk-000002.000000"
     last_verification.write(
         host.db,
-        last_verification.Record(
-            1, {name: last_verification.make_fault(host.db, host.db / "index", name, "is corrupt")}
-        ),
+        last_verification.Record(1, {name: make_fault(host.db, host.db / "index", name, "is corrupt")}),
     )
     assert list_transfers(host, real("26.1.0", "later")) == [name, max(host.db.glob("chunk-*")).name]
     (staged,) = host.db.glob(".restore-*")
@@ -372,9 +369,7 @@ def test_chunks_are_not_mixed_if_the_peer_has_scavenged_the_corrupt_one_differen
     name = own[1].name
     last_verification.write(
         host.db,
-        last_verification.Record(
-            1, {name: last_verification.make_fault(host.db, host.db / "index", name, "is corrupt")}
-        ),
+        last_verification.Record(1, {name: make_fault(host.db, host.db / "index", name, "is corrupt")}),
     )
     theirs = {it.path.name for it in Log(real("26.1.0", "later")).chunks if it.is_scavenged}
     assert theirs <= set(list_transfers(host, real("26.1.0", "later")))
@@ -417,7 +412,7 @@ def test_a_corrupt_chunk_that_a_repair_has_set_aside_does_not_come_back(host: Ho
 
 def test_a_kept_chunk_that_differs_between_nodes_is_still_reported(host: Host) -> None:
     host.give(real("26.1.0", "after"))
-    fault = last_verification.make_fault(host.db, host.db / "index", FIRST, "differs", is_difference=True)
+    fault = make_fault(host.db, host.db / "index", FIRST, "differs", is_difference=True)
     last_verification.write(host.db, last_verification.Record(1, {FIRST: fault}))
     host.restore(BEFORE_DELETIONS["26.1.0"])
     assert last_verification.read_faults(host.db) == {FIRST: "differs"}
@@ -556,7 +551,7 @@ def test_other_directories_in_the_index_directory_stay(host: Host, layout: str, 
 def test_the_findings_about_a_set_aside_index_still_count(host: Host, is_difference: bool) -> None:
     host.give(real("26.1.0", "after"))
     last, name = list(Log(host.db).read_events())[-1], f"index/{min(host.db.glob('index/*-*-*')).name}"
-    fault = last_verification.make_fault(host.db, host.db / "index", name, "is wrong", is_difference=is_difference)
+    fault = make_fault(host.db, host.db / "index", name, "is wrong", is_difference=is_difference)
     last_verification.write(host.db, last_verification.Record(1, {name: fault}))
     move_aside.put_aside(str(host.db), "index")
     host.restore(last.position)

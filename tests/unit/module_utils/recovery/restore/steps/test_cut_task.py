@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.modules import es_cut
 from tests.conftest import RunModule
 from tests.doubles import logs
+from tests.doubles.database import make_fault
 from tests.doubles.logs import NOON, SECOND
 from tests.doubles.timed_node import Node
 from tests.unit.module_utils.recovery.restore.choice import test_candidates, test_sources
@@ -556,7 +557,7 @@ def test_a_log_that_failed_its_verification_is_the_last_choice(tmp_path: Path, f
         host.give(forked[1])
     last_verification.write(
         corrupt.db,
-        last_verification.Record(1, {name: last_verification.make_fault(corrupt.db, corrupt.db, name, "differs")}),
+        last_verification.Record(1, {name: make_fault(corrupt.db, corrupt.db, name, "differs")}),
     )
     assert corrupt.choose(at(7), intact)["offer"]["machine"] == "es2"
     own = cut_task.survey(corrupt.params | {"until": at(7)})["survey"]

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     stored_task,
 )
 from tests.doubles import directory_rclone
-from tests.doubles.database import TABLE
+from tests.doubles.database import TABLE, make_fault
 from tests.doubles.restores import Cluster
 from tests.unit.action.test_restore_from_repository import Original, damage, read_chunks
 from tests.unit.module_utils.recovery.restore.staging.test_clone import add_index
@@ -84,7 +84,7 @@ def test_a_node_keeps_only_its_intact_files_and_downloads_the_rest(stored: Store
     shutil.copytree(stored.writer.directory, stored.db, dirs_exist_ok=True)
     kept, corrupt = sorted(stored.db.glob("chunk-*"))[:2]
     damage(corrupt)
-    fault = last_verification.make_fault(stored.db, stored.db, kept.name, "differs")  # which the backup refutes
+    fault = make_fault(stored.db, stored.db, kept.name, "differs")  # which the backup refutes
     last_verification.write(stored.db, last_verification.Record(1, {kept.name: fault}))
     with stored.edit_manifest() as manifest, (stored.db / "index/indexmap").open() as changing:
         mark = fingerprint(changing.fileno())
