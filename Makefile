@@ -27,15 +27,11 @@ test: # The quick checks: linters, types, unit tests, one deployment and one rol
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py $(T)
 
-test-all: # All other checks that the workflow runs for each push
+test-all: # All other checks of CI
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py --rest
 
-test-ci: # The part of test-all that .ci/run has time for
-	@scripts/venv dev
-	@.venv/bin/python scripts/test.py --ci
-
-test-plays: # The playbook tests of test-all, each on a whole cluster
+test-plays: # Of those, the playbooks, each on a whole cluster
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py plays machines
 
@@ -92,3 +88,6 @@ requirements: # Pin the newest packages that requirements/*.in allow
 	  .venv/bin/uv pip compile --quiet --upgrade --universal --generate-hashes --no-header --no-annotate \
 	    --python-version 3.11 "requirements/$$name.in" -o "requirements/$$name.txt" || exit 1; \
 	done
+
+# Scripts may still call this former part of test-all.
+test-ci: test-all

@@ -1,8 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the quick checks, or those that are named. Stop after the stage in which one fails.
-
---rest runs all other checks, and --ci those of them that .ci/run has time for.
-"""
+"""Run the quick checks, or with --rest all others, or those that are named. Stop after the stage in which one fails."""
 
 from __future__ import annotations
 
@@ -54,20 +51,6 @@ NOT_QUICK = f"{TOOLS} {REPOSITORY} {ALERTS}".replace("tests/", "--ignore tests/"
 NOT_QUICK += KILLS.replace("tests/", " --deselect tests/")
 # With the vendor's server all plays are new, and each that is left out says why.
 OTHER_PLAYS = "-rs" if os.environ.get("ARCHIVE") else f"--deselect {ROLL} --ignore {LIFE_CYCLE}"
-# These files take more than half of the time of the plays. A new file runs in .ci/run unless it is listed here.
-LONG_PLAYS = (
-    "test_clone.py",
-    "test_convert.py",
-    "test_empty_nodes.py",
-    "test_nodes_that_do_not_start.py",
-    "test_operations.py",
-    "test_promote.py",
-    "test_restore.py",
-    "test_scavenge_points.py",
-    "test_site_over_tls.py",
-    "test_terminal.py",
-)
-NOT_LONG = " ".join(f"--ignore tests/plays/{name}" for name in LONG_PLAYS)
 OLDEST_CORE, NEWEST_CORE = "2.16", "2.22"
 
 CHECKS = {
@@ -96,7 +79,6 @@ CHECKS = {
     "machines": "scripts/molecule --no-install --power-cuts systemd@debian-13",
     "integration": f"{PYTEST} tests/integration {IN_FILES} -n 4",
     "plays": f"{PYTEST} tests/plays {OTHER_PLAYS} {IN_FILES} -n 3",
-    "main-plays": f"{PYTEST} tests/plays {OTHER_PLAYS} {NOT_LONG} {IN_FILES} -n 3",
 }
 # What a check needs first, and with the network.
 PREPARATIONS = {"oldest-core": f"scripts/core_venv {OLDEST_CORE}", "newest-core": f"scripts/core_venv {NEWEST_CORE}"}
@@ -108,8 +90,6 @@ REST = (
     ("integration",),
     ("plays",),
 )
-# Tests of behaviour come before the rules of Ansible's tools, and before other versions of ansible-core.
-CI = (("machines", "repository", "simulation", "alerts"), ("integration", "crash"), ("main-plays",))
 # It only computes, so it runs beside the stages of REST, in the time that they leave while they wait for nodes.
 FILLER = "sanity"
 # The unit tests sync and delete so many small files that a disk costs minutes.
@@ -117,21 +97,21 @@ IN_MEMORY = ("unit", "repository", "crash", "alerts", "tools")
 
 
 def main() -> int:
-    names = [name for name in sys.argv[1:] if name not in ("--rest", "--ci")]
+    names = [name for name in sys.argv[1:] if name != "--rest"]
     unknown = [name for name in names if name not in CHECKS]
     if unknown:
         print(f"There is no check {', '.join(unknown)}. There are: {', '.join(CHECKS)}", file=sys.stderr)
         return 2
     summary: list[str] = []
     if names:
-        stages = [[name for name in stage if name in names] for stage in (*QUICK, (FILLER,), *REST, CI[-1])]
+        stages = [[name for name in stage if name in names] for stage in (*QUICK, (FILLER,), *REST)]
         failed = run_stages(filter(None, stages), summary)
     elif "--rest" in sys.argv:
         with ThreadPoolExecutor(1) as pool:
             filler = pool.submit(run, FILLER, summary, at_its_end=True)
             failed = run_stages(REST, summary) | filler.result()
     else:
-        failed = run_stages(CI if "--ci" in sys.argv else QUICK, summary)
+        failed = run_stages(QUICK, summary)
     print("", "== some checks failed" if failed else "== all checks passed", *summary, sep="\n")
     return int(failed)
 

@@ -22,7 +22,7 @@ jobs:
         with:
           python-version: "3.13" # for the newest ansible-core
       # Only root can make the machines, and networks in which the tests do not meet each other.
-      - run: sudo env "PATH=$PATH" .ci/run --all
+      - run: sudo env "PATH=$PATH" .ci/run
   matrix:
     runs-on: ubuntu-24.04 # later images have no Python 3.9
     timeout-minutes: 90

@@ -47,7 +47,7 @@ def run(clone: Path, *command: str) -> subprocess.CompletedProcess[str]:
 def test_root_on_debian_installs_and_then_requires_the_machines(clone: Path) -> None:
     write_program(clone / HOSTS / "box", "exit 0")
     done = run(clone, ".ci/run")
-    assert (done.returncode, done.stdout) == (0, "installed\nmake test test-ci required=1\n")
+    assert (done.returncode, done.stdout) == (0, "installed\nmake test test-all required=1\n")
 
 
 def test_root_on_debian_fails_at_once_without_machines(clone: Path) -> None:
@@ -64,25 +64,15 @@ def test_a_failed_installation_fails(clone: Path, program: str) -> None:
 
 def test_another_user_installs_nothing_and_may_skip(clone: Path) -> None:
     write_program(clone / "bin/id", "echo 1000")
-    assert run(clone, ".ci/run").stdout == "make test test-ci required=\n"
-    assert run(clone, ".ci/run", "--all").stdout == "make test test-all required=\n"
+    assert run(clone, ".ci/run").stdout == "make test test-all required=\n"
     assert run(clone, f"{HOSTS}/box", "true").returncode == 77
 
 
-def test_a_misspelt_argument_runs_nothing(clone: Path) -> None:
+def test_all_is_accepted_and_a_misspelt_argument_runs_nothing(clone: Path) -> None:
+    write_program(clone / "bin/id", "echo 1000")
+    assert run(clone, ".ci/run", "--all").stdout == "make test test-all required=\n"
     done = run(clone, ".ci/run", "-all")
     assert (done.returncode, done.stdout) == (2, "")
-
-
-def test_the_workflow_runs_all_checks() -> None:
-    assert " .ci/run --all\n" in (ROOT / ".github/workflows/test.yml").read_text("utf-8")
-
-
-@pytest.mark.parametrize("failing", ["", "machines", "repository", "simulation", "integration", "crash", "main-plays"])
-def test_test_ci_fails_if_one_check_does(failing: str, monkeypatch) -> None:
-    monkeypatch.setattr(checks, "run", lambda name, _summary, **_how: name == failing)
-    monkeypatch.setattr("sys.argv", ["test.py", "--ci"])
-    assert checks.main() == bool(failing)
 
 
 @pytest.mark.parametrize("check", checks.CHECKS)
@@ -95,7 +85,7 @@ def test_each_check_can_be_run_by_its_name(check: str, monkeypatch) -> None:
 
 def test_make_test_and_test_all_run_each_check_once() -> None:
     staged = [name for stage in (*checks.QUICK, *checks.REST) for name in stage]
-    assert sorted([*staged, checks.FILLER]) == sorted(checks.CHECKS.keys() - {"main-plays"})  # a part of plays
+    assert sorted([*staged, checks.FILLER]) == sorted(checks.CHECKS)
 
 
 @pytest.mark.parametrize("failing", ["", checks.FILLER, "machines", "plays"])
