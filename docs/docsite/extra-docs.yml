@@ -6,6 +6,7 @@ sections:
       - guide_safety
       - guide_deploy
       - guide_requirements
+      - guide_inventories
       - guide_take_over
       - guide_certificates
       - guide_production

@@ -15,6 +15,7 @@ from tests.releases import COMMITS
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = sorted(ROOT.glob("docs/docsite/rst/*.rst"))
+OLDER_PORTING = ROOT / "changelogs/older_porting_guide.rst"
 MARKDOWN = sorted(
     [
         *ROOT.glob("*.md"),
@@ -88,7 +89,7 @@ def test_each_link_of_the_readme_to_a_section_has_its_heading() -> None:
     assert [(page, anchor) for page, anchor in links if anchor not in read_sections(page)] == []
 
 
-@pytest.mark.parametrize("page", [*PAGES, ROOT / "docs/docsite/index.rst"], ids=lambda page: page.name)
+@pytest.mark.parametrize("page", [*PAGES, ROOT / "docs/docsite/index.rst", OLDER_PORTING], ids=lambda page: page.name)
 def test_the_links_of_a_page_work_in_the_preview_of_a_code_host(page: Path) -> None:
     text = page.read_text(encoding="utf-8")
     assert re.findall(r":\w+:`[^`]+`", text) == [], "only Sphinx knows roles"
@@ -111,6 +112,7 @@ def test_the_site_gets_a_front_page_groups_and_links_to_built_pages(tmp_path: Pa
     assert ":caption: Setting up\n\n   docsite/guide_safety\n" in pages["index"]
     assert "<docsite/guide_undo.html#undo-a-deletion>" in pages["index"]
     assert "<../es_config_module.html>" in pages["modules"]
+    assert "(``changelogs/older_porting_guide.rst`` in the collection)" in pages["porting_guide"]
     assert re.findall(r"<\S+\.(?:rst|py)\b\S*>`", "".join(pages.values())) == []
 
 

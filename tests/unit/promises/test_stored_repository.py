@@ -53,7 +53,7 @@ def test_the_script_of_the_manual_recovers_the_database_past_a_torn_copy(stored:
     whole = max((stored / "orders/objects").iterdir(), key=lambda path: path.stat().st_size)
     whole.with_name(f"{whole.name[:64]}.0.bin").write_bytes(whole.read_bytes()[:100])
     (stored / "passphrase.txt").write_text(f"{PASSPHRASE}\n")
-    guide = (ROOT / "docs/docsite/rst/guide_repository.rst").read_text()
+    guide = (ROOT / "docs/docsite/rst/repository_reference.rst").read_text()
     configure, recover = read_blocks(guide.partition("with rclone and a shell\n---")[2], "bash")[:2]
     script = f"{configure.replace('store:backups', str(stored))}\n{recover}\nsha256sum --check sha256sums.txt"
     environment = {**os.environ, "RCLONE_CONFIG": os.devnull}
