@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import sys
 import textwrap
+from collections import Counter
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -86,7 +87,15 @@ Commands in messages
 Suggested commands include your inventory, login and vault arguments. A command that repeats your run also keeps its
 options and ``--limit``. If your command line has a password or a variable of your own, the message says "the same
 command with ..." instead of printing it. Add such variables yourself to any other suggested command.
-"""
+
+Shared options
+--------------
+
+Many playbooks take these options. The section of each playbook says which of them it takes.
+
+{shared}"""
+# An option that more playbooks take is described once, and only named in their sections.
+MOST_REPETITIONS = 5
 
 
 def render_table(widths: str, *rows: tuple[str, ...]) -> str:
@@ -104,10 +113,17 @@ def describe_option(name: str) -> tuple[str, ...]:
     return f"``{name}``", kind, default, option.description + "".join(f" Alias: ``{each}``." for each in option.aliases)
 
 
+def render_options(names: list[str]) -> str:
+    return render_table("22 15 10 53", ("Option", "Type", "Default", "Description"), *map(describe_option, names))
+
+
 def render_page() -> str:
     """Return the page in reStructuredText."""
     overview = ((f"`{name}`_", rules.summary) for name, rules in table.PLAYBOOKS.items())
-    parts = [HEAD.format(overview=render_table("25 75", ("Playbook", "Purpose"), *overview))]
+    uses = Counter(option for rules in table.PLAYBOOKS.values() for option in rules.options)
+    shared = sorted(option for option, count in uses.items() if count > MOST_REPETITIONS)
+    contents = render_table("25 75", ("Playbook", "Purpose"), *overview)
+    parts = [HEAD.format(overview=contents, shared=render_options(shared))]
     for name, rules in table.PLAYBOOKS.items():
         sentences = [
             rules.summary,
@@ -117,9 +133,12 @@ def render_page() -> str:
         ]
         sentences += [f"Former name: ``{former}``." for former, now in table.FORMER_NAMES.items() if now == name]
         parts.append(f"{name}\n{'-' * len(name)}\n\n{textwrap.fill(' '.join(filter(None, sentences)), 160)}\n")
-        if rules.options:
-            head = ("Option", "Type", "Default", "Description")
-            parts.append(render_table("22 15 10 53", head, *map(describe_option, rules.options)))
+        own = [option for option in rules.options if option not in shared]
+        if own:
+            parts.append(render_options(own))
+        taken = ", ".join(f"``{option}``" for option in shared if option in rules.options)
+        if taken:
+            parts.append(f"`Shared options`_: {taken}.\n")
     return "\n".join(parts)
 
 

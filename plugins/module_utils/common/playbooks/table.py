@@ -70,7 +70,8 @@ PLAYBOOKS = {
         takes_unmanaged=True,
     ),
     "backup_verify": Rules(
-        "Verifies the newest backup of each host by starting an isolated node on it.",
+        "Starts an isolated node on the newest backup of each host. Checks the files of a repository, and starts a "
+        "node from it if drills are set up.",
         NONE,
         ("backup_name", "backup_timeout"),
         takes_unmanaged=True,
