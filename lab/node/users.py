@@ -69,11 +69,13 @@ def new_user(login: str, full_name: str, groups: t.Iterable[str], password: str)
     return User(login, full_name, tuple(groups), "", "", _now()).with_password(password)
 
 
-def first_users(admin_password: str = FIRST_PASSWORD, ops_password: str = FIRST_PASSWORD) -> list[User]:
+def first_users(
+    admin_password: str = FIRST_PASSWORD, ops_password: str = FIRST_PASSWORD, *, product: str = "Event Store"
+) -> list[User]:
     """Those that the first master of a new database creates."""
     return [
-        new_user("admin", "Event Store Administrator", [ADMINS], admin_password),
-        new_user("ops", "Event Store Operations", [OPS], ops_password),
+        new_user("admin", f"{product} Administrator", [ADMINS], admin_password),
+        new_user("ops", f"{product} Operations", [OPS], ops_password),
     ]
 
 
@@ -153,7 +155,9 @@ class UsersWeb:
 
     def _read(self, login: str, asking: User | None, *, may_read: bool) -> Response:
         if login == "$current":
-            return Response(401) if asking is None else self._data(asking.shown())
+            if asking is None:
+                return Response(401)
+            login, may_read = asking.login, True  # a node, which shows its certificate, is not found
         if not may_read:
             return Response(401)
         if not login:

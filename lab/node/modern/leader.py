@@ -20,7 +20,9 @@ SILENCE_S = 60.0
 
 
 async def ask_leader(node: ModernNode, request: Request) -> Response:
-    """The request, sent on; without a leader there is no answer."""
+    """The request, sent on; without a leader there is no answer. A password survives this, a certificate does not."""
+    if node.identity and node.master and "authorization" not in request.headers:
+        return Response(401)
     sent = {name: text for name, text in request.headers.items() if name in ("authorization", "content-type")}
     path = quote(request.path) + (f"?{urlencode(request.query)}" if request.query else "")
     try:

@@ -107,6 +107,7 @@ class ModernNode(Node):
         self.series, self.traits = series(VERSION), server_traits.traits(VERSION)
         self.log = log
         self.named = newest_names(options)
+        self.authentication = "insecure" if identity is None else str(self.named["AuthenticationType"]).lower()
         self._reread = reread
         self.identity = identity
         self._misnamed: set[str] = set()
@@ -260,7 +261,7 @@ class ModernNode(Node):
         """At the first start with TLS; the passwords are those of the leader's environment then."""
         named = self.named
         passwords = [named.get(f"Default{name}Password", FIRST_PASSWORD) for name in ("Admin", "Ops")]
-        for user in first_users(*passwords):
+        for user in first_users(*passwords, product=self.series.users_of):
             with contextlib.suppress(NotReady, WriteTimeout):
                 await self.users.save(user)
                 self.log(f"'{user.login}' user added to $users.", source="UserManagementService")

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.ser
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from lab.node.failures import AFTERWARDS, CORRUPT, DamagedLog, Terminating, UnexpectedContent
-from lab.node.modern import licences, tls, truncation
+from lab.node.modern import json_options, licences, tls, truncation
 from lab.node.modern.log import ERROR, FATAL, WARNING, Log
 from lab.node.modern.node import ModernNode, newest_names
 from lab.node.modern.series import series
@@ -110,7 +110,14 @@ def read(arguments: t.Sequence[str], environment: t.Mapping[str, str], home: Pat
             text = file_text.read(path)
         except OSError:
             raise ConfigError("the configuration file was not found and is not optional", where=str(path)) from None
-    return layers.effective(options, file=text, file_name=str(path), environment=environment, arguments=arguments)
+
+    def join(weakest: t.Sequence[str], checked: bool) -> Effective:
+        given = [*weakest, *arguments]
+        return layers.effective(
+            options, file=text, file_name=str(path), environment=environment, arguments=given, checked=checked
+        )
+
+    return json_options.add(join, VERSION, home)
 
 
 def _refuse(error: ConfigError, log: Log) -> int:
@@ -215,8 +222,8 @@ async def _serve(
             loop.add_signal_handler(signal.SIGHUP, node.reload, "the SIGHUP signal has been received.")
         node.start()
         closing = loop.create_task(_close_to_clients(node, servers[0]))
-        unlicensed = licences.missing(named["Config"], effective.options.sections)
-        if unlicensed:
+        unlicensed = licences.missing(named["Config"], effective.options.sections, node.authentication)
+        if unlicensed and licences.answer(named["Db"]).status != 200:
             loop.call_later(LICENCE_S, node.end_without_licence, unlicensed)
         code, reason = await node.exit
         closing.cancel()

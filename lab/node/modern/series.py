@@ -31,6 +31,9 @@ class Series:
     not_found: tuple[str, ...] = ()  # by GET, though POST finds them; elsewhere that is 405
     options_say_source: bool = False
     health_checks_password: bool = False
+    licences: bool = False  # it has /license
+    login_page: bool = False  # to which the 401 of /license points
+    users_of: str = "Event Store"  # how the full names of admin and ops begin
     old_leader_returns: bool = True  # after it resigned, now and then
 
 
@@ -51,7 +54,9 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
             "old_leader_returns": False,
         },
     ),
-    ("25.0.0", {"name": "KurrentDB", "metrics": "kurrentdb"}),
+    ("24.10.0", {"licences": True}),
+    ("25.0.0", {"name": "KurrentDB", "metrics": "kurrentdb", "users_of": "KurrentDB"}),
+    ("26.0.0", {"login_page": True}),
     ("26.1.0", {"auto_scavenge": True, "health_checks_password": True, "not_found": ("/admin/scavenge",)}),
 )
 

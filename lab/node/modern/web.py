@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.server import Request, Response
 from lab.node.appends import Appends
 from lab.node.disk import drive
+from lab.node.modern import licences
 from lab.node.modern.gossip import render, render_between_nodes
 from lab.node.modern.projections import Projections
 from lab.node.modern.subscriptions import Subscriptions
@@ -57,6 +58,7 @@ class ModernWeb:
     def __init__(self, node: ModernNode, scavenges: Scavenges) -> None:
         self._node, self._named, self._series = node, node.named, node.series
         self._is_insecure: bool = node.named["Insecure"]
+        self._authentication = node.authentication
         self._scavenges = scavenges
         self._appends = Appends(node, "ES-RequireLeader")
         self._projections = Projections(node)
@@ -80,13 +82,16 @@ class ModernWeb:
         for method in ("PUT", "POST", "DELETE"):
             yield Route(method, "/subscriptions/[^/]+/[^/]+", OPERATOR, subscriptions)
         yield Route("GET", "/sys/subsystems", OPERATOR, self._empty_list)
+        if self._series.licences:
+            yield Route("GET", "/license", OPEN, self._licence)
         yield Route("POST", "/lab/gossip", NODE, self._gossip_of_node)
 
     def _by_options(self) -> t.Iterator[Route]:
         named, series = self._named, self._series
         if not named["DisableGossipOnHttp"]:
             is_hidden = not named.get("OverrideAnonymousEndpointAccessForGossip", True)
-            yield Route("GET", "/gossip", USER if is_hidden else OPEN, self._gossip)
+            access = USER if is_hidden and not named["AllowAnonymousEndpointAccess"] else OPEN
+            yield Route("GET", "/gossip", access, self._gossip)
         if not named["DisableStatsOnHttp"]:
             access = OPEN if series.statistics_are_open or named.get("AllowAnonymousEndpointAccess") else USER
             yield Route("GET", "/stats(/.*)?", access, self._stats)
@@ -103,7 +108,7 @@ class ModernWeb:
             yield Route("POST", "/projection/[^/]+/command/(enable|disable|reset|abort)", OPERATOR, answer)
             yield Route("PUT", "/projection/[^/]+/(query|config)", OPERATOR, answer)
             yield Route("DELETE", "/projection/[^/]+", OPERATOR, answer)
-        if not self._is_insecure:
+        if self._authentication == "internal":
             for method in ("GET", "POST", "PUT", "DELETE"):
                 yield Route(method, r"/users(/[^/]*(/command/(change-password|reset-password|disable|enable))?)?", OPEN,
                             self._answer_about_users)  # fmt: skip
@@ -152,7 +157,8 @@ class ModernWeb:
         """Who asks: a user, a node by its certificate, or None for no one."""
         given = None if self._is_insecure else credentials(request, self._unread)
         if given is not None:
-            return self._users.authenticate(*given)
+            # The users that the first leader creates stand for those of an LDAP directory. OAuth takes only tokens.
+            return None if self._authentication == "oauth" else self._users.authenticate(*given)
         return SYSTEM if self._is_insecure or self._node.is_node(request.certificate) else None
 
     def _no_route(self, request: Request, has_other_method: bool) -> int:
@@ -198,7 +204,6 @@ class ModernWeb:
     async def _info(self, _request: Request) -> Response:
         version = self._node.membership.own.es_version
         has_two = self._node.traits.family == server_traits.KURRENT
-        kind = "insecure" if self._is_insecure else "internal"
         return Response.of_json(
             {
                 **({"dbVersion": version} if has_two else {}),
@@ -206,16 +211,18 @@ class ModernWeb:
                 "state": self._node.state.lower(),
                 "features": {
                     "projections": str(self._named["RunProjections"]).lower() != "none",
-                    "userManagement": not self._is_insecure,
+                    "userManagement": self._authentication == "internal",
                     "atomPub": self._named["EnableAtomPubOverHttp"],
                 },
-                "authentication": {"type": kind, "properties": []},
+                "authentication": {"type": self._authentication, "properties": []},
             }
         )
 
     async def _options(self, _request: Request) -> Response:
         listed = []
         for name, setting in self._node.options.items():
+            if name == "GossipSeed" and self._series.options_say_source and not setting.raw:
+                continue
             shown: dict[str, t.Any] = {
                 "name": name,
                 "description": "",
@@ -228,6 +235,12 @@ class ModernWeb:
                 shown |= {"possibleValues": list(setting.option.allowed) or None}
             listed.append(shown)
         return Response.of_json(listed)
+
+    async def _licence(self, request: Request) -> Response:
+        if self._asking(request):
+            return licences.answer(self._named["Db"])
+        page = f"{self._node.scheme}://{request.local}/ui/login?ReturnUrl=%2Flicense"
+        return Response(401, {"Location": page} if self._series.login_page else {})
 
     async def _stats(self, request: Request) -> Response:
         usage = resource.getrusage(resource.RUSAGE_SELF)
@@ -323,7 +336,10 @@ class ModernWeb:
         return Response.of_json(wanted)
 
     async def _answer_about_users(self, request: Request) -> Response:
-        return await self._users_web.answer(request, self._asking(request))
+        asking = self._asking(request)
+        if asking is SYSTEM and not self._node.leads:  # a real follower sends it on, without the certificate
+            return Response(401)
+        return await self._users_web.answer(request, asking)
 
 
 class Replication:

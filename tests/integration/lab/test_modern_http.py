@@ -24,7 +24,7 @@ ASKING = {
     "a user in the group readers": PLAIN,
 }
 # What the stand-in does not have.
-LEFT_OUT = ("/histogram", "/license", "/stats/replication")
+LEFT_OUT = ("/histogram", "/stats/replication")
 
 pytestmark = pytest.mark.slow  # unit/lab/test_node_web.py
 
