@@ -293,7 +293,7 @@ argument_specs:
         description: SHA-256 of O(eventstore_rclone_archive), as sha256:HEX or the line that sha256sum prints. Required with it.
       eventstore_backup_passphrase:
         version_added: 2.5.0
-        description: Passphrase that encrypts the repository. It cannot be changed later, and no backup can be restored without it.
+        description: Passphrase that encrypts the repository. No backup can be restored without it. To change it, you must copy the repository.
         no_log: true
       eventstore_backup_encryption:
         version_added: 2.5.0
