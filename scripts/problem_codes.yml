@@ -7,52 +7,52 @@
 # meaning, remedy: full sentences. Write `a name` in backticks, and [another-code] in brackets to link to it.
 severities:
   unhealthy:
-    title: Makes the cluster unhealthy
+    title: Unhealthy
     consequence: >-
       `es_gossip.healthy` is false, and playbook `status` fails. If the nodes' gossip shows the problem, a playbook that
       waits for a healthy cluster, such as `site`, fails too when its wait times out.
   alert:
-    title: Needs attention, but the cluster stays healthy
+    title: Needs attention
     consequence: >-
-      Playbook `status` lists the problem as an error, but does not fail because of it.
+      Playbook `status` lists the problem as an error. The cluster stays healthy, and `status` does not fail because of it.
   warning:
-    title: Only a warning in the cluster's status
+    title: Warning
     consequence: >-
       Playbook `status` lists the problem. The cluster stays healthy, and `status` does not fail because of it.
   certificate-warning:
-    title: Only a warning when certificates are checked
+    title: Certificate warning
     consequence: >-
       The playbook prints a warning about the files in `eventstore_certificates` and continues.
   inventory:
-    title: Playbooks refuse the inventory before they change anything
+    title: Inventory refused
     consequence: >-
-      The variables are wrong or contradict each other. Playbook `status` still shows the cluster if it can, and then
-      fails.
+      The variables are wrong or contradict each other, so playbooks fail before they change anything. Playbook `status`
+      still shows the cluster if it can, and then fails.
   preflight:
-    title: Playbooks fail their preflight checks before they change anything
+    title: Preflight failure
     consequence: >-
-      A host, or the state of the cluster, does not fit the inventory. Playbook `site` fails, and so do the other
-      playbooks that run the same check.
+      A host, or the state of the cluster, does not fit the inventory. Playbook `site` fails before it changes anything,
+      and so do the other playbooks that run the same check.
   refusal:
-    title: One operation is refused
+    title: Operation refused
     consequence: >-
       A playbook or a scheduled job does not begin a step that would be unsafe or could not succeed. The meaning says
       which operation that is.
   stop:
-    title: A stop of a node is refused
+    title: Stop refused
     consequence: >-
       The task that would stop or restart a node fails, and the node keeps running. A scavenge can be refused for the
       same reasons. To accept an outage and stop the node anyway, run playbook `stop` with `-e stop_cluster=<cluster
       name>`.
   start:
-    title: A start of a node is refused
+    title: Start refused
     consequence: >-
       The task that would start a node fails, and the node's data is left unchanged.
   failure:
-    title: A task fails after work has begun
+    title: Late failure
     consequence: >-
-      The playbook may already have changed or restarted something. Check the cluster with playbook `status` before you
-      continue.
+      A task has failed after work began, so the playbook may already have changed or restarted something. Check the
+      cluster with playbook `status` before you continue.
 
 codes:
   address-absent:
