@@ -334,6 +334,8 @@ class ActionModule(Action):
                 "files": build_config_entries(self._machine, suffix),
                 "backup": not suffix,
             }
+            # Options that have left the inventory leave the file without a warning. The play's module_defaults win.
+            given["exclusive"] = self.apply_defaults("eventstore.cluster.es_config", given).get("exclusive", True)
             owner = "" if suffix or self._machine["platform"] != "linux" else find_hold_owner(self.host)
             if owner:
                 self._write_held_files(given, owner)
