@@ -30,6 +30,7 @@
       eventstore.cluster.es_config:
         version: "{{ preflight_plan.version }}"
         files: "{{ preflight_plan.hosts[inventory_hostname] | eventstore.cluster.es_files(directory=render_machine) }}"
+        exclusive: true
       delegate_to: localhost
       vars: *unprivileged
 

@@ -35,6 +35,7 @@ EXAMPLES = r"""
   eventstore.cluster.es_config:
     version: "{{ preflight_plan.version }}"
     files: "{{ preflight_plan.hosts[inventory_hostname] | eventstore.cluster.es_files }}"
+    exclusive: true
 """
 
 RETURN = r"""

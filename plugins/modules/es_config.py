@@ -78,11 +78,12 @@ options:
     type: dict
     default: {}
   exclusive:
-    description: Whether the file contains only O(options). With V(false), other options, comments and the order of the
-      file stay. If the file has an option under its other name, such as C(HttpPort) for C(NodePort), both get the
-      value.
+    description:
+      - Whether the file contains only O(options). With V(false), other options, comments and the order of the file
+        stay. If the file has an option under its other name, such as C(HttpPort) for C(NodePort), both get the value.
+      - If omitted, it acts as V(true). But if options then disappear from the file, the task names them in a warning,
+        and keeps a backup regardless of O(backup).
     type: bool
-    default: true
   unknown_options:
     description: What to do with an option that O(kind) in O(version) is not known to have. Patch releases add options,
       and some options of the manager are not documented. V(warn) and V(allow) write them.
@@ -217,7 +218,7 @@ ignored:
   sample: ["environment variable EVENTSTORE_INTIP: not known to the server; did you mean EVENTSTORE_INT_IP?"]
 backup_file:
   description: The copy of the file before the change.
-  returned: changed, with O(backup), if there was a file
+  returned: changed, if there was a file; with O(backup), or if options disappear and O(exclusive) is omitted
   type: str
   sample: /etc/eventstore/database.yaml.2042.2026-11-23@06:12:00~
 """

@@ -778,3 +778,57 @@ def test_a_file_without_a_directory_is_absent(tmp_path: Path, run_module, path: 
     result = run_module("es_config", {"path": str(tmp_path / path), "state": "absent"})
     assert not result.get("failed")
     assert not result["changed"]
+
+
+def test_options_that_disappear_by_default_are_named_and_backed_up(es_config, path):
+    path.write_text(TEXT)
+    checked = es_config(options={"cluster-size": 1}, check=True)
+    assert files(path) == [path.name]
+    result = es_config(options={"cluster-size": 1})
+    (warning,) = result["warnings"]
+    assert "removes Db, IntIp, DiscoverViaDns, GossipSeed from" in warning
+    assert "exclusive: false" in warning
+    assert checked["warnings"] == [warning]
+    assert Path(result["backup_file"]).read_text() == TEXT
+    again = es_config(options={"cluster-size": 1})
+    assert not again["changed"]
+    assert not again.get("warnings")
+
+
+@pytest.mark.parametrize(
+    "given", [{"options": {"Db": "/x"}, "exclusive": True}, {"options": {**OPTIONS, "Db": "/x", "Log": "/l"}}]
+)
+def test_no_warning_or_backup_if_exclusive_is_given_or_no_option_disappears(es_config, path, given):
+    path.write_text(TEXT)
+    result = es_config(**given)
+    assert result["changed"]
+    assert not result.get("warnings")
+    assert files(path) == [path.name]
+
+
+def test_sections_and_their_settings_that_disappear_are_named_without_values(es_config, path):
+    path.write_text("Insecure: true\nLicensing: {LicenseKey: hunter2}\nArchive: {Enabled: false, StorageType: S3}\n")
+    result = es_config(version="26.1.0", options={"Insecure": True, "Archive": {"Enabled": False}})
+    assert "removes Licensing, Archive:StorageType from" in result["warnings"][0]
+    assert "hunter2" not in str(result["warnings"])
+
+
+@pytest.mark.parametrize(
+    ("version", "text", "options"),
+    [
+        (
+            "24.10.14",
+            "CertificateFile: /n.crt\nCertificatePrivateKeyFile: /n.key\nTrustedRootCertificatesPath: /ca\n",
+            {"StatsPeriodSec": 60},
+        ),
+        ("5.0.11", TEXT, {}),
+    ],
+)
+def test_a_refusal_for_options_that_would_disappear_names_exclusive(es_config, path, version, text, options):
+    path.write_text(text)
+    result = es_config(version=version, options=options)
+    assert result["failed"]
+    assert "exclusive: false" in result["msg"]
+    assert "Insecure: true" not in result["msg"]
+    assert path.read_text() == text
+    assert not es_config(version=version, options=options, exclusive=False).get("failed")

@@ -15,6 +15,8 @@ SAME = {
     # The default follows from the version.
     "role preflight/main: eventstore_cluster_mode defaults to 'managers'",
     "role preflight/main: eventstore_executable defaults to 'eventstored'",
+    # A task that omits it still writes the whole file.
+    "modules es_config: exclusive defaults to True",
     # They take together and nodes in its place.
     "modules es_preflight: needs plan",
     "modules es_servers: needs ip",

@@ -25,7 +25,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
         },
     },
     "version": {"type": "str"},
-    "exclusive": {"type": "bool", "default": True},
+    "exclusive": {"type": "bool"},  # without a default, so that a task that omits it can be warned
     "unknown_options": {"type": "str", "choices": ["error", "warn", "allow"], "default": "error"},
     "header": {"type": "str", "default": ""},
     "environment": {"type": "dict", "default": {}},

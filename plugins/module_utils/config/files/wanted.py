@@ -21,7 +21,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     watchdog,
     writing,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
+    OptionSet,
+    flatten_name,
+    option_set,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
     describe_suspicious_values,
 )
@@ -50,6 +54,7 @@ class Desired:
     # These show which account has to read the file.
     data_directory: str = ""
     usual_user: str = ""
+    needs_backup: bool = False  # even if the task asks for none
 
     @property
     def diff(self) -> dict[str, str]:
@@ -157,8 +162,22 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         there = document.read_written(before or "", where=path, keyed=options.keyed).items
         names = [*checked.unknown, *(item.key for item in there)]
         options = options.extended(name for name in names if not options.find(name))
-    text = _render(params, options, before, _keep_order_of_seeds(options, before, checked.values))
-    effective = _compute_effective(params, options, text)
+    dropped = []
+    if params["exclusive"] is None:
+        dropped = _list_dropped(document.load_first_mapping(before or "") or {}, checked.values)
+    try:
+        text = _render(params, options, before, _keep_order_of_seeds(options, before, checked.values))
+        effective = _compute_effective(params, options, text)
+    except ConfigError as error:
+        if dropped:
+            raise _explain_dropped(error, dropped) from None
+        raise
+    if dropped:
+        warnings.append(
+            f"This task removes {', '.join(dropped)} from {path}, because exclusive is true by default. It keeps a "
+            "backup of the file, whose name ends in ~. To keep the other options, set exclusive: false. To remove them "
+            "without this warning, set exclusive: true"
+        )
     warnings += _check_other_names(effective, checked.values, path)
     warnings += [*(f"{path}: {text}" for text in describe_suspicious_values(effective)), *effective.ignored]
     shown = {
@@ -188,7 +207,30 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         before=DAMAGED if damaged else document.mask(before or ""),
         after=document.mask(text),
         warnings=warnings,
+        needs_backup=bool(dropped),
     )
+
+
+def _list_dropped(present: Params, wanted: Params) -> list[str]:
+    """List the options, sections and settings within sections that a file has, and that are not wanted."""
+    kept = {flatten_name(str(name)): value for name, value in wanted.items()}
+    dropped = []
+    for name, value in present.items():
+        key = flatten_name(name)
+        if key not in kept:
+            dropped.append(name)
+        elif isinstance(value, dict) and isinstance(kept[key], dict):
+            dropped += [f"{name}:{setting}" for setting in _list_dropped(value, kept[key])]
+    return dropped
+
+
+def _explain_dropped(error: ConfigError, dropped: t.Sequence[str]) -> ConfigError:
+    """Replace the hint of a refusal, which would advise on a file that the operator has probably not meant."""
+    hint = (
+        f"Nothing was written. The task would remove {', '.join(dropped)} from the file, because exclusive is true by "
+        "default. To keep them, set exclusive: false"
+    )
+    return ConfigError(error.problem, where=error.where, hint=hint, codes=error.codes)
 
 
 def _refuse_damaged(text: str | None, *, where: str, keyed: bool) -> None:
@@ -214,7 +256,7 @@ def _keep_order_of_seeds(
 
 
 def _render(params: Params, options: OptionSet, before: str | None, wanted: dict[str, values.Value]) -> str:
-    whole = params["exclusive"] or before is None
+    whole = params["exclusive"] is not False or before is None
     if not wanted and not options.keyed and (whole or document.is_blank(before or "")):
         raise ConfigError(
             "the file would contain no option, and the server crashes with an empty file or with comments only",

@@ -15,9 +15,11 @@ from tests.unit.plugin_utils.windows.in_memory import MemoryHost
 ONE, OTHER, THIRD = "c:\\es\\one", "c:\\es\\other", "c:\\es\\third"
 
 
-def test_the_result_names_the_backup() -> None:
+@pytest.mark.parametrize("is_asked", [True, False])
+def test_the_result_names_the_backup(is_asked: bool) -> None:
     host = MemoryHost({ONE: b"old"})
-    (result,) = files.replace(files.Task(host, {"backup": True}), [Desired(ONE, "new", {"changed": True}, "", "")])
+    file = Desired(ONE, "new", {"changed": True}, "", "", needs_backup=not is_asked)
+    (result,) = files.replace(files.Task(host, {"backup": is_asked}), [file])
     assert host.files == {ONE: b"new", result["backup_file"]: b"old"}
 
 
