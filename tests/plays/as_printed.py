@@ -203,7 +203,7 @@ def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
 def follow_readme_and_undo_guide(venv: str) -> None:
     """Deploy from the installed tarball, make a mistake, and undo it in each way."""
     reader = Reader(read_readme_inventory(), venv)
-    section = README.partition("## Deploy a new cluster")[2].rpartition("```")[2]
+    section = README.partition("## Deploy a new cluster")[2].partition("\n## ")[0].rpartition("```")[2]
     typed = re.findall(r"^    (?!eventstore_\w+:)(\S.*)", section, re.MULTILINE)  # not the optional variables
     outputs = [reader.enter(command) for command in typed]
     check_deployment(outputs[-1])
