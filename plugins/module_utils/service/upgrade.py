@@ -27,6 +27,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import act
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.secondary_indexes import (
+    LinuxDirectory,
+    SecondaryIndexes,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
@@ -47,6 +51,7 @@ class Change(Control):
         super().__init__(running, **given)
         self._previous = previous
         self._start, self._end = start, end
+        self._notes: list[str] = []
 
     def prepare(self, result: Outcome, *, present: bool | None) -> None:  # noqa: ARG002 -- as in Control
         """Raise ServiceError if the previous program could not be started again."""
@@ -95,7 +100,7 @@ class Change(Control):
             permitted.wait_until_back(self._previous.check_crash_loop, self._previous.measure_work)
 
         steps = Rollback(self._definition.name, self._start, self._end, self.stays, lambda: self.stop(result), revive)
-        steps.take(permitted, failure)
+        steps.take(permitted, failure, self._notes)
 
 
 @dataclass(frozen=True)
@@ -112,8 +117,8 @@ class Rollback:
     stop: t.Callable[[], None]
     revive: t.Callable[[], None]
 
-    def take(self, permitted: Permission, failure: EventStoreError) -> t.NoReturn:
-        """Roll back, and raise a ServiceError that says what runs now."""
+    def take(self, permitted: Permission, failure: EventStoreError, notes: t.Sequence[str] = ()) -> t.NoReturn:
+        """Roll back, and raise a ServiceError that says what runs now. ``revive`` can add to the ``notes``."""
         start, end = self.start, self.end
         where, stays = f"{self.name}, {start} -> {end}", False
         try:
@@ -127,12 +132,11 @@ class Rollback:
             raise ServiceError(
                 f"{end} failed: {failure}. And {fails}: {error}",
                 where=where,
-                hint="No other node was stopped. Bring this one back before anything else is done",
+                hint=". ".join([*notes, "No other node was stopped. Bring this one back before anything else is done"]),
             ) from failure
         left = f"It is stopped, with the files of {end}" if stays else f"{start} runs again"
-        raise ServiceError(
-            f"{end} failed: {failure}", where=where, hint=f"{left}{more}. Fix the reason, then run it again"
-        ) from failure
+        hint = ". ".join([f"{left}{more}", *notes, "Fix the reason, then run it again"])
+        raise ServiceError(f"{end} failed: {failure}", where=where, hint=hint) from failure
 
 
 class Disk:
@@ -220,14 +224,25 @@ class Upgrade(Change):
         super().__init__(running, previous, files.start, files.end, **given)
         self._files, self._may_revive = files, revive
 
+    @functools.cached_property
+    def _indexes(self) -> SecondaryIndexes:
+        directories = [LinuxDirectory(node.db) for node in self.running.list_planned_nodes() if not node.in_memory]
+        return SecondaryIndexes(self._start, self._end, directories, self._notes)
+
     def prepare(self, result: Outcome, *, present: bool | None) -> None:
         if self._may_revive:
             super().prepare(result, present=present)
 
+    def begin(self, result: Outcome, permitted: Permission) -> None:
+        super().begin(result, permitted)
+        result.warnings += self._notes
+
     def go(self, _result: Outcome) -> None:
+        self._indexes.forward()
         self._files.forward()
 
     def back(self, _result: Outcome) -> None:
+        self._indexes.back()
         self._files.back()
 
     def verify(self) -> None:

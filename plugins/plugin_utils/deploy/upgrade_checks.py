@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.projection_check import Trial, Verdict
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import secondary_indexes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 
 if t.TYPE_CHECKING:
@@ -167,6 +168,8 @@ class Rollback(_Checks):
         Only an old leader keeps further appends out, so ``check_turn`` reads the rest after the switchover.
         """
         show(f"{way_back.NOT_CORRECTED}.")
+        if effect := secondary_indexes.describe_going_back(self.note.new, self.note.old):
+            show(f"{effect}.")
         if not routes.adds_new_appends(self.note.old, self.note.new):
             return None
         leader = self.nodes.find_leader()

@@ -37,8 +37,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
     services,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import order, readiness, states, upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.secondary_indexes import SecondaryIndexes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import make_place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
@@ -56,6 +58,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admissi
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import WindowsUpgradeDisk
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registration import Launch, Registration
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.secondary_indexes import WindowsDirectory
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
@@ -487,9 +490,12 @@ class WindowsService:
         if self._host.check_mode:
             self._start(files, wanted)
             return
+        notes: list[str] = []
+        indexes = self._find_indexes(files, staged, notes)
         try:
             if staged:
                 self._registration.disable()  # one that has exited by itself must not come back half changed
+                indexes.forward()
                 staged.forward()
             self._start(files, wanted)
             if staged:
@@ -498,7 +504,16 @@ class WindowsService:
         except (ServiceError, HostError) as failure:
             if not staged and (self._is_new or (before.account, before.wrapper) == (wanted.account, wanted.wrapper)):
                 raise
-            self._make_rollback(permitted, staged, before).take(permitted, failure)
+            self._make_rollback(permitted, staged, indexes, before).take(permitted, failure, notes)
+        self._result.warnings += notes
+
+    def _find_indexes(
+        self, files: servers.Files, staged: upgrade.StagedFiles | None, notes: list[str]
+    ) -> SecondaryIndexes:
+        version = self._params["version"]
+        places = [make_place(node.effective, config) for config, node in files.nodes.items()]
+        directories = [WindowsDirectory(self._host, place.db) for place in places if not place.in_memory]
+        return SecondaryIndexes(staged.start if staged else version, version, directories, notes)
 
     def _stop_failed(self) -> None:
         """Stop the service after a failed start, under the permission of the stop before it."""
@@ -509,10 +524,15 @@ class WindowsService:
         self._stop(running, permission.Permission())
 
     def _make_rollback(
-        self, permitted: permission.Permission, staged: upgrade.StagedFiles | None, old: Launch
+        self,
+        permitted: permission.Permission,
+        staged: upgrade.StagedFiles | None,
+        indexes: SecondaryIndexes,
+        old: Launch,
     ) -> upgrade.Rollback:
         def revive() -> None:
             if staged:
+                indexes.back()
                 staged.back()
             # The new version may refuse the old file, or not know the names of its addresses.
             version = staged.start if staged else self._params["version"]

@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import routes
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import secondary_indexes
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search
@@ -58,6 +59,8 @@ def format_pause(plan: Plan, note: Note, old_hosts: t.Sequence[str], ignored: t.
     )
     if limits := routes.describe_mixed_limits(note.old, note.new):
         yield f"{limits}."
+    if effect := secondary_indexes.describe_going_back(note.new, note.old):
+        yield f"{effect}."
     yield str(_advise_to_finish(plan, note.new, ignored))
     yield str(_advise_to_abandon(plan, note))
 

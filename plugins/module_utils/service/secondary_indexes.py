@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Sets ``kurrent.ddb`` aside before a version starts that may be unable to use it.
+
+A newer series migrates this file at its first start. An older one then exits while it starts, and rebuilds the file if
+there is none (measured from 26.1.0 to 26.0.3). It also holds the schema registry, so it is never deleted.
+"""
+
+from __future__ import annotations
+
+import os
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+
+FILE = "kurrent.ddb"
+EFFECT = (
+    "Secondary indexes give incomplete results until the node has rebuilt them, and its schema registry may be empty"
+)
+# The name of a file -> its size and the time of its last change.
+Listing = dict[str, tuple[int, float]]
+
+
+class Directory(t.Protocol):
+    """The data directory of a stopped node, on Linux or on Windows."""
+
+    path: str
+
+    def list_files(self) -> Listing:
+        """List the entries whose names begin with ``FILE``."""
+
+    def rename(self, name: str, target: str, /) -> None:
+        """Rename an entry durably, and replace nothing."""
+
+
+class LinuxDirectory:
+    """Implements ``Directory``."""
+
+    def __init__(self, path: str) -> None:
+        self.path = path
+
+    def list_files(self) -> Listing:
+        try:
+            found = {name: Path(self.path, name).lstat() for name in os.listdir(self.path) if name.startswith(FILE)}
+        except FileNotFoundError:
+            return {}
+        except OSError as error:
+            raise StorageError(f"cannot be listed: {error.strerror}", where=self.path) from error
+        return {name: (status.st_size, status.st_mtime) for name, status in found.items()}
+
+    def rename(self, name: str, target: str) -> None:
+        source = Path(self.path, name)
+        try:
+            gate.move(source, source.with_name(target))
+            atomic.sync(self.path)
+        except OSError as error:
+            raise StorageError(f"cannot be renamed to {target}: {error.strerror}", where=str(source)) from error
+
+
+def must_set_aside(last: str, following: str) -> bool:
+    """Tell whether the file must go before version ``following`` starts on a node that has run ``last``."""
+    old, new = parse_release(last), parse_release(following)
+    if old is None or new is None:
+        return False
+    if server_traits.traits(last).secondary_indexes:
+        return (new.major, new.minor) < (old.major, old.minor)
+    # A version without such a file can only have inherited it, from any newer series.
+    return server_traits.traits(following).secondary_indexes
+
+
+def describe_going_back(new: str, old: str) -> str:
+    """Say what a return to the old version means for the file; empty if the old version has none, or keeps it."""
+    if not (server_traits.traits(old).secondary_indexes and must_set_aside(new, old)):
+        return ""
+    return (
+        f"A node that goes back to {old} sets its {FILE} aside, because {new} may have changed that file. {EFFECT}. "
+        "If you use the schema registry, save its schemas first"
+    )
+
+
+class SecondaryIndexes:
+    """The files of the nodes of a service that goes from version ``start`` to ``end``.
+
+    What the operator must be told is appended to ``notes``.
+    """
+
+    def __init__(self, start: str, end: str, directories: t.Sequence[Directory], notes: list[str]) -> None:
+        self._start, self._end, self._directories, self._notes = start, end, directories, notes
+        self._before_start: dict[str, Listing] = {}
+
+    def forward(self) -> None:
+        """Prepare the stopped nodes for ``end``."""
+        for directory in self._directories:
+            if must_set_aside(self._start, self._end):
+                self._set_aside(directory, self._end)
+            if must_set_aside(self._end, self._start):
+                self._before_start[directory.path] = directory.list_files()
+
+    def back(self) -> None:
+        """Prepare the stopped nodes for ``start`` again. If ``end`` has failed before it touched the file, it stays."""
+        for directory in self._directories:
+            before = self._before_start.get(directory.path)
+            if before is not None and directory.list_files() != before:
+                self._set_aside(directory, self._start)
+
+    def _set_aside(self, directory: Directory, version: str) -> None:
+        """Rename the file and its companions. The file goes last, so that no new one meets the old write-ahead log."""
+        present = directory.list_files()
+        names = sorted(filter(_is_in_use, present), reverse=True)
+        suffix = "~"
+        while any(name + suffix in present for name in (*names, FILE)):
+            suffix += "~"
+        for name in names:
+            directory.rename(name, name + suffix)
+        if FILE in names:
+            why = f"{version} may be unable to use it. {EFFECT}"
+            if not server_traits.traits(version).secondary_indexes:
+                why = f"{version} does not use it, and a later upgrade might not start with it"
+            self._notes.append(
+                f"{FILE} in {directory.path} was set aside as {FILE}{suffix}, because {why}. Delete the old file "
+                "when you no longer need the schemas in it"
+            )
+
+
+def _is_in_use(name: str) -> bool:
+    """Tell a file of the server from one that was set aside, and from an operator's own copy."""
+    return not name.endswith("~") and (data_directory.is_known_file(name) or data_directory.is_known_directory(name))

@@ -1,0 +1,28 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The data directory of a node on a Windows host, as ``service/secondary_indexes.py`` needs it."""
+
+from __future__ import annotations
+
+import ntpath
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.secondary_indexes import FILE, Listing
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import open_mirror
+
+
+class WindowsDirectory:
+    """Implements ``secondary_indexes.Directory``."""
+
+    def __init__(self, host: WindowsHost, path: str) -> None:
+        self._host, self.path = host, ntpath.normpath(path)
+
+    def list_files(self) -> Listing:
+        with open_mirror(self._host) as mirror:
+            entries = mirror.look(mirror.mount(self.path))
+        return {entry.name: (entry.size, entry.written) for entry in entries if entry.name.startswith(FILE)}
+
+    def rename(self, name: str, target: str) -> None:
+        with open_mirror(self._host) as mirror:
+            directory = mirror.mount(self.path)
+            mirror.rename(directory / name, directory / target)
