@@ -109,6 +109,14 @@ codes:
       A fence replaces your certificates with ones signed by `ca/ca.key`, which is not the CA that issued them.
     remedy: >-
       Let clients trust `ca/ca.crt`, or supply certificates of their CA with the common name of the fence.
+  authority-shared:
+    severity: [certificate-warning]
+    meaning: >-
+      Two clusters have certificates of one CA with the same common name, so the key of any node has all rights in
+      both. Either the inventory gives both clusters this CA, or the CA was created for a cluster of another name.
+    remedy: >-
+      Give one of the clusters its own directory in `eventstore_certificates`, create a CA there with playbook
+      `certificates`, and run `renew_certificates`. The message has the steps.
   authority-unused:
     severity: [certificate-warning]
     meaning: >-
