@@ -225,6 +225,13 @@ def read_unresolved(host: str, hostvars: t.Any, task: t.Any = None) -> Result:
     return dict(hostvars._variable_manager.get_vars(play=play, host=hostvars._inventory.get_host(host), task=task))
 
 
+def list_limited_hosts(hostvars: object) -> list[str] | None:
+    """Return the hosts of the inventory that --limit leaves; None if ``hostvars`` are not those of Ansible."""
+    if not isinstance(hostvars, HostVars):
+        return None
+    return [host.name for host in hostvars._inventory.get_hosts("all", ignore_restrictions=True)]
+
+
 def resolve_or_none(templar: t.Any, variables: t.Mapping[str, t.Any], name: str) -> t.Any:
     """Return the value of a variable; None if its template is undefined or gives ``omit``."""
     try:
