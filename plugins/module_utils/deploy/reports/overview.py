@@ -284,8 +284,11 @@ def _list_log_directories(plan: Plan) -> list[str]:
     directories = []
     for host, machine in plan["hosts"].items():
         paths = [machine["manager"]["options"]["Log"]] if machine["manager"] else []
-        paths += [node["log"] or "the server's default directory" for node in machine["nodes"]]
-        directories.append((" ".join(dict.fromkeys(_mask_host(path, host) for path in paths)), host))
+        paths += [node["log"] for node in machine["nodes"]]
+        parts = [" ".join(dict.fromkeys(_mask_host(path, host) for path in paths if path))]
+        if not all(paths):
+            parts.append("the server's default directory")
+        directories.append((" and ".join(filter(None, parts)), host))
     places = group_by_statement(directories)
     if len(places) == 1:
         return [f"Logs: {paths}" for paths in places]

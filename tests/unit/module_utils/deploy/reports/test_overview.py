@@ -201,6 +201,14 @@ def test_logs_in_the_same_place_are_named_once_also_where_the_machine_is_in_the_
     ]
 
 
+def test_a_node_without_a_log_directory_is_not_mistaken_for_a_path():
+    plan = planned("host1")
+    plan["hosts"]["host1"]["nodes"][0]["log"] = None
+    assert format_cluster_table(cluster(3), plan)[-1].text == (
+        "Logs: /var/log/eventstore/manager and the server's default directory"
+    )
+
+
 @pytest.mark.parametrize(
     ("names", "width", "expected"),
     [
