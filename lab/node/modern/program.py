@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.ser
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from lab.node.failures import AFTERWARDS, CORRUPT, DamagedLog, Terminating, UnexpectedContent
-from lab.node.modern import json_options, licences, tls, truncation
+from lab.node.modern import json_options, licences, secondary_indexes, tls, truncation
 from lab.node.modern.log import ERROR, FATAL, WARNING, Log
 from lab.node.modern.node import ModernNode, newest_names
 from lab.node.modern.series import series
@@ -205,6 +205,9 @@ async def _serve(
             exception=f"{refusing} says that {VERSION} cannot read this database",
         )
         raise Refusal(TRAITS.failed_start)
+    if not secondary_indexes.open_file(Path(named["Db"]), VERSION):
+        log("Exiting", FATAL, exception=secondary_indexes.BINDER_ERROR)
+        raise Refusal(1)
     await asyncio.sleep(float(os.environ.get(OPENING, "0")))
     if truncation.truncate(Path(named["Db"]), named["MaxTruncation"], log) and TRAITS.truncations > 1:
         log("Truncation successful. Shutting down.")
