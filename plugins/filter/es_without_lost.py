@@ -6,6 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import read_all_hosts
 
 DOCUMENTATION = r"""
 name: es_without_lost
@@ -40,7 +41,7 @@ _value:
 
 def es_without_lost(hosts: str | t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[str]:
     """Return host patterns that match these hosts, except for the lost machines."""
-    plans = (hostvars[host].get("preflight_plan") for host in hostvars)
+    plans = (variables.get("preflight_plan") for _host, variables in read_all_hosts(hostvars))
     lost = list_lost(next(filter(None, plans), {}))
     return [*([hosts] if isinstance(hosts, str) else hosts), *(f"!{host}" for host in lost)]
 

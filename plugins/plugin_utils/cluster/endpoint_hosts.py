@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.names import resolve_hosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import HostVars
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import HostVars, read_all_hosts
 
 RESOLVE_S = 2.0
 ADVICE = 'Write each endpoint as {address: "HOST:PORT", host: NAME}, with the name that the host has in the inventory'
@@ -92,11 +92,10 @@ def _read_addresses(hostvars: HostVars) -> tuple[Addresses, Addresses]:
     """Return the addresses that the inventory gives the servers, and those of the hosts' connections and facts."""
     of_servers: Addresses = {}
     of_hosts: Addresses = {}
-    for host in hostvars:
-        variables = hostvars[host]
+    for host, variables in read_all_hosts(hostvars):
         facts = variables.get("ansible_facts") or {}
-        of_servers[str(host)] = _read_texts(variables, _OF_SERVERS)
-        of_hosts[str(host)] = {
+        of_servers[host] = _read_texts(variables, _OF_SERVERS)
+        of_hosts[host] = {
             host.lower(),
             *_read_texts(variables, ["ansible_host"]),
             *_read_texts(facts, ["fqdn"]),

@@ -23,6 +23,19 @@ _KEYWORDS = ("connection", "port", "remote_user")
 _BECOME_KEYWORDS = ("become_user", "become_flags", "become_exe")
 
 
+def read_all_hosts(hostvars: HostVars) -> t.Iterator[tuple[str, t.Mapping[str, t.Any]]]:
+    """Yield each host of the inventory with its variables, or with none if they cannot be read.
+
+    A shared inventory can have groups of other teams, whose vault passwords this run lacks.
+    """
+    for host in hostvars:
+        try:
+            variables = hostvars[host]
+        except AnsibleError:
+            variables = {}
+        yield str(host), variables
+
+
 class Login:
     """The login to ``host``, from its variables and from the keywords and variables of the running task."""
 

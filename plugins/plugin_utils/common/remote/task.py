@@ -13,7 +13,11 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import HostVars, Login
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import (
+    HostVars,
+    Login,
+    read_all_hosts,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.relays import Relay
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.router import (
     AUTO,
@@ -72,12 +76,11 @@ class Inventory:
     @functools.cached_property
     def _by_address(self) -> dict[str, str]:
         hosts = {}
-        for host in self._hostvars:
-            hosts[str(host)] = str(host)
-            variables = self._hostvars[host]
+        for host, variables in read_all_hosts(self._hostvars):
+            hosts[host] = host
             for name in _ADDRESSES:
                 with contextlib.suppress(Exception):  # a template of any host of the inventory can raise anything
-                    hosts.setdefault(str(variables[name]), str(host))
+                    hosts.setdefault(str(variables[name]), host)
         return hosts
 
     def _get_relay(self, host: str) -> Relay | None:
