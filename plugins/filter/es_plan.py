@@ -25,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.var
     SECRETS,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import attach_problems
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import addresses
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import HostVars
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt, is_vaulted
@@ -83,6 +84,8 @@ _value:
       C(endpoints), C(hosts), C(problems), and C(cluster), which is the option C(cluster) of the modules.
     - Do not use a plan with C(problems). Each has a C(code), a C(text), a C(hint) with the remedy, and C(where), the
       host or server. If a variable cannot be read, C(hosts) and C(endpoints) are empty.
+    - A module that gets the C(cluster) of such a plan reports the problems. It fails if the plan has no endpoints, and
+      warns otherwise.
   type: dict
 """
 
@@ -112,7 +115,7 @@ def es_plan(
     doubtful = "" if made["problems"] else note_assumed_version(made["version"], said=made["version_said"])
     for warning in filter(None, (warn_of_default_name(made["cluster_name"], hostvars[hosts[0]]), doubtful)):
         Display().warning(warning)
-    return made
+    return attach_problems(made)
 
 
 def _read_variables(host: str, hostvars: t.Mapping[str, t.Mapping[str, t.Any]]) -> dict[str, t.Any]:

@@ -41,6 +41,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import (
     refusals,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.passwords import warn_of_undefined
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import detach_problems
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import keepalive, router
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.task import Inventory, route_requests
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
@@ -139,8 +140,10 @@ class Action(ansible_internals.Base):
 
     def _run_task(self, tmp: str | None, task_vars: Result | None) -> Result:
         self.variables = dict(task_vars or {})
-        self._task.args = decrypt(self._task.args)
+        self._task.args, problems = detach_problems(decrypt(self._task.args))
         result: Result = super().run(tmp, task_vars)
+        if problems and not refusals.is_ours(self._task):  # each playbook has decided which problems it accepts
+            self._report_plan_problems(problems)
         keepalive.enable(self.connection)
         # Many container images set it. A local module would inherit it, and read its own code one byte at a time.
         os.environ.pop("PYTHONUNBUFFERED", None)
@@ -173,6 +176,13 @@ class Action(ansible_internals.Base):
         if not self._task.diff:  # with --diff, Ansible shows one also where the task has diff: false
             result.pop("diff", None)
         return result
+
+    def _report_plan_problems(self, problems: t.Sequence[ProblemFacts]) -> None:
+        """Fail if the plan behind the option ``cluster`` has no endpoints. With endpoints, the task can still work."""
+        heading = "The option cluster comes from a plan with problems:"
+        if not self._task.args["cluster"].get("endpoints"):
+            raise TaskFailure.of(problems, heading)
+        Display().warning("\n".join([heading, *format_problem_lines(problems)]))  # it explains an error that follows
 
     def retire_dead_connection(self) -> None:
         """Keep the task from hanging on a shared SSH connection to a host that is gone."""
@@ -218,7 +228,9 @@ class Action(ansible_internals.Base):
     def plan(self) -> t.Any:
         """The variable preflight_plan. As an argument callbacks could show it, and it holds secrets."""
         plan = self.variables.get("preflight_plan")
-        return self._templar.template(plan) if isinstance(plan, str) else plan  # a string is a template of the play
+        if isinstance(plan, str):  # a template of the play
+            plan = self._templar.template(plan)
+        return detach_problems(plan)[0]
 
     @functools.cached_property
     def preflight_results(self) -> Result:

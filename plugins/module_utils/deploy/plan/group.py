@@ -12,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.var
 
 VARIABLE = "eventstore_inventory_group"
 NAME = "eventstore_cluster_name"
+SEVERAL_CLUSTERS = "several-clusters"
 DEFAULT_NAME = VARIABLES.get(NAME, {}).get("default", "")
 # The variables with which an operator confirms an action by the name of the cluster.
 CONFIRMATIONS = ("stop_cluster", "database_remove_data", "rolling_all")
@@ -64,7 +65,7 @@ def check_single_cluster(inventory: t.Sequence[HostVariables]) -> t.Iterator[Pro
         remedies = [Remedy(f"For {group}", Again({VARIABLE: group})) for group in own]
         one = f"If this is one cluster, set {NAME} once for all hosts"
         yield Problem(
-            "several-clusters", text, f"Nothing was changed. A play works on one cluster{way}. {one}", remedies=remedies
+            SEVERAL_CLUSTERS, text, f"Nothing was changed. A play works on one cluster{way}. {one}", remedies=remedies
         )
 
 
