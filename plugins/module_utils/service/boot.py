@@ -21,12 +21,15 @@ _EXCHANGED = (
     "it with playbook eventstore.cluster.start, which compares the data of all nodes"
 )
 _INCOMPLETE = f"{truncation.INCOMPLETE}. Reset it with playbook eventstore.cluster.repair"
+_UNREADABLE = "cannot be read by the account $(id -un). Check User= of the unit, and the owner of the data"
 _HOLD, _DIRECTORY, _MARKS = holds.HOLD_SUFFIX, history_marker.DIRECTORY_SUFFIX, history_marker.MARKS_SUFFIX
 # $1: the node's configuration.
 _CHECK = (
     f'[ ! -e "$1{_HOLD}" ] || {{ echo "This node is held until a playbook ends: $(cat "$1{_HOLD}")" >&2; '
     "exit 1; }; "
     f'[ -e "$1{_DIRECTORY}" ] || exit 0; IFS= read -r dir <"$1{_DIRECTORY}"; found=; '
+    f'for file in "$dir" "$dir/{TRUNCATE}" "$dir/{MARK}"; do [ ! -e "$file" ] || [ -r "$file" ] || '
+    f'{{ echo "$file {_UNREADABLE}" >&2; exit 1; }}; done; '
     f'for file in "$dir/{WRITER}" "$dir"/chunk-*; do [ -e "$file" ] && found=yes && break; done; '
     '[ -n "$found" ] || { echo "There is no database in $dir, where this node had its data '
     f"(as $1{_DIRECTORY} says). Mount its disk; where the data were moved, start it with playbook "

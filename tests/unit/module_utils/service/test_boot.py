@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 import subprocess
 from pathlib import Path
@@ -51,6 +52,16 @@ def test_a_node_with_exchanged_data_does_not_start(tmp_path: Path, config: str, 
     mark = tmp_path / "data/log-history"
     mark.unlink() if line is None else mark.write_text(line)
     assert not starts(config)
+
+
+@pytest.mark.parametrize("name", ["data/truncate.chk", "data/log-history", "data"])
+def test_an_unreadable_file_is_not_reported_as_damaged(tmp_path: Path, config: str, name: str) -> None:
+    (tmp_path / name).chmod(0)
+    as_in_the_unit = ["setpriv", "--bounding-set=-all"] if os.geteuid() == 0 else []
+    done = subprocess.run([*as_in_the_unit, *boot.make_check(config)], capture_output=True, text=True, check=False)
+    (tmp_path / name).chmod(0o700)
+    assert done.returncode == 1
+    assert done.stderr.startswith(f"{tmp_path / name} cannot be read by the account ")
 
 
 def test_a_crash_while_the_mark_changes_keeps_no_node_down(tmp_path: Path, config: str) -> None:
