@@ -11,7 +11,11 @@ import signal
 import typing as t
 from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    EventStoreError,
+    Playbook,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import mask_command
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
@@ -122,10 +126,11 @@ class Control:
         stops = occasion is not Occasion.START
         return obstacles.find(self.running, stops=stops, check_mode=self._check_mode, has_files=has_files)
 
-    def prepare(self, result: Outcome, *, present: bool | None) -> None:
+    def prepare(self, result: Outcome, *, present: bool | None) -> None:  # noqa: ARG002 -- as in order.Service
+        """Check that the unit can be made. ``begin`` and ``settle`` write it, when nothing can refuse the task."""
         if present and self._provider.unit and not self._check_mode:  # there an earlier task has not written its file
             obstacles.refuse_unwritable(self.running)
-        self.install(result, present=present, enabled=self._enabled)
+            self._provider.install(Outcome(), present=True, enabled=self._enabled, check_mode=True)
 
     def permit(self, result: Outcome, stop: Stop) -> t.ContextManager[permission.Permission]:
         result.warnings += self._warn_of_scavenges(self.running.pids())
@@ -138,6 +143,12 @@ class Control:
         self._starts.clear()
 
     def begin(self, result: Outcome, permitted: permission.Permission) -> None:
+        try:
+            self.install(result, present=True, enabled=self._enabled)
+        except EventStoreError:
+            if self._main is not None and not self._check_mode:  # a full disk must not turn a restart into a stop
+                self._provider.start()
+            raise
         self.start(result)
         result.seen = permitted.wait_until_back(self._check_exits, self.measure_work)
 
@@ -154,6 +165,8 @@ class Control:
         return problem
 
     def settle(self, result: Outcome, state: str) -> None:
+        if state in states.PRESENT:
+            self.install(result, present=True, enabled=self._enabled)
         if state == "started":
             self._check_running(result, t.cast("int", self._main))
         elif state == "reloaded":
@@ -391,6 +404,7 @@ class Control:
 
     def _reload(self, result: Outcome, pid: int | None) -> None:
         reload.refuse(self.running, pid)
+        self.install(result, present=None, enabled=self._enabled)
         result.change(self._definition.name, "running\n", "running, with its files read again\n")
         if not self._check_mode:
             result.answer = reload.run(self.running, t.cast("int", pid)).answer

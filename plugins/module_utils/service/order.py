@@ -43,7 +43,7 @@ class Service(t.Protocol):
         """Report why its program would not come up."""
 
     def prepare(self, result: Outcome, /, *, present: bool | None) -> None:
-        """Install the service, before anything is stopped."""
+        """Check that the service can be installed, before anything is stopped. An existing one stays unchanged."""
 
     def permit(self, result: Outcome, stop: Stop, /) -> t.ContextManager[Permission]:
         """Wait for the permission to stop these nodes, or raise ServiceError."""

@@ -217,7 +217,28 @@ def test_no_unit_is_installed_whose_node_could_not_write(host: Host) -> None:
     host.make(check_mode=True).prepare(host.result, present=True)
     with expect("refused"):
         host.make().prepare(host.result, present=True)
-    assert host.done == ["present True, enabled True", "present None, enabled None"]
+    assert host.done == []
+
+
+def test_a_refused_restart_has_written_no_unit(host: Host) -> None:
+    host.patch(control.obstacles, "refuse_unwritable", lambda _running: None)
+    host.patch(control.permission, "permit", lambda *_given, **_more: refuse())
+    host.patch(data, "is_scavenged", lambda *_node: False)
+    service = host.make({"unit": "es.service"})
+    service.prepare(host.result, present=True)
+    with expect("refused"):
+        service.permit(host.result, "the stop")
+    assert host.done == []
+
+
+@pytest.mark.parametrize(("facts", "done"), [({}, ["start"]), (DOWN, [])])
+def test_a_restarted_node_comes_back_if_its_unit_cannot_be_written(host: Host, facts: Facts, done: list[str]) -> None:
+    service = host.make(facts)
+    service.look("restarted")
+    host.install = lambda *_given, **_more: refuse()
+    with expect("refused"):
+        service.begin(host.result, Permission())
+    assert host.done == done
 
 
 def test_the_cluster_is_asked_for_the_time_of_a_stop_a_kill_and_a_start(host: Host) -> None:
@@ -285,7 +306,7 @@ def test_a_stopped_service_stays_stopped_and_only_a_removed_one_loses_its_holds(
     host.make(check_mode=True).settle(host.result, "stopped")
     host.make().settle(host.result, "installed")
     host.make(enabled=False).settle(host.result, "stopped")
-    assert host.done == ["no restart", "present None, enabled False"]
+    assert host.done == ["present True, enabled None", "no restart", "present None, enabled False"]
     host.make({"done": [], "nodes": []}).settle(host.result, "absent")
     assert host.done == ["no restart", "present False, enabled None", "release"]
 
@@ -316,7 +337,7 @@ def test_a_start_records_the_data_and_waits_for_the_cluster(host: Host) -> None:
     assert host.done == []
     host.at(2, opened=["late"])
     host.make({"opened": []}).begin(host.result, SimpleNamespace(wait_until_back=lambda *_checks: {"calm": 2}))
-    assert (host.done, host.clock.now) == (["start", "record late"], 2)
+    assert (host.done, host.clock.now) == (["present True, enabled None", "start", "record late"], 2)
     assert (host.result.answer, host.result.seen) == (ANSWER, {"calm": 2})
 
 
@@ -483,7 +504,7 @@ def verify(service: control.Control) -> Outcome:
 def test_a_running_node_is_recorded_and_may_differ_from_its_files(host: Host) -> None:
     result = verify(host.make({"version": "25.1.4", "seen": Readiness("", ANSWER, "another certificate")}))
     assert (result.answer, result.reload_needed) == (ANSWER, ["another certificate"])
-    assert host.done == ["adopt 100", "record db"]
+    assert host.done == ["present True, enabled None", "adopt 100", "record db"]
     assert verify(host.make({"reasons": ["a new port"]})) == result
     assert verify(host.make(SILENT)).warnings == ["es: no answer; it must be restarted: a new port"]
 
