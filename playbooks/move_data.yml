@@ -78,6 +78,7 @@
     rolling_patch: "{{ move_found.moves | length > 0 }}"
     rolling_done: moved
     services_work: move.yml
+    services_redefine: [directories]
     services_hold: move_data
     services_moves: "{{ move_found.moves }}"
   tasks: &turn

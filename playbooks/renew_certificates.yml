@@ -14,6 +14,8 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true
+  vars: &deployed
+    certificates_keep_account: true # another account in the inventory stays pending
   tasks:
     - name: Check that no other service runs this cluster's nodes
       ansible.builtin.import_role:
@@ -56,6 +58,7 @@
   gather_facts: false
   any_errors_fatal: true
   serial: 1
+  vars: *deployed
   tasks:
     - name: Replace the certificate of this host
       ansible.builtin.import_role:
@@ -78,6 +81,7 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   any_errors_fatal: true
+  vars: *deployed
   tasks:
     - name: Remove CAs that are no longer in the folder
       ansible.builtin.import_role:

@@ -32,6 +32,7 @@
         preflight_plan: "{{ promotion_plan }}"
         services_override: ""
         services_state: started
+        services_redefine: [all]
         # An empty voter may be a part of the first majority, as the best log is a part of it too.
         new_cluster: "{{ promotion_plan.cluster_name if promotion.is_full_stop and not preflight_look.nodes[0].has_data else '' }}"
 

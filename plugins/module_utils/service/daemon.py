@@ -22,7 +22,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.untruste
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, exit_reasons, restarter, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    boot,
+    exit_reasons,
+    kept,
+    restarter,
+    systemd,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import (
     Definition,
     Provider,
@@ -225,6 +231,21 @@ class ProcessProvider(Provider):
 
     def _store(self, record: Record) -> None:
         write(self._pid_file, restarter.format_record(record.__dict__), 0o644)
+
+
+def follow_record(params: kept.Params) -> dict[str, t.Any]:
+    """Return the arguments of a task with the command line of the last start, and the account of a running daemon."""
+    record = Record.read(Path(params["run_dir"]) / f"{params['name']}.pid")
+    if record is None:
+        return dict(params)
+    if not kept.keeps_command(params["redefine"], is_other_version=kept.is_other_version(params, record.argv)):
+        return dict(params)
+    followed = {**params, **kept.follow_command(params, record.argv)}
+    if os.geteuid() == 0 and record.is_running():
+        with contextlib.suppress(OSError):  # it has just exited
+            process = os.stat(f"/proc/{record.pid}")
+            followed.update(user=accounts.get_user_name(process.st_uid), group=accounts.get_group_name(process.st_gid))
+    return followed
 
 
 def _exists(look_up: t.Callable[[str], object], name: str) -> bool:

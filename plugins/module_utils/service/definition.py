@@ -48,6 +48,7 @@ class Definition:
     timeout_s: float = 60.0
     traits: server_traits.Traits = field(default_factory=server_traits.Traits)
     reset_connections: bool = False  # of its clients, when it is stopped
+    keeps_unit: bool = False  # the installed unit is not written again
 
     def __post_init__(self) -> None:
         if not _NAME.fullmatch(self.name):

@@ -100,7 +100,14 @@ def _check_other_options(running: ServiceProcesses) -> list[str]:
 
 
 def refuse_unwritable(running: ServiceProcesses) -> None:
-    """Raise ServiceError if the unit that is about to be written would make a directory of a node read-only."""
+    """Raise ServiceError if the unit would make a directory of a node read-only."""
+    problem = find_unwritable(running)
+    if problem:
+        raise ServiceError.of(problem)
+
+
+def find_unwritable(running: ServiceProcesses) -> Problem | None:
+    """Report the first directory of a node that the unit makes read-only."""
     writable = running.definition.writable
     for place in running.places() if writable else ():
         log = (
@@ -111,7 +118,7 @@ def refuse_unwritable(running: ServiceProcesses) -> None:
         needed = {"Log": log} if place.in_memory else {"Db": place.db, "Index": place.index, "Log": log}
         for option, path in needed.items():
             if os.path.isabs(path) and not any(locations.is_inside(path, directory) for directory in writable):
-                problem = Problem(
+                return Problem(
                     "not-writable-in-unit",
                     f"{option} of {place.config} is {path}, but the unit would let the node write only to "
                     f"{', '.join(writable)}. It would fail at its next start",
@@ -119,4 +126,4 @@ def refuse_unwritable(running: ServiceProcesses) -> None:
                     running.definition.name,
                     [Remedy("To change the directory", Playbook("site" if option == "Log" else "move_data"))],
                 )
-                raise ServiceError.of(problem)
+    return None

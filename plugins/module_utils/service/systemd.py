@@ -16,7 +16,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, exit_reasons
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, exit_reasons, kept
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import (
     Definition,
     Provider,
@@ -38,6 +38,7 @@ OUTPUT_LINES = 300  # the reason for an exit can be far above the last line
 
 _SAFE = re.compile(r"[A-Za-z0-9_/.:=,+@-]+")
 _ESCAPED = re.compile(r'[\\"$`]')
+_ASSIGNMENT = re.compile(r'(?ms)^(\w+)="((?:[^"\\]|\\.)*)"')
 _PROPERTIES = (
     "LoadState",
     "ActiveState",
@@ -216,14 +217,44 @@ def render_environment(environment: t.Mapping[str, str]) -> str:
     return MARK + "".join(f'{name}="{value}"\n' for name, value in escaped)
 
 
+def read_installed_environment(name: str) -> dict[str, str]:
+    """Read back what ``render_environment`` has written for a service."""
+    text = read_if_exists(UNITS / f"{name}.env") or ""
+    return {variable: re.sub(r"(?s)\\(.)", r"\1", value) for variable, value in _ASSIGNMENT.findall(text)}
+
+
 def read_installed_command(name: str) -> list[str]:
     """Return the command line that a unit or a drop-in of ours starts; empty if there is none."""
+    return [word.replace("$$", "$") for word in _split(_read_own_directives(name).get("ExecStart", ""))]
+
+
+def read_installed_account(name: str) -> tuple[str | None, str | None]:
+    """Return the user and the group that a unit or a drop-in of ours sets."""
+    directives = _read_own_directives(name)
+    return directives.get("User"), directives.get("Group")
+
+
+def read_installed(name: str) -> kept.Installed | None:
+    """Return what a unit or a drop-in of ours defines; None if there is none."""
+    command = read_installed_command(name)
+    if not command:
+        return None
+    writable = _split(_read_own_directives(name).get("RequiresMountsFor", ""))
+    return kept.Installed(command, *read_installed_account(name), read_installed_environment(name), writable)
+
+
+def _read_own_directives(name: str) -> dict[str, str]:
+    """Return the last value of each directive in a unit or a drop-in of ours."""
     for path in (UNITS / f"{name}.service.d" / DROP_IN, UNITS / f"{name}.service"):
         text = read_if_exists(path) or ""
-        lines = [line.partition("=")[2] for line in text.splitlines() if line.startswith("ExecStart=")]
-        if text.startswith(OURS) and lines:
-            return [word.replace("%%", "%").replace("$$", "$") for word in shlex.split(lines[-1])]
-    return []
+        directives = dict(line.partition("=")[::2] for line in text.splitlines())
+        if text.startswith(OURS) and "ExecStart" in directives:
+            return directives
+    return {}
+
+
+def _split(value: str) -> list[str]:
+    return [word.replace("%%", "%") for word in shlex.split(value)]
 
 
 def list_installed_services() -> list[str]:
@@ -400,7 +431,7 @@ class SystemdProvider(Provider):
 
     def _find_file_changes(self, present: bool | None) -> list[_FileChange]:
         """Return the files of this collection that differ from what is planned."""
-        if present is None:
+        if present is None or (present and self._definition.keeps_unit):
             return []
         text = variables = None
         if present:

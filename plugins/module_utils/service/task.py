@@ -13,7 +13,7 @@ from pathlib import Path
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret, server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     ConfigError,
     Playbook,
@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import kept, obstacles, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition, Provider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
@@ -59,6 +59,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "timeout": {"type": "int", "default": 60},
     "reset_connections": {"type": "bool", "default": True},
     "replaces": {"type": "str"},
+    "redefine": {"type": "list", "elements": "str", "choices": list(kept.PARTS)},
     "start_empty": {"type": "bool", "default": False},
     "cluster": {
         "type": "dict",
@@ -133,6 +134,7 @@ def _make_definition(params: t.Mapping[str, t.Any]) -> Definition:
         timeout_s=params["timeout"],
         reset_connections=params.get("reset_connections", True),
         traits=server_traits.traits(params["version"]),
+        keeps_unit=params.get("keeps_unit", False),
     )
 
 
@@ -217,6 +219,34 @@ def _make_running(
     )
 
 
+def _make_kept(module: DiscreetModule, params: t.Mapping[str, t.Any]) -> ServiceProcesses:
+    """Describe the service as it is installed, except for the parts that the task may redefine."""
+    if not systemd.runs(params["provider"]):
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon  # rarely used
+
+        return _make_running(module, daemon.follow_record(params))
+    unit = systemd.read_installed(params["name"])
+    if unit is None:
+        return _make_running(module, params)
+    followed = kept.follow_unit(params, unit)
+    module.hide(secret.collect_task_secrets(followed))
+    running = _make_running(module, followed)
+    if params["state"] in PRESENT and obstacles.find_unwritable(running):
+        # A run was interrupted between the configuration and the unit, with which the node cannot start.
+        parts = [*params["redefine"], kept.DIRECTORIES]
+        return _make_running(module, kept.follow_unit({**params, "redefine": parts}, unit))
+    return running
+
+
+def _make_control(module: DiscreetModule, **given: t.Any) -> Control:
+    params = module.params
+    if params["upgrade"]:
+        return _make_upgrade(module, params["upgrade"], **given)
+    if kept.keeps_anything(params):
+        return Control(_make_kept(module, params), **given)
+    return Control(_make_running(module, params), **given)
+
+
 def make_peers(params: t.Mapping[str, t.Any], *more: t.Any) -> Peers | None:
     """Read the option ``cluster`` if the task stops or starts nodes, else None. ``more`` goes to Peers."""
     given = params["cluster"]
@@ -273,10 +303,7 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
 
         running, result = replacement.replace_service(_make_running(module, params), params["replaces"], state, **given)
     else:
-        upgrade = params["upgrade"]
-        control = (
-            _make_upgrade(module, upgrade, **given) if upgrade else Control(_make_running(module, params), **given)
-        )
+        control = _make_control(module, **given)
         running, result = control.running, control.bring_to(state)
     for warning in result.warnings:
         module.warn(warning)

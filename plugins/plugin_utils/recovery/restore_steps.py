@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.ser
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.summary import format_play_outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import schedule
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.kept import ALL, VERSION
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import Given, list_typed
 
@@ -145,6 +146,8 @@ class RestoreSteps:
         held = {**cluster["hold_arguments"], "backup_name": self._read_found()["named"]}
         common = {
             "state": state,
+            # A clone has written the configuration. A restore has refused another version unless it was asked for.
+            "redefine": [ALL if self._options["checks"]["playbook"] == "clone" else VERSION],
             "reset_connections": self._action.resolve(self._action.variables.get("eventstore_reset_connections")),
             "start_empty": self._options["start_empty"],
             "cluster": {**cluster, "hold_arguments": held, **policy},

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
     script,
     services,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import kept, states
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 
@@ -65,6 +65,8 @@ class Registration:
     def planned(self, program: str, *, is_new: bool = False) -> Launch:
         """Return the launch with this program. A foreign wrapper stays, as does an account with a password."""
         line, account, wrapper = self.launch
+        if not is_new and self._keeps_launch():
+            return self.launch
         if is_new or line.strip('"') == program or (wrapper and not line):  # as sc.exe has created it
             line = command.build_node_command(program, self._params["config"]) if self._server.is_node else line
         elif command.is_server(line, is_node=self._server.is_node):
@@ -73,6 +75,17 @@ class Registration:
             return Launch(line, self._account if account else "", wrapper)
         wrapper = command.apply_planned_paths(wrapper, self._wrapper, "") if self._wrapper else ""
         return Launch(line, self._account if account else "", wrapper)
+
+    def _keeps_launch(self) -> bool:
+        """Tell whether the task leaves the command line and the account of an installed server as they are."""
+        line = self.launch.line
+        if not kept.keeps_anything(self._params) or not command.is_server(line, is_node=self._server.is_node):
+            return False
+        if self._server.is_node and not command.parse_config(line):  # a run was interrupted after sc.exe create
+            return False
+        planned = command.parse_program_version(f'"{self._params["executable"]}"')
+        is_other_version = command.parse_program_version(line) not in ("", planned, self._params["version"])
+        return kept.keeps_command(self._params["redefine"], is_other_version=is_other_version)
 
     def differences(self, program: str) -> list[str]:
         """Return the reasons why the running service has to be restarted."""
@@ -179,7 +192,8 @@ class Registration:
 
     def missing_rights(self, files: servers.Files) -> dict[str, bool]:
         """Map each directory on which LOCAL SERVICE lacks permissions to whether the service writes to it."""
-        if self._account != services.LOCAL_SERVICE or (self._server.found.settings.account and not self.launch.account):
+        account = self.launch.account if self._keeps_launch() else self._account
+        if account != services.LOCAL_SERVICE or (self._server.found.settings.account and not self.launch.account):
             return {}
         missing = {}
         for path, is_written in self._list_directories(files).items():

@@ -2,6 +2,8 @@
 ---
 - name: Find pending restarts
   ansible.builtin.import_tasks: start.yml
+  vars:
+    services_redefine: [environment]
 
 - name: Restart the database nodes
   ansible.builtin.include_role:
@@ -9,4 +11,5 @@
     tasks_from: of_kind
   vars:
     services_state: restarted
+    services_redefine: [environment]
     services_only: "{{ services_results.results | selectattr('item' if database_restart_all | bool else 'restart_needed') | map(attribute='item') }}"

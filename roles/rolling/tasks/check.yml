@@ -9,6 +9,8 @@
   ansible.builtin.import_role:
     name: eventstore.cluster.services
     tasks_from: service
+  vars:
+    services_redefine: [environment]
 
 - name: Ask which node is leader
   eventstore.cluster.es_gossip_facts:

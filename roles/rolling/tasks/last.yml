@@ -9,6 +9,7 @@
         tasks_from: in_turn
       vars:
         services_state: restarted
+        services_redefine: [environment]
         services_only: "{{ rolling_services | default(__rolling_wanted) }}"
   rescue:
     - name: Show the cluster, and stop the playbook

@@ -16,6 +16,7 @@
     tasks_from: in_turn
   vars:
     services_state: restarted
+    services_redefine: [environment]
     services_only: "{{ __rolling_wanted if __rolling_turn else [] }}"
 
 - name: Add the host that is left until last to the group rolling_last

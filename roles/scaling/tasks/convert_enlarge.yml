@@ -14,4 +14,5 @@
         tasks_from: service.yml
       vars:
         services_state: restarted
+        services_redefine: [all]
         services_override: "{{ preflight_plan.cluster_name }}"

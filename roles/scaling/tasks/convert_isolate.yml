@@ -34,4 +34,5 @@
         tasks_from: service.yml
       vars:
         services_state: started
+        services_redefine: [all]
         services_override: ""

@@ -28,4 +28,5 @@
         tasks_from: service.yml
       vars:
         services_state: started
+        services_redefine: [all]
         services_override: "" # with it, es_service would not check the ClusterSize

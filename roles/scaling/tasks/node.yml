@@ -16,3 +16,4 @@
     services_canary: "{{ (scaling_step.after if scaling_step.action == 'stop' else scaling_step.plan).cluster }}"
     services_override: "{{ preflight_plan.cluster_name if scaling_step.unchecked else '' }}"
     services_state: "{{ {'start': 'started', 'restart': 'restarted', 'stop': 'absent'}[scaling_step.action] }}"
+    services_redefine: [all]

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Stops, starts and restarts. A deployment does not use this file: es_machine in deploy.yml calls es_service.
+# services_redefine: the parts of an installed service that the caller deploys. Without it, the unit stays as it is.
 # services_trial: the caller runs this in check mode, to learn whether a later stop would be refused.
 - name: "{{ ('Check that the services of this host could be ' if services_trial | default(false)
     else 'Make sure that the services of this host are ') ~ services_state }}"
@@ -21,6 +22,7 @@
     timeout: "{{ __services_one.timeout }}"
     reset_connections: "{{ eventstore_reset_connections | default(omit) }}"
     writable: "{{ __services_writable + services_writable }}"
+    redefine: "{{ __services_redefine }}"
     cluster: "{{ __services_cluster }}"
     replaces: "{{ (services_replaces | default({}))[item] | default(omit) }}"
     start_empty: "{{ start_empty is defined and inventory_hostname in lookup('eventstore.cluster.es_option', 'start_empty') }}"

@@ -9,6 +9,9 @@ __services_configs: "{{ __services_all | map(attribute='files') | flatten }}"
 __services_new: "{{ services_unmoved | default([]) | map(attribute='to') }}"
 __services_old: "{{ services_unmoved | default([]) | selectattr('to', 'in', __services_one.writable) | map(attribute='from') }}"
 __services_writable: "{{ __services_old + __services_one.writable | reject('in', __services_new) | list }}"
+# With preflight_last_version, the operator has said that the data belong to the planned version.
+__services_redefine: "{{ services_redefine | default([]) + (['directories'] if services_writable else [])
+  + (['version'] if preflight_last_version | default('') | string == preflight_plan.version else []) }}"
 # The option cluster of es_service; empty values are those that the operator did not give.
 __services_cluster: "{{ preflight_plan.cluster | combine(__services_policy) }}"
 __services_policy:

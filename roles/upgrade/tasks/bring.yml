@@ -23,6 +23,8 @@
       ansible.builtin.include_role:
         name: eventstore.cluster.services
         tasks_from: service
+      vars:
+        services_redefine: [all] # a killed run may have replaced the files, and not yet the unit
       when: inventory_hostname not in __upgrade_status.upgrading
 
     - name: Record that this host is done

@@ -136,3 +136,12 @@ def test_an_upgrade_switches_files_and_program_and_a_failed_one_switches_them_ba
     node.set()
     assert node.bring("restarted", NEW, upgrade=UPGRADE)["restart_needed"] == []
     assert (node.version, node.machine.get(CONFIG), node.machine.get(f"{CONFIG}.{OLD}")) == (NEW, new_text, TEXT)
+
+
+@pytest.mark.parametrize("parts", [[], ["environment"]])
+def test_a_restart_leaves_another_version_and_account_pending(node: Node, parts: list[str]) -> None:
+    node.bring("started")
+    before = dict(node.service)
+    assert node.bring("started", NEW, user="LocalSystem", redefine=parts)["restart_needed"] == []
+    node.bring("restarted", NEW, user="LocalSystem", redefine=parts)
+    assert (node.version, node.service["account"]) == (OLD, before["account"])

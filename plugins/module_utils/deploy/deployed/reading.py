@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import re
 import typing as t
 from pathlib import Path
 
@@ -26,15 +25,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import DeployedServer, Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import read_fence
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import (
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import packaged, process_tree, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.kept import (
     NODE_EXECUTABLE,
     parse_command_version,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import packaged, process_tree, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import read_if_exists
-
-_ASSIGNMENT = re.compile(r'(?ms)^(\w+)="((?:[^"\\]|\\.)*)"')
 
 
 class _Start(t.NamedTuple):
@@ -79,10 +75,20 @@ def read_record(machine: InspectedMachine, version: str, last_versions: t.Mappin
     if systemd.runs(machine["provider"]):  # without it, machines can share a computer, as in the lab
         record["nodes"] += _describe_foreign_nodes({os.path.realpath(start.config) for start in starts}, version)
     _add_fence(record, [os.path.dirname(node["config"]) for node in planned])
+    _add_account(record, machine, services)
     timers = (f"{service}.timer" for service in services)
     if found := [timer for timer in timers if os.path.lexists(systemd.UNITS / timer)]:
         record["timers"] = found
     return record
+
+
+def _add_account(record: Record, machine: InspectedMachine, services: t.Container[str]) -> None:
+    """Add the account of the nodes' units, where the plan has another one."""
+    for node in record["nodes"]:
+        if node["is_ours"] and node["service"] in services:
+            user, group = systemd.read_installed_account(node["service"])
+            if (user, group) != (machine.get("user") or None, machine.get("group") or None):
+                record["account"] = {"owner": user, "group": group}
 
 
 def _add_fence(record: Record, planned_directories: t.Sequence[str]) -> None:
@@ -175,15 +181,9 @@ def _describe_start(
 def _read_environment(machine: InspectedMachine, start: _Start) -> t.Mapping[str, str]:
     """Return the variables of the next start: those of the unit, or of the plan where no file keeps any."""
     if start.is_unit:
-        return _read_unit_environment(start.service)
+        return systemd.read_installed_environment(start.service)
     planned = [server for server in list_machine_servers(machine) if server["config"] == start.config]
     return planned[0]["environment"] if planned else {}
-
-
-def _read_unit_environment(service: str) -> dict[str, str]:
-    """Read back what ``systemd.render_environment`` has written."""
-    text = read_if_exists(systemd.UNITS / f"{service}.env") or ""
-    return {name: re.sub(r"(?s)\\(.)", r"\1", value) for name, value in _ASSIGNMENT.findall(text)}
 
 
 def _is_archive_on(version: str, start: _Start, environment: t.Mapping[str, str], home: str) -> bool | None:

@@ -40,6 +40,7 @@ class DeployedServer(t.TypedDict):
 class _IfAny(t.TypedDict, total=False):
     fence: Fence | None  # that playbook promote has set
     common_name: str  # in the certificate of the nodes, if that is a PEM file
+    account: dict[str, str | None]  # owner and group of the nodes' files, if the units have others than the plan
     timers: list[str]  # the units that this collection has installed for scheduled jobs
 
 

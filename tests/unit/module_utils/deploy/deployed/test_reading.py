@@ -326,3 +326,11 @@ def test_a_list_without_files_adds_no_node(bare: t.Any, tmp_path: Path, entries:
 def test_a_node_of_a_version_without_archives_has_none_whatever_is_planned(bare: t.Any) -> None:
     Path(bare["nodes"][0]["config"]).write_text("Archive:\n  Enabled: true\n")
     assert read_record(bare, "26.1.0", {"es": "22.10.5"})["nodes"][0]["archive"] is False
+
+
+def test_the_account_of_the_unit_is_recorded_if_the_plan_has_another(bare: t.Any) -> None:
+    install("es-database", "/bin/node", "--config", bare["nodes"][0]["config"])
+    unit = systemd.UNITS / "es-database.service"
+    unit.write_text(unit.read_text() + "User=eventstore\n")
+    assert "account" not in read({**bare, "user": "eventstore", "group": None})
+    assert read({**bare, "user": "orders", "group": "orders"})["account"] == {"owner": "eventstore", "group": None}

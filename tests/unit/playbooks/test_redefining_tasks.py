@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Only the steps that deploy may change an installed service. All others work with what is on the host."""
+
+from __future__ import annotations
+
+from tests.unit.playbooks.yaml_tasks import PLAYBOOKS, ROOT, TASKS, list_tasks
+
+# Playbook -> the parts of a service that any of its starts may change. An upgrade and a take-over also change it with
+# the options upgrade and replaces, and es_machine does when it writes the configuration.
+REDEFINED = {
+    "rolling_restart": {"environment"},
+    "move_data": {"directories"},
+    "scale": {"all"},
+    "replace": {"all"},
+    "promote": {"all"},
+    "full_stop_upgrade": {"all"},
+    "rolling_upgrade": {"all"},  # in the role that it shares with full_stop_upgrade
+}
+WRITE_THE_CONFIGURATION = {"site", "start", "promote"}  # start: only the files that site has staged
+
+
+def test_each_start_says_what_it_may_redefine() -> None:
+    starts = [task for task in TASKS if task.module == "es_service" and task.args.get("state") != "absent"]
+    unsaid = {str(task.path.relative_to(ROOT)) for task in starts if "redefine" not in task.args}
+    assert unsaid == {"playbooks/windows_live_check.yml"}  # which installs a service of its own
+
+
+def test_only_these_playbooks_redefine_a_service() -> None:
+    found: dict[str, set[str]] = {}
+    for path in PLAYBOOKS:
+        for task in list_tasks(path.stem):
+            if task.module == "es_service" and "services_redefine" in task.vars:
+                found.setdefault(path.stem, set()).update(task.vars["services_redefine"])
+    assert found == REDEFINED
+
+
+def test_only_these_playbooks_deploy_the_configuration_and_the_services_together() -> None:
+    found = set()
+    for path in PLAYBOOKS:
+        for task in list_tasks(path.stem):
+            parts = str(task.vars.get("services_parts") or task.args.get("parts"))
+            if task.module == "es_machine" and "'files'" in parts and "'services'" in parts:
+                found.add(path.stem)
+    assert found == WRITE_THE_CONFIGURATION
