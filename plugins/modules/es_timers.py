@@ -108,6 +108,7 @@ timers:
   sample: [es-orders-job-backup.timer]
 """
 
+import contextlib
 import json
 import os
 import typing as t
@@ -120,6 +121,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Problem,
     Remedy,
     ServiceError,
+    StorageError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import MASK
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
@@ -138,9 +140,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.s
     KEPT,
     SCHEDULES,
     SOURCES,
+    has_single_node,
     keep_jobs,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import continuous_note
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    settings as repository_settings,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
@@ -216,7 +222,7 @@ def run(module: TimersModule) -> dict[str, t.Any]:
     warnings = [*_warn_of_schedules(read), *_warn_of_undefined(params, jobs, _parse_settings(stored))]
     warnings += _warn_of_closed_drill(jobs)
     command = [find_python(), params["program"], "job", "--config", params["config"]]
-    texts = units.render_units(params["name"], command, jobs.schedules)
+    texts = units.render_units(params["name"], command, jobs.schedules, _order_uploader(jobs))
     kept_timers = {f"{params['name']}-{job}.timer" for job in jobs.kept}  # one that is stopped stays stopped
     names = [name for name in units.list_unit_files(params["name"]) if name not in kept_timers]
     changes = _find_changes(_list_files(params["config"], jobs, names, texts))
@@ -263,6 +269,22 @@ def _choose_jobs(module: TimersModule, schedules: t.Mapping[str, str], stored: t
     planned = module.settings or {**stored, "password": None}  # a run without schedules needs no vault
     settings = keep_jobs(kept, {**planned, "schedules": schedules}, stored, module.params["stated"])
     return Jobs(settings["schedules"], settings, kept)
+
+
+def _order_uploader(jobs: Jobs) -> str:
+    """Return the lines that order the continuous backup against the host's nodes and disks."""
+    if units.CONTINUOUS not in jobs.schedules or not jobs.settings.get("repository"):
+        return ""
+    directory, nodes = "", jobs.settings["nodes"]
+    with contextlib.suppress(StorageError):  # a dry run has not stored these settings
+        repository = repository_settings.load(jobs.settings["repository"])
+        directory = repository.location if repository.is_directory else ""
+    return units.order_uploader(
+        [node["service"] for node in nodes],
+        [os.path.realpath(node["data"]) for node in nodes],
+        directory,
+        is_single=has_single_node(jobs.settings["cluster"]),
+    )
 
 
 def _inspect(module: TimersModule, schedules: t.Mapping[str, str]) -> t.Iterator[Problem]:

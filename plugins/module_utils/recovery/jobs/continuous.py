@@ -13,6 +13,7 @@ import contextlib
 import functools
 import math
 import os
+import signal
 import threading
 import time
 import typing as t
@@ -43,6 +44,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.re
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import CONTESTED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, timers, units
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import has_single_node
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     continuous_note,
     node_upload,
@@ -245,6 +247,20 @@ class Uploader:
         if not self._is_behind:
             self._note_time(began)
         return outcome
+
+    def run_last_round(self) -> Outcome | None:
+        """Upload what is left at a shutdown of the host, which systemd allows ``units.LAST_UPLOAD_S``.
+
+        A single node can still be running, as in a container. The uploads then go on until its process has ended.
+        """
+        while True:
+            is_running = self._is_single and unmanaged.find_writer(self._db)
+            if self._silence:
+                self._silence = self._silence._replace(looked_at=-math.inf)
+            outcome = self.run_round()
+            if not is_running:
+                return outcome
+            time.sleep(LOOK_S)
 
     def _note_time(self, oldest_at_risk: float | None) -> None:
         """Record the time from which the repository lacks the log; None if it lacks nothing."""
@@ -569,7 +585,10 @@ def _judge_stopped(session: _Session, end: _LogEnd) -> Outcome | None:
 
 
 def run(settings: JobSettings, watched: t.Sequence[str]) -> None:
-    """Upload at the interval until one of the ``watched`` files changes. systemd then starts the service again."""
+    """Upload at the interval until one of the ``watched`` files changes, and once more if the host shuts down.
+
+    After a change, systemd starts the service again.
+    """
     interval_s = t.cast(float, read_duration(settings["schedules"][units.CONTINUOUS]))  # the plan has checked it
     watched = [*watched, settings["repository"]]
     versions = list(map(_read_version, watched))
@@ -582,18 +601,40 @@ def run(settings: JobSettings, watched: t.Sequence[str]) -> None:
             stack.callback(uploader.close)
             if unmanaged.is_unmanaged(data):
                 threading.Thread(target=uploader.watch_chunks, args=(ended,), daemon=True).start()
-        while versions == list(map(_read_version, watched)):
+        shutdown = stack.enter_context(_notice_shutdown())
+        while (is_last := shutdown.is_set()) or versions == list(map(_read_version, watched)):
             for data, uploader in uploaders.items():
-                if uploader.compute_pause(interval_s):
+                if not is_last and uploader.compute_pause(interval_s):
                     continue
-                outcome = uploader.run_round()
+                outcome = uploader.run_last_round() if is_last else uploader.run_round()
                 if outcome and outcome != reported.get(data):
                     explanations.explain(outcome.text)
                     results.note(data, units.CONTINUOUS, *outcome)
                 if outcome is None or uploader.is_node_silent:
                     results.note_absent_node(data)
                 reported[data] = outcome
+            if is_last:
+                return
             time.sleep(min(LOOK_S, *(uploader.compute_pause(interval_s) for uploader in uploaders.values())))
+
+
+@contextlib.contextmanager
+def _notice_shutdown() -> t.Iterator[threading.Event]:
+    """Set an event if systemd stops the service for a shutdown of the host. Any other stop ends it at once."""
+    shutdown = threading.Event()
+
+    def stop(number: int, _frame: object) -> None:
+        """Die of the signal, unless the host is shutting down."""
+        if timers.is_machine_staying_up():
+            signal.signal(number, signal.SIG_DFL)
+            signal.raise_signal(number)
+        shutdown.set()
+
+    before = signal.signal(signal.SIGTERM, stop)
+    try:
+        yield shutdown
+    finally:
+        signal.signal(signal.SIGTERM, before)
 
 
 def _make_uploader(settings: JobSettings, node: JobNode) -> Uploader:
@@ -605,7 +646,7 @@ def _make_uploader(settings: JobSettings, node: JobNode) -> Uploader:
         functools.partial(timers.run_systemctl, "start", "--no-block", f"{settings['units']}-{units.BACKUP}"),
         is_behind=bool(results.read_results(node["data"]).get(units.CONTINUOUS, {}).get("code")),
         node=node["name"],
-        is_single=len(settings["cluster"]["endpoints"]) == settings["cluster"]["cluster_size"] == 1,
+        is_single=has_single_node(settings["cluster"]),
     )
 
 

@@ -222,6 +222,11 @@ def build_unit_prefix(machine: MachinePlan) -> str:
     return f"{read_service_name(machine)}-job"
 
 
+def has_single_node(cluster: Cluster) -> bool:
+    """Tell whether the inventory has only one node, so that no other one uploads the end of its log."""
+    return len(cluster["endpoints"]) == cluster["cluster_size"] == 1
+
+
 def list_deployed_jobs(machine: MachinePlan, look: t.Mapping[str, t.Any]) -> list[str]:
     """Return the jobs of this cluster that have a timer, by the result of es_preflight or es_servers."""
     timers = look.get("deployed", {}).get("timers", ())

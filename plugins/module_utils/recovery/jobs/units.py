@@ -4,7 +4,9 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
+from pathlib import PurePosixPath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.systemd import MARK, quote_command
 
@@ -18,6 +20,10 @@ BACKUP_JOBS = (BACKUP, SEND, CONTINUOUS, PROOF)
 # It starts the jobs whose run a reboot or the change to summer time has taken away, and sends the heartbeat.
 # It has no result of its own.
 RESUME = "resume"
+# It has a result like a job, but no unit.
+HEARTBEAT = "heartbeat"
+# So long may the last upload delay a shutdown.
+LAST_UPLOAD_S = 25
 _TITLES = {
     RESUME: "Start the jobs that were interrupted or left out",
     BACKUP: "Back up a node of the cluster, if it is this host's turn",
@@ -44,11 +50,40 @@ _LONGEST = {
 }
 
 
-def render_units(name: str, program: t.Sequence[str], schedules: t.Mapping[str, str]) -> dict[str, str]:
-    """Map the file name of each unit to its text. ``schedules``: job -> OnCalendar=, empty if others start the job."""
+def order_uploader(services: t.Iterable[str], data: t.Iterable[str], repository: str, *, is_single: bool) -> str:
+    """Return the lines that give the continuous backup its place in a shutdown, which reverses the order of a boot.
+
+    ``services``, ``data``: those of the host's nodes. ``repository``: its directory; empty for a remote.
+    """
+    nodes = [f"{service}.service" for service in services]
+    # Not RequiresMountsFor=, with which an unmount would stop the service, and its timer would mount the disk again.
+    mounts = set()
+    for directory in map(PurePosixPath, filter(None, (*data, repository))):
+        mounts.update(_name_mount_unit(path) for path in (directory, *directory.parents) if path.name)
+    after, before = sorted(mounts), []
+    if not is_single:  # only a leader that still runs knows what is committed
+        after += nodes
+    elif not repository:  # the node's start must not wait for a share, so with one, the last upload waits for the node
+        before = nodes
+    return "".join(f"{key}={' '.join(names)}\n" for key, names in (("After", after), ("Before", before)) if names)
+
+
+def _name_mount_unit(path: PurePosixPath) -> str:
+    """Return the unit of a disk that would be mounted at this path. systemd.unit(5), "String escaping"."""
+    escaped = re.sub(rb"^\.|[^\w:./]", lambda found: b"\\x%02x" % found[0][0], bytes(path).lstrip(b"/"))
+    return f"{escaped.decode().replace('/', '-')}.mount"
+
+
+def render_units(
+    name: str, program: t.Sequence[str], schedules: t.Mapping[str, str], order: str = ""
+) -> dict[str, str]:
+    """Map the file name of each unit to its text.
+
+    ``schedules``: job -> OnCalendar=, empty if others start the job. ``order``: the result of ``order_uploader``.
+    """
     texts = {}
     for job, schedule in schedules.items():
-        texts[f"{name}-{job}.service"] = _render_service(job, [*program, job])
+        texts[f"{name}-{job}.service"] = _render_service(job, [*program, job], order if job == CONTINUOUS else "")
         if job == CONTINUOUS:
             texts[f"{name}-{job}.timer"] = _render_timer(job, "OnActiveSec=1s\nOnUnitInactiveSec=1min")
         elif schedule:
@@ -64,16 +99,18 @@ def list_unit_files(name: str) -> list[str]:
     return [f"{name}-{job}.{kind}" for job in (*JOBS, RESUME) for kind in ("service", "timer")]
 
 
-def _render_service(job: str, argv: t.Sequence[str]) -> str:
+def _render_service(job: str, argv: t.Sequence[str], order: str = "") -> str:
     """Return the systemd service that runs a job."""
     # The continuous backup ends by itself when its program or its settings change, and must keep up with the node.
-    running = "Restart=always\nRestartSec=2" if job == CONTINUOUS else _describe_single_run(job)
+    # Only its main process gets SIGTERM, because the last upload needs rclone.
+    always = f"Restart=always\nRestartSec=2\nKillMode=mixed\nTimeoutStopSec={LAST_UPLOAD_S}"
+    running = always if job == CONTINUOUS else _describe_single_run(job)
     # Without a limit of starts, which would also count those of the timer, and end backups every 5 minutes.
     return f"""{MARK}[Unit]
 Description={_TITLES[job]}
 Wants=network-online.target
 After=network-online.target
-StartLimitIntervalSec=0
+{order}StartLimitIntervalSec=0
 
 [Service]
 Type=simple
