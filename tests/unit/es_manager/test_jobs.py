@@ -658,12 +658,11 @@ def test_the_journal_says_why_nothing_was_sent_or_started(tmp_path, capsys):
     backups = store.Store(str(tmp_path / "backups"), "orders")
     backups.note(sent, store.SENT)
     backups.note_failure(corrupt, ["db/chunk-000000.000000"])
-    assert (run_job("send", tmp_path), run_job("resume", tmp_path)) == (0, 0)
+    assert (run_job("send", tmp_path), run_job("resume", tmp_path)) == (1, 0)
     assert capsys.readouterr().out.splitlines() == [
         f"not sending {by_hand}: not made by a timer, and not the newest backup",
         f"not sending {sent}: already sent",
         f"not sending {corrupt}: marked as corrupt",
-        "no backup waits to be sent",
         "not starting the job send: no run of it was lost",
     ]
 

@@ -13,6 +13,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import e
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     CorruptionError,
     FormatError,
+    Playbook,
+    Remedy,
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
@@ -99,7 +101,21 @@ class Outbox:
                 done.append(f"{entry.name} not sent: neither the node nor the repository has its database")
             else:
                 done.append(f"{entry.name} sent in {time.monotonic() - began:.0f} s")
+        self._require_intact_newest()
         return "; ".join(done) or "no backup waits to be sent"
+
+    def _require_intact_newest(self) -> None:
+        """Raise CorruptionError while this host's newest backup is corrupt and unsent, so that the alarm lasts."""
+        nodes = {node["name"] for node in self._settings["nodes"]}
+        for entry in [entry for entry in self._backups.all() if entry.node in nodes][-1:]:
+            is_sent = self._backups.noted(entry.name, store.SENT) or entry.name == self._read_last_sent()
+            if not is_sent and self._backups.damaged_files(entry.name):
+                backup = Playbook("backup", limit=[entry.node.partition("/")[0]])
+                raise CorruptionError(
+                    "not sent: the newest backup of this host is marked as corrupt",
+                    where=entry.name,
+                    remedies=[Remedy("To make a new one", backup)],
+                )
 
     def _send_backup(self, entry: store.ListedBackup, show: t.Callable[[str], object]) -> None:
         """Upload one backup to the repository, run eventstore_backup_send for it, and record it as sent.

@@ -339,13 +339,16 @@ def test_a_backup_waits_until_all_destinations_have_it(host: Host, fails: str, n
     assert (host.list_notes(), host.sent) == (["a.sent"], ["a", "copy a after "])
 
 
-def test_an_incomplete_backup_is_reported_once_and_never_sent(host: Host) -> None:
+def test_an_incomplete_backup_is_never_sent_and_fails_the_job_until_there_is_a_new_one(host: Host) -> None:
     host.add("a")
     host.fails = "a"
     with pytest.raises(CorruptionError):
         host.send()
-    host.send()
+    with pytest.raises(CorruptionError, match="newest backup of this host is marked as corrupt"):
+        host.send()
     assert (host.list_notes(), host.sent) == (["a.failed"], [])
+    host.add("b")
+    assert host.send().startswith("b sent in")
 
 
 def test_the_last_backup_that_release_2_0_has_sent_is_not_sent_again(host: Host) -> None:
