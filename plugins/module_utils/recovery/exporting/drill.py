@@ -13,6 +13,7 @@ import contextlib
 import functools
 import json
 import os
+import shlex
 import time
 import typing as t
 from pathlib import Path
@@ -25,11 +26,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Playbook,
     Remedy,
     ServiceError,
+    Shell,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, gate, index_rewind
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    checkpoints,
+    gate,
+    index_rewind,
+    unmanaged,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHASER, TRUNCATE, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import messages
@@ -69,12 +76,17 @@ _INDEX_SHARE = 0.07  # of the log, as in the vendor's example of sizing
 
 
 class Setup(t.NamedTuple):
-    """The ``directory`` of a cluster's drills, the server, and the ``data`` of the node, whose account runs it."""
+    """The ``directory`` of a cluster's drills, the server, and the ``data`` of the node, whose account runs it.
+
+    ``index``: the node's option of that name. ``is_single``: the cluster has no quorum without any one node.
+    """
 
     directory: Path
     software: trial_start.Software
     data: str
     timeout_s: float = 900
+    index: str | None = None
+    is_single: bool = False
 
 
 class Outcome(t.NamedTuple):
@@ -219,9 +231,25 @@ def _test_copy(reader: StoredReader, copy: StoredCopy, setup: Setup, state: _Sta
         hint = f"{backup.node} may have the same fault. If there is another node, back that one up with --limit"
         purpose = "To check the data of the nodes, and back them up again"
         remedy = Remedy(purpose, Playbook("verify_data"), Playbook("backup"), Playbook("backup_verify"))
+        if isinstance(error, drill_node.WrongIndex):  # its checksums are right, so verify_data finds nothing
+            hint = f"{backup.node} probably has the same index. Rebuilding a large index takes hours"
+            remedy = _advise_new_index(backup.cluster, backup.node.partition("/")[0], setup)
         raise CorruptionError(
             file + error.problem, where=reader.log.name, hint=hint, codes=error.codes, remedies=[remedy]
         ) from None
+
+
+def _advise_new_index(cluster: str, host: str, setup: Setup) -> Remedy:
+    """Return the commands that let the node of a host rebuild its index, and then back it up."""
+    index = Path(setup.index or os.path.join(setup.data, "index"))
+    # The directory itself stays, because it can be a mount point. The server gives such a name to a rejected index.
+    aside = shlex.quote(str(index.parent / time.strftime("index-backup-%Y-%m-%d_%H-%M-%S", time.gmtime())))
+    move = Shell(host, f"mkdir {aside} && mv {shlex.quote(str(index))}/* {aside}")
+    again = (Playbook("backup", limit=[host]), Playbook("backup_verify"))
+    if unmanaged.is_unmanaged(setup.data):
+        return Remedy("To rebuild it, stop the node before the first command, and start it afterwards", move, *again)
+    stop = Playbook("stop", {"stop_cluster": cluster} if setup.is_single else {}, limit=[host])
+    return Remedy("To rebuild it, and back the node up again", stop, move, Playbook("start", limit=[host]), *again)
 
 
 def _attempt(reader: StoredReader, copy: StoredCopy, setup: Setup, positions: t.Mapping[str, int]) -> Outcome:

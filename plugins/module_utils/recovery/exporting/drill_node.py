@@ -144,6 +144,10 @@ def run(scratch: Path, backup: Backup, software: trial_start.Software, timeout_s
         yield node.address
 
 
+class WrongIndex(trial_start.Faulty):
+    """The log has an event that the node does not find in its stream."""
+
+
 def require_served(node: Endpoint, sample: Sample) -> bool:
     """Raise Faulty unless the node serves the sample. Return False if no stream could be read, as all have expired."""
     position = f"{sample.last.position:016X}" * 2
@@ -172,7 +176,7 @@ def _read_from_stream(node: Endpoint, event: Record, place: str) -> bool:
         page = _read_page(node, (deletions.METADATA + event.stream).decode(), "0")
         if page.status == http.HTTPStatus.OK:
             return False
-    raise _report_missing(event, place, page)
+    raise _report_missing(event, place, page, WrongIndex)
 
 
 def _read_page(node: Endpoint, stream: str, start: str) -> _Page:
@@ -191,11 +195,11 @@ def _read_page(node: Endpoint, stream: str, start: str) -> _Page:
         ) from None
 
 
-def _report_missing(event: Record, place: str, page: _Page) -> ServiceError:
+def _report_missing(
+    event: Record, place: str, page: _Page, kind: type[trial_start.Faulty] = trial_start.Faulty
+) -> ServiceError:
     """Return the error for an event that the log has, and the node does not serve."""
     if page.status in (http.HTTPStatus.REQUEST_TIMEOUT, http.HTTPStatus.SERVICE_UNAVAILABLE):
         problem = f"the node of the drill is too busy to answer (HTTP {page.status})"
         return ServiceError(problem, hint="This says nothing about the backups. Check the load of this host")
-    return trial_start.Faulty(
-        f"the node has started, but does not serve {messages.format_event(describe_event(event))} {place}"
-    )
+    return kind(f"the node has started, but does not serve {messages.format_event(describe_event(event))} {place}")

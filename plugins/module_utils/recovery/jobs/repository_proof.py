@@ -137,7 +137,8 @@ def plan_drill(settings: JobSettings, gossip: ClusterFacts) -> drill.Setup | Non
         given["executable"], given["version"], given["options"], given.get("environment", {})
     )
     directory = Path(settings["drill_dir"], settings["cluster"]["name"])
-    return drill.Setup(directory, find_running(software, node["data"]), node["data"])
+    setup = drill.Setup(directory, find_running(software, node["data"]), node["data"])
+    return setup._replace(index=node.get("index"), is_single=settings["cluster"].get("cluster_size") == 1)
 
 
 def find_running(software: trial_start.Software, data: str) -> trial_start.Software:

@@ -7,6 +7,7 @@ import contextlib
 import dataclasses
 import os
 import shutil
+import subprocess
 import typing as t
 from pathlib import Path
 from unittest import mock
@@ -17,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     CorruptionError,
     EventStoreError,
     FormatError,
+    Playbook,
     Problem,
     ServiceError,
 )
@@ -172,3 +174,29 @@ def test_one_served_event_does_not_excuse_another(bucket: Bucket, monkeypatch) -
         drill_node.require_served(mock.Mock(), sample)
     with pytest.raises(trial_start.Faulty, match=r"0@a.*index is wrong"):
         drill_node.require_indexed(mock.Mock(), sample.recent)
+
+
+@pytest.mark.parametrize("is_single", [False, True])
+def test_the_remedy_for_a_wrong_index_moves_it_away(site: Site, monkeypatch, is_single: bool) -> None:
+    (index := site.bucket.folder / "my index").mkdir()
+    (index / "indexmap").touch()
+    monkeypatch.setattr(drill_node, "_read_page", lambda *_which: drill_node._Page(404))
+    monkeypatch.setattr(drill_node, "require_served", lambda node, it: drill_node.require_indexed(node, it.recent))
+    monkeypatch.setattr(trial_start, "require_working_server", mock.Mock())
+    with pytest.raises(CorruptionError) as failed:
+        verify(site, set_up(site)._replace(index=str(index), is_single=is_single))
+    stop, move, *others = failed.value.remedies[0].commands
+    assert stop == Playbook("stop", {"stop_cluster": "orders"} if is_single else {}, ["es1"])
+    assert others == [Playbook("start", limit=["es1"]), Playbook("backup", limit=["es1"]), Playbook("backup_verify")]
+    subprocess.run(["/bin/sh", "-c", move.line], check=True)
+    assert (os.listdir(index), len(list(index.parent.glob("index-backup-*/indexmap")))) == ([], 1)
+
+
+def test_the_timer_knows_the_index_and_the_size_of_the_cluster() -> None:
+    given = {"executable": "", "version": "", "options": {}, "hosts": ["es1"]}
+    node = {"name": "es1/database", "data": "", "index": "/index"}
+    settings: t.Any = {"drill": given, "drill_dir": "/", "nodes": [node], "cluster": {"name": "a", "cluster_size": 1}}
+    with mock.patch.object(repository_proof.source_node, "choose", return_value={"host": "es1"}):
+        setup = repository_proof.plan_drill(settings, mock.Mock())
+    assert setup
+    assert (setup.index, setup.is_single) == ("/index", True)
