@@ -8,7 +8,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness, history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import expiry, standing
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
 
@@ -33,7 +33,9 @@ def run(repository: Repository, db: Path, version: str = "") -> list[str]:
     if conflict := standing.find_conflict(survey, own):
         standing.object_to_successor(survey, own)
         consequence = "Old backups do not expire: " if keep_days else ""
-        return [f"{consequence}{ServiceError.of(conflict.report(repository.rclone.cluster))}"]
+        cluster, is_empty = repository.rclone.cluster, emptiness.is_empty(db)
+        problem = conflict.report(cluster, is_empty=is_empty, is_unmanaged=own.is_unmanaged)
+        return [f"{consequence}{ServiceError.of(problem)}"]
     if keep_days:
         return expiry.expire(repository, keep_days, survey.claims.newest).warnings
     where = repository.rclone.location

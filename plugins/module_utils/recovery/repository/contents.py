@@ -6,9 +6,8 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy, StorageError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import suggest_export
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import standing
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import LOCATION
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.storage import Repository
@@ -57,13 +56,9 @@ def describe(files: Rclone, database: str, *, is_unmanaged: bool = False) -> lis
         found += f", apart from {len(survey.unreadable)} that cannot be read"
     lines = [f"{subject} has {found}."]
     if standing.is_foreign(database, survey.backups, survey.claims.newest):
-        restore = Playbook("restore", {"backup_name": "latest", "stop_cluster": files.cluster})
-        remedies = [Remedy("If you are rebuilding this cluster, restore it before clients write", restore)]
+        remedies = [standing.suggest_restore(files.cluster, is_unmanaged=is_unmanaged)]
         if is_unmanaged:
-            remedies = [
-                suggest_export("To get that database back", files.cluster),
-                standing.suggest_claim(files.cluster),
-            ]
+            remedies.append(standing.suggest_claim(files.cluster))
         lines += [
             "That is another database than the nodes have, so the timers upload nothing.",
             *map(str, remedies),

@@ -67,13 +67,21 @@ class Defect(enum.Enum):
         """True if a new backup ends this defect. The others need a decision of the operator."""
         return self in (Defect.NO_BACKUP, Defect.LOST_FILES, Defect.GAP)
 
-    def report(self, cluster: str) -> Problem:
-        """Return the problem with its remedies."""
+    def report(self, cluster: str, *, is_empty: bool = False, is_unmanaged: bool = False) -> Problem:
+        """Return the problem with its remedies. ``is_empty``: no client has written to the log, so it has no claim."""
         if self.needs_backup:
             hint = "Check the lifecycle rules of the bucket" if self is Defect.LOST_FILES else ""
             return Problem(NEEDED, self.value, hint, remedies=[Remedy("To make a new backup", Playbook("backup"))])
-        remedies = [Remedy("To see what it has", Playbook("backups")), suggest_claim(cluster)]
-        return Problem(CONTESTED, self.value, "", remedies=remedies)
+        way_out = suggest_restore(cluster, is_unmanaged=is_unmanaged) if is_empty else suggest_claim(cluster)
+        return Problem(CONTESTED, self.value, "", remedies=[Remedy("To see what it has", Playbook("backups")), way_out])
+
+
+def suggest_restore(cluster: str, *, is_unmanaged: bool) -> Remedy:
+    """Return the command that brings the database of the repository back to new hosts."""
+    if is_unmanaged:
+        return unmanaged.suggest_export("To get that database back", cluster)
+    restore = Playbook("restore", {"backup_name": "latest", "stop_cluster": cluster})
+    return Remedy("If you are rebuilding this cluster, restore it before clients write", restore)
 
 
 def suggest_claim(cluster: str) -> Remedy:
