@@ -6,6 +6,8 @@ from __future__ import annotations
 import typing as t
 from datetime import datetime, timezone
 
+from ansible.errors import AnsibleError
+
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Problem,
@@ -13,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     format_problem_lines,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import is_off
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History, find_last_promotion
@@ -60,6 +63,9 @@ class ActionModule(ControllerAction):
             *self._find_failed_jobs(infos, scheduled),
         ]
         ages, faults = self._judge_backups(infos, scheduled, protection, variable)
+        expected = [host for host in infos if units.BACKUP in scheduled[host] and self._has_heartbeat(host)]
+        heartbeat = backups.summarize_heartbeat(infos, expected)
+        ages += heartbeat
         asked = {host: scheduled[host] for host in unread if scheduled[host] or not params["registered"]}
         served_problems, served_faults = self._judge_metrics(asked)
         problems += served_problems
@@ -71,7 +77,7 @@ class ActionModule(ControllerAction):
             summary.append(backups.Fact("Old data", held, ""))
         facts = [problem.facts() for problem in problems]
         if params["table"]:
-            self._show_table(params, infos, facts)
+            self._show_table(params, infos, facts, heartbeat)
         if params["report"]:
             self._write_page(params, infos, ages, facts)
         return {
@@ -81,13 +87,16 @@ class ActionModule(ControllerAction):
             "backup_faults": faults,
         }
 
-    def _show_table(self, params: Result, infos: backups.Found, problems: list[ProblemFacts]) -> None:
-        """Print the commands that restore everything, the table of backups, and the problems."""
+    def _show_table(
+        self, params: Result, infos: backups.Found, problems: list[ProblemFacts], heartbeat: list[backups.Fact]
+    ) -> None:
+        """Print the commands that restore everything, the table of backups, the heartbeat and the problems."""
         away, stored = params["away"], params.get("stored")
         places = lookup.Places({host: info["backups"] for host, info in infos.items()}, away=away)
         commands = restore_commands.format_commands(self.plan, places, stored or {})
         table = backups.tabulate(infos, away, stored)
-        for line in (*commands, *table, *backups.describe_stored(stored), *format_problem_lines(problems)):
+        notes = [*backups.describe_stored(stored), *(f"{fact.name}: {fact.value}" for fact in heartbeat)]
+        for line in (*commands, *table, *notes, *format_problem_lines(problems)):
             show(line)
 
     def _read_protection(self, params: Result) -> backups.Protection | None:
@@ -161,7 +170,8 @@ class ActionModule(ControllerAction):
         """Yield a problem for each scheduled job whose last run was refused or failed."""
         for host, info in infos.items():
             for job, last in info["jobs"].items():
-                if last["code"] and job in scheduled[host]:  # the result stays when a timer is removed
+                # The result of a job stays when its timer is removed.
+                if last["code"] and (job in scheduled[host] or job == units.HEARTBEAT):
                     yield results.report_failed_job(
                         job, last["text"], host, settings.build_unit_prefix(self.plan["hosts"][host])
                     )
@@ -178,6 +188,13 @@ class ActionModule(ControllerAction):
             is_of_play = name in self.variables and (self.host not in hostvars or name not in hostvars[self.host])
             given[name] = self.variables[name] if is_of_play else hostvars[host].get(name)
         return settings.read_schedules(given)
+
+    def _has_heartbeat(self, host: str) -> bool:
+        """Tell whether the inventory gives a host a heartbeat. The command can need a vault that this run lacks."""
+        try:
+            return not is_off(self.variables["hostvars"][host].get(settings.SOURCES["heartbeat"]))
+        except AnsibleError:
+            return True
 
     def _judge_metrics(self, scheduled: t.Mapping[str, t.Collection[str]]) -> tuple[list[Problem], list[str]]:
         """Return the failed jobs in the metrics of these hosts, and the faults of the backups among them."""

@@ -138,7 +138,7 @@ class ActionModule(Action):
         if machine["exporter"]:
             self._call("ansible.builtin.copy", {"src": manager(), "dest": self._find_manager_path(), "mode": "0755"})
             self._set_up_exporter(machine["exporter"])
-        return {"next_runs": self._call("es_timers", {}).get("next_runs", {})}
+        return self._run_timers()
 
     def _add_changes(self, failure: Result) -> Result:
         """Return the result of a failed module together with the changes that the task has made before."""
@@ -389,11 +389,16 @@ class ActionModule(Action):
         if self.resolve(self.variables.get("eventstore_backup_repository")) and build_service_entries(self._machine):
             self._call("es_repository", {})
 
+    def _run_timers(self) -> Result:
+        """Run es_timers, and return what the summary of the play says about the jobs."""
+        result = self._call("es_timers", {})
+        return {key: result.get(key, {}) for key in ("next_runs", "protection")}
+
     def _set_up_timers(self) -> Result:
         """Run es_timers if there are schedules or timers. Most machines have neither, and save the call."""
         deployed = settings.list_deployed_jobs(self._machine, self.variables.get("preflight_look") or {})
         if self._read_schedules() or (deployed and self.resolve(self.variables.get("preflight_playbook")) == "site"):
-            return {"next_runs": self._call("es_timers", {}).get("next_runs", {})}
+            return self._run_timers()
         if deployed:  # another play may have only the variables that it needs
             names = ", ".join(settings.SCHEDULES[job] for job in deployed)
             text = f"{self.host}: the inventory no longer sets {names}, but its timer stays"

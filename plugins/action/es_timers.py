@@ -41,6 +41,9 @@ class ActionModule(HostAction):
             result["warnings"] = [*result.get("warnings", ()), warning]
         if arguments["settings"].get("heartbeat") and "timers" in result:
             result["warnings"] = [*result.get("warnings", ()), *self._warn_of_heartbeat(arguments, result["timers"])]
+        if "timers" in result and commands.runs_in_background(str(arguments["settings"].get("send"))):
+            warning = "eventstore_backup_send has an & outside quotes, so a backup can count as sent although it is not"
+            result["warnings"] = [*result.get("warnings", ()), f"{warning}. {commands.QUOTE_ADDRESS}"]
         if "problems" in result:
             result["problems"] += [{**each, "code": "job-mismatch"} for each in obstacles]
         return result

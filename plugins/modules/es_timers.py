@@ -100,6 +100,11 @@ problems:
   type: list
   elements: dict
   version_added: 2.5.0
+protection:
+  description: The interval of the C(continuous) backup, and whether the host has a restore C(drill) and a C(heartbeat).
+  returned: without O(inspect)
+  type: dict
+  version_added: 2.8.0
 timers:
   description: The timers of the host.
   returned: without O(inspect)
@@ -236,11 +241,13 @@ def run(module: TimersModule) -> dict[str, t.Any]:
             timers.run_systemctl("stop", name)
         _end_notes(params["name"], steps, stored)
         warnings += _end_drills(jobs, stored)
+        _forget_other_heartbeat(jobs, stored)
         _apply(steps, changes, secret=params["config"])
     return {
         "changed": any((changes, steps.stop, steps.enable, steps.start, is_outdated)),
         "timers": sorted(kept_timers.union(filter(_is_timer, texts))),
         "next_runs": _find_next_runs(params["name"], read, found, steps),
+        "protection": _describe_protection(jobs),
         "diff": [_build_diff(path, change) for path, change in changes.items()],
         "warnings": [*warnings, *_warn_of_steps(params["name"], steps, found)],
         **({"was_lenient": True} if _is_of_release_2_0(stored) else {}),
@@ -398,6 +405,25 @@ def _end_drills(jobs: Jobs, stored: str | None) -> t.Iterator[str]:
             if not jobs.settings.get("drill_dir"):
                 results.clear_drill(data)
         yield f"Drills no longer use {former}. Delete the copy of the database that they may have left there"
+
+
+def _forget_other_heartbeat(jobs: Jobs, stored: str | None) -> None:
+    """Delete the result of a heartbeat whose command is replaced, or will not run any more."""
+    if not _has_heartbeat(jobs) or jobs.settings["heartbeat"] != _parse_settings(stored).get("heartbeat"):
+        for data in _list_data_directories(stored)[:1]:
+            results.forget_heartbeat(data)
+
+
+def _has_heartbeat(jobs: Jobs) -> bool:
+    return bool(jobs.settings.get("heartbeat")) and any(job in jobs.schedules for job in units.BACKUP_JOBS)
+
+
+def _describe_protection(jobs: Jobs) -> dict[str, t.Any]:
+    return {
+        "continuous": jobs.schedules.get(units.CONTINUOUS, ""),
+        "drill": units.PROOF in jobs.schedules and "drill" in jobs.settings,
+        "heartbeat": _has_heartbeat(jobs),
+    }
 
 
 def _forget_continuous_backup(data: str) -> None:

@@ -18,6 +18,7 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import users
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem, read_remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings as jobs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings as repository
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import passwords
@@ -61,6 +62,11 @@ def _check_timers(action: Action) -> t.Iterator[Problem]:
     if unresolved := list(_report_unresolved(action, jobs.VARIABLES)):
         yield from unresolved
         return
+    # Not in es_timers, which also runs in the middle of a failover.
+    name = jobs.SOURCES["heartbeat"]
+    if commands.runs_in_background(str(_read(action, [name]).get(name))):
+        problem = "has an & outside quotes, so the shell would run it in the background, where it is killed"
+        raise ConfigError(problem, where=name, hint=commands.QUOTE_ADDRESS)
     yield from _try_module(action, "es_timers", {}, Problem(_CODE, "", ""))
 
 

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Remedy,
     read_problem,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement, join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.tables import align_columns
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
@@ -43,6 +43,7 @@ _KINDS = {
 
 
 _OLD_DRILL_S = 8 * DAY_S  # as in the alert
+_OLD_HEARTBEAT_S = 2.5 * HOUR_S  # a host that is rebooting can miss one
 
 
 class Fact(t.NamedTuple):
@@ -162,6 +163,30 @@ def _summarize_drill(found: Found) -> list[Fact]:
         Fact("Last restore drill", f"{format_age(drill['age'])} on {host}; it served {drill['name']}", tone),
         Fact("Full restore", describe_estimate(drill["restore_s"]), overview.PLAIN),
     ]
+
+
+def summarize_heartbeat(found: Found, expected: t.Container[str]) -> list[Fact]:
+    """Say how the last heartbeat of each host has ended. ``expected``: the hosts to which the inventory gives one."""
+    states, sent = [], {}
+    for host, machine in found.items():
+        last = machine["jobs"].get(units.HEARTBEAT)
+        if not last:
+            states += [("not sent yet", host)] if host in expected else []
+            continue
+        age_s = last.get("sent_s")
+        before = "never sent" if age_s is None else f"last sent {format_age(age_s)}"
+        if last.get("is_withheld"):
+            states.append((f"withheld ({last['text']}), {before}", host))
+        elif last["code"]:
+            states.append((f"FAILED, {before}", host))
+        elif age_s is None or not -MINUTE_S <= age_s <= _OLD_HEARTBEAT_S:
+            states.append((f"overdue, {before}", host))
+        else:
+            sent[host] = age_s
+    tone = overview.DOUBTFUL if states else overview.GOOD
+    states += [(f"sent {format_age(max(sent.values()))}", host) for host in sent]
+    text = "; ".join(f"{state} on {', '.join(hosts)}" for state, hosts in group_by_statement(states).items())
+    return [Fact("Heartbeat", text, tone)] if text else []
 
 
 def _summarize_loss(found: Found, protection: Protection | None) -> list[Fact]:

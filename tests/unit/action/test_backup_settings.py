@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import dataclasses
+import json
 import os
 import typing as t
 from pathlib import Path
@@ -13,7 +14,8 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_backup_proof, es_repository
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import summary
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     host_setup,
     rclone,
@@ -24,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.modules import es_repository
 from ansible_collections.eventstore.cluster.plugins.modules import es_timers
 from tests.doubles.shared_repository import Bucket, bucket
 from tests.unit.action import test_es_repository_action, test_es_timers_action
-from tests.unit.action.test_es_timers_action import Run
+from tests.unit.action.test_es_timers_action import CONTINUOUS, Run
 from tests.unit.action.test_status_of_backups import make_action
 
 __all__ = ["bucket"]
@@ -116,3 +118,35 @@ def test_a_clone_tests_its_original_without_the_login_and_stores_new_settings(bu
     assert host_setup._try_original(wanted, "clone", leave, is_stored=True, check=True)
     has_own = dataclasses.replace(wanted, ids={"clone": "a"})
     assert host_setup._try_original(has_own, "clone", leave, is_stored=True, check=False) is None
+
+
+@needs_systemd
+@pytest.mark.parametrize("change", [{"backup_heartbeat": "curl b"}, {"backup_heartbeat": ""}, {"backup_schedule": ""}])
+def test_the_result_of_a_heartbeat_ends_with_its_command(run: Run, tmp_path: Path, change: dict[str, str]) -> None:
+    given = {"eventstore_backup_heartbeat": "curl a"}
+    run(**given)
+    data = json.loads((tmp_path / "etc/jobs.json").read_text())["nodes"][0]["data"]
+    os.makedirs(data, exist_ok=True)
+    results.note_heartbeat(data, "failed", "")
+    changed = {**given, **{f"eventstore_{name}": value for name, value in change.items()}}
+    run(**given)
+    run(**changed, check=True)
+    assert "heartbeat" in results.read_results(data)
+    run(**changed)
+    assert "heartbeat" not in results.read_results(data)
+
+
+@needs_systemd
+def test_site_warns_of_a_send_command_in_the_background(run: Run) -> None:
+    assert "outside quotes" in str(run(eventstore_backup_send="azcopy $BACKUP https://store?a=1&b=2")["warnings"])
+
+
+@needs_systemd
+def test_site_confirms_continuous_backup_the_drill_and_the_heartbeat(run: Run, tmp_path: Path) -> None:
+    given = {"eventstore_backup_verify_schedule": "05:00", "eventstore_backup_drill_dir": str(tmp_path / "drill")}
+    result = run(**CONTINUOUS, **given, eventstore_backup_heartbeat="curl t0ken")
+    lines = summary._list_next_runs({"es1": result})
+    assert lines[1].startswith("Next backup verification and restore drill: ")
+    assert lines[2:] == ["Continuous backup: every 10s", "Heartbeat: every hour while the backups work"]
+    assert "\nBefore=es-cluster1-database.service\n" in next(tmp_path.glob("*-continuous.service")).read_text()
+    assert len(summary._list_next_runs({"es1": run(eventstore_backup_repository="")})) == 1

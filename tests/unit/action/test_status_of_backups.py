@@ -198,3 +198,30 @@ def test_the_spans_of_the_repository_join_those_of_the_hosts() -> None:
     action = make_action(es_cut, ansible_play_hosts=["es1"], hostvars={"es1": {"found": {"spans": [local]}}})
     action._params = {"registered": "found", "fetch": "", "stored": {"spans": [stored]}}
     assert action._show_spans()["spans"] == [{**local, "until": stored["until"]}]
+
+
+@pytest.mark.parametrize(
+    ("last", "line"),
+    [
+        (None, "not sent yet"),
+        ({"code": "", "text": "", "sent_s": 120}, "sent 2 min ago"),
+        ({"code": "", "text": "", "sent_s": 4 * 3600}, "overdue, last sent 4 h ago"),
+        ({"code": "", "text": "no backup", "is_withheld": True}, "withheld (no backup), never sent"),
+        ({"code": "failed", "text": "exited with 6"}, "FAILED, never sent"),
+    ],
+)
+def test_status_and_backups_show_the_heartbeat(last: t.Any, line: str) -> None:
+    found = {"jobs": {"heartbeat": last} if last else {}, "last": FRESH, "backups": []}
+    host = {"found": found, "eventstore_backup_heartbeat": "curl t0ken", **SCHEDULE}
+    with mock.patch.object(es_jobs, "show") as show:
+        result = run_jobs({"registered": "found", "table": True}, host)
+    show.assert_any_call(f"Heartbeat: {line} on es1, es2")
+    assert f"{line} on es1, es2" in [fact["value"] for fact in result["backups"]]
+    assert list_codes(result) == ["job-failed"] * 2 * ("FAILED" in line)
+    assert (result["backup_faults"], "t0ken" in str(result)) == ([], False)
+
+
+@pytest.mark.parametrize("variables", [{}, {"eventstore_backup_heartbeat": False}])
+def test_a_cluster_without_a_heartbeat_has_no_line_for_it(variables: t.Any) -> None:
+    host = {"found": {"jobs": {}, "last": FRESH}, **variables, **SCHEDULE}
+    assert "Heartbeat" not in str(run_jobs({"registered": "found"}, host))

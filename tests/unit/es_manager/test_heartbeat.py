@@ -24,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
     timers,
     units,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseHeld
 from ansible_collections.eventstore.cluster.plugins.modules import es_timers
@@ -265,3 +266,70 @@ def test_an_outage_during_the_downloads_gets_one_retry_after_a_day(host: Host) -
     for retry_at in (host.now + DAY, None):
         jobs._record_costly_proof(host.data, results.Failure("backup-storage", ""), is_corrupt=False)
         assert results.read_results(host.data)["proof"].get("retry_at") == retry_at
+
+
+def read_heartbeat(host: Host) -> t.Any:
+    assert host.run("resume") == 0
+    return results.describe_jobs(host.data)["jobs"]["heartbeat"]
+
+
+def test_the_result_is_stored_without_the_address_and_keeps_the_time_of_the_last_success(host: Host) -> None:
+    assert read_heartbeat(host) == {"code": "", "text": "sent the heartbeat", "sent_s": 0}
+    host.wait(60)
+    host.settings["heartbeat"] = "echo t0ken; t0ken"
+    last = read_heartbeat(host)
+    assert (last["code"], "not installed" in last["text"], last["sent_s"]) == ("failed", True, 60)
+    assert "t0ken" not in (host.folder / "last-run-heartbeat").read_text()
+    results.note(host.data, "send", "failed", "")
+    assert read_heartbeat(host) == {"code": "", "text": "the job send has failed", "is_withheld": True, "sent_s": 60}
+
+
+def test_a_stored_command_that_runs_in_the_background_does_not_count_as_sent(host: Host) -> None:
+    host.settings["heartbeat"] = "true http://monitor/t0ken?status=up&msg=OK"
+    last = read_heartbeat(host)
+    assert (last["code"], "background" in last["text"], "t0ken" in last["text"]) == ("failed", True, False)
+
+
+@pytest.mark.parametrize(
+    ("command", "code"),
+    [
+        ('test "$https_proxy $http_proxy $SSL_CERT_FILE ${AWS_SECRET_ACCESS_KEY-none}" = "a b /ca none"', ""),
+        ('test "${https_proxy-}" != a', ""),  # it has worked without the proxy, which cannot reach the service
+        ("false", "failed"),
+    ],
+)
+def test_the_command_gets_the_proxy_and_the_ca_of_the_repository(host: Host, monkeypatch, command, code) -> None:
+    monkeypatch.delenv("AWS_SECRET_ACCESS_KEY", raising=False)
+    given = {"https_proxy": "a", "HTTP_PROXY": "b", "RCLONE_CA_CERT": "/ca", "AWS_SECRET_ACCESS_KEY": "key"}
+    (host.folder / "repository.json").write_text(Settings("/backups", environment=given).to_text())
+    host.settings |= {"heartbeat": command, "repository": f"{host.folder}/repository.json"}
+    assert read_heartbeat(host)["code"] == code
+
+
+@pytest.mark.parametrize(
+    ("blocks", "files", "beats"),
+    [((9999, 5), (9, 9), False), ((9999, 999), (9, 0), False), ((9999, 999), (0, 0), True), ((0, 0), (0, 0), True)],
+)
+def test_a_full_data_disk_silences_it(host: Host, blocks: tuple[int, int], files: tuple[int, int], beats: bool) -> None:
+    disk = mock.Mock(f_frsize=4096, f_blocks=blocks[0], f_bavail=blocks[1], f_files=files[0], f_favail=files[1])
+    with mock.patch.object(os, "statvfs", return_value=disk):
+        assert host.beats() == beats
+
+
+@pytest.mark.parametrize("job", ["backup", "send", "proof"])
+def test_a_failure_that_only_systemd_knows_silences_it(host: Host, job: str) -> None:
+    results.note(host.data, job, "", "")
+    host.wait(60)
+    host.units[f"es-{job}.service"] = timers.Unit(is_loaded=True, failed_run_began=host.now)
+    assert not host.beats()
+    results.note_start(host.data, job)
+    assert not host.beats()
+    results.note_failure(host.data, job, results.Failure("no-quorum", "", is_waiting=True))
+    assert host.beats()
+
+
+@pytest.mark.parametrize(("result", "age_s"), [("exit-code", 60), ("oom-kill", 60), ("success", None)])
+def test_systemd_dates_a_failed_run_from_the_boot(host: Host, result: str, age_s: int | None) -> None:
+    with mock.patch.object(time, "monotonic", return_value=100):
+        began = timers._date_failed_run({"Result": result, "ExecMainStartTimestampMonotonic": "40000000"})
+    assert began == (host.now - age_s if age_s else 0)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What release 2.7.0 stores for the heartbeat, for failed jobs and for drills is opened."""
+"""What releases from 2.7.0 on store for the heartbeat, for failed jobs and for drills is opened."""
 
 from __future__ import annotations
 
@@ -14,8 +14,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
 STORED = Path(__file__).with_name("stored") / "2.7.0/heartbeat"
 
 
-def test_the_settings() -> None:
+def test_the_settings(tmp_path: Path) -> None:
     settings, lines = json.loads((STORED / "jobs.json").read_text()), list[str]()
+    settings["nodes"][0]["data"] = str(tmp_path)
     with mock.patch.object(health, "list_faults", return_value=[]), explanations.report_to(lines.append):
         health.send_heartbeat(settings)
     assert "exited with 7" in lines[0]
@@ -32,3 +33,8 @@ def test_the_results_and_the_state_of_the_drill() -> None:
     assert "has rejected" in noted["last"]["drill"]["name"]
     assert set() < set(state.digests) <= set(state.stamps.values())
     assert noted["jobs"]["continuous"]["leading_s"] > 0
+
+
+def test_the_result_of_a_heartbeat() -> None:
+    last = results.describe_jobs(str(STORED.parents[1] / "2.8.0/heartbeat"))["jobs"]["heartbeat"]
+    assert (last["code"], "exited with 7" in last["text"], "sent_s" in last) == ("failed", True, True)

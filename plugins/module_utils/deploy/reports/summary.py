@@ -95,12 +95,21 @@ def summarise_play(
 
 def _list_next_runs(results: t.Mapping[str, Facts]) -> list[str]:
     """Say when each scheduled job runs next, and on which hosts unless they all agree."""
-    runs = group_by_statement(
-        (f"Next {job}{'' if job in ('backup', 'scavenge') else ' job'}: {time}", host)
-        for host, result in results.items()
-        for job, time in result.get("next_runs", {}).items()
-    )
+    runs = group_by_statement((line, host) for host, result in results.items() for line in _describe_jobs(result))
     return [line if len(hosts) == len(results) else f"{line} on {', '.join(hosts)}" for line, hosts in runs.items()]
+
+
+def _describe_jobs(result: Facts) -> t.Iterator[str]:
+    """Yield a line for each scheduled job of a host, and for its heartbeat."""
+    protection = result.get("protection", {})
+    proof = "backup verification and restore drill" if protection.get("drill") else "backup verification"
+    titles = {"backup": "backup", "scavenge": "scavenge", "proof": proof}
+    for job, time in result.get("next_runs", {}).items():
+        yield f"Next {titles.get(job, f'{job} job')}: {time}"
+    if interval := protection.get("continuous"):
+        yield f"Continuous backup: every {interval}{' s' if interval[-1].isdigit() else ''}"
+    if protection.get("heartbeat"):
+        yield "Heartbeat: every hour while the backups work"
 
 
 def _list_pending_restarts(results: t.Mapping[str, Facts]) -> list[str]:

@@ -34,6 +34,12 @@ _PLACE = re.compile("(path|file|dir|command)$", re.IGNORECASE)  # where a secret
 # A comment, a quoted text or an escaped character; and a text in double quotes that runs a command all the same.
 _NO_CODE = re.compile(r"""(?<!\S)#[^\n]*|'[^']*'|"(?:[^"\\]|\\.)*"|\\.""", re.DOTALL)
 _SUBSTITUTION = re.compile(r'".*(?:\$\(|`)', re.DOTALL)
+_HERE_DOCUMENT = re.compile(r"""(?<!<)<<-?[ \t]*['"\\]?(\w+)['"]?([^\n]*)\n.*?^\t*\1$""", re.DOTALL | re.MULTILINE)
+_EXPANSION = re.compile(r"\$\(\(.*?\)\)|\$\{[^}]*\}")
+# An & that is no part of another operator, such as && or 2>&1.
+_BACKGROUND = re.compile(r"(?<![&<>|;])&(?![&>])")
+_WAIT = re.compile(r"(?:^|[;&\n])\s*wait(?:[\s;)]|$)")
+QUOTE_ADDRESS = "Put an address with & in quotes, as in curl --fail 'https://example.com/push/KEY?status=up&msg=OK'"
 
 
 class Outcome(t.NamedTuple):
@@ -61,6 +67,13 @@ def has_several_steps(command: str) -> bool:
     """Tell whether a command could go on after a failure in a plain shell, as it did up to release 2.0."""
     code = _NO_CODE.sub(lambda found: found[0] if _SUBSTITUTION.match(found[0]) else "", command)
     return bool(re.search(r"[;\n]|(?<!\|)\|(?!\|)", code.strip()))
+
+
+def runs_in_background(command: str) -> bool:
+    """Tell whether the shell would put a part of a command into the background, and then not wait for it."""
+    code = _EXPANSION.sub("x", _NO_CODE.sub("x", _HERE_DOCUMENT.sub(r"\2", command)))
+    *background, rest = _BACKGROUND.split(code)
+    return bool(background) and not _WAIT.search(rest)
 
 
 def advise_on_steps(command: str) -> str:

@@ -7,11 +7,13 @@ It reads only what the jobs have recorded and what systemd says, and sends no re
 
 from __future__ import annotations
 
+import contextlib
 import os
 import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import explanations
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_duration
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands
@@ -22,6 +24,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
     timers,
     units,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    settings as repository_settings,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.settings import JobSettings
@@ -31,6 +36,9 @@ LATE_S = 300.0  # beyond the interval of the continuous backup
 WAITING_S = 3600.0
 OLD_BACKUP_S = 2 * calendar.DAY_S
 HEARTBEAT_S = 30.0
+FULL_BYTES = 1024 * 1024  # a full file system can still report a few blocks
+_NOT_FOUND = 127  # the exit code of a shell
+_NAMES_FOR_CURL = {"HTTP_PROXY": "http_proxy", "RCLONE_CA_CERT": "SSL_CERT_FILE", "AWS_CA_BUNDLE": "SSL_CERT_FILE"}
 
 
 def judge_results(noted: t.Mapping[str, t.Any], schedules: t.Mapping[str, str]) -> list[str]:
@@ -64,12 +72,16 @@ def list_faults(settings: JobSettings) -> list[str]:
         if schedules.get(job):
             schedules[job] = calendar.read_schedule(schedules[job]).normalized
     name = settings["units"]
+    found = timers.read_units(units.list_unit_files(name))
     problems = [
-        *mismatches.compare_units(name, schedules, timers.read_units(units.list_unit_files(name)), jobs=schedules),
+        *mismatches.compare_units(name, schedules, found, jobs=schedules),
         *mismatches.find_overdue(name, schedules, settings["nodes"][0]["data"]),
     ]
     faults, ages = [problem.text for problem in problems], []
+    faults += _find_unstored_failures(settings, found)
     for node in settings["nodes"]:
+        if _is_full(node["data"]):
+            faults.append(f"the disk of {node['data']} is full")
         noted = results.describe_jobs(node["data"])
         faults += judge_results(noted, schedules)
         if "backup" in noted["last"]:
@@ -94,20 +106,69 @@ def _judge_age(ages: t.Sequence[float], schedules: t.Mapping[str, str]) -> list[
     return []
 
 
+def _find_unstored_failures(settings: JobSettings, found: t.Mapping[str, timers.Unit]) -> t.Iterator[str]:
+    """Yield a fault for each job that has failed without storing its result, as on a full or read-only disk."""
+    last_runs = results.read_results(settings["nodes"][0]["data"])
+    for job in (units.BACKUP, units.SEND, units.PROOF):
+        began, last = found[f"{settings['units']}-{job}.service"].failed_run_began, last_runs.get(job, {})
+        if began and job in settings["schedules"] and (last.get("running") or last.get("time", 0) < began):
+            yield f"the job {job} has failed, and has not stored its result"
+
+
+def _is_full(directory: str) -> bool:
+    """Tell whether the disk of a directory has no room for a write, which also keeps the jobs from storing results."""
+    try:
+        disk = os.statvfs(directory)
+    except OSError:  # missing data are a fault of their own
+        return False
+    # Some file systems report no sizes, or no number of files.
+    return bool((disk.f_blocks and disk.f_bavail * disk.f_frsize < FULL_BYTES) or (disk.f_files and not disk.f_favail))
+
+
 def send_heartbeat(settings: JobSettings) -> None:
-    """Run eventstore_backup_heartbeat if the backups of this host work, and say in the journal what has happened."""
-    command = settings.get("heartbeat")
+    """Run eventstore_backup_heartbeat if the backups of this host work. Store the result, and log it."""
+    command, data = settings.get("heartbeat"), settings["nodes"][0]["data"]
     if not command:
         return
-    if faults := list_faults(settings):
-        explanations.explain(f"sending no heartbeat: {'; '.join(faults)}")
+    if faults := "; ".join(list_faults(settings)):
+        explanations.explain(f"sending no heartbeat: {faults}")
+        results.note_heartbeat(data, "", faults, is_withheld=True)
         return
+    network = _read_network_variables(settings)
+    failure = _run_heartbeat(command, network)
+    # The proxy or the CA of the storage need not suit the monitoring service, and release 2.7.0 has used neither.
+    if failure and network and not _run_heartbeat(command, {}):
+        failure = ""
+    text = f"eventstore_backup_heartbeat {failure}" if failure else "sent the heartbeat"
+    explanations.explain(text)
+    results.note_heartbeat(data, "failed" if failure else "", text)
+
+
+def _read_network_variables(settings: JobSettings) -> dict[str, str]:
+    """Return the proxy and the CA of the repository, also under the names that curl reads, but no credentials."""
+    given: t.Mapping[str, str] = {}
+    if settings.get("repository"):
+        with contextlib.suppress(StorageError, OSError):  # the jobs that need these settings report that
+            given = repository_settings.load(settings["repository"]).environment
+    found = {name: given[name] for name in repository_settings.NETWORK_VARIABLES if name in given}
+    for name, for_curl in _NAMES_FOR_CURL.items():
+        if name in given:
+            found.setdefault(for_curl, given[name])
+    return found
+
+
+def _run_heartbeat(command: str, variables: t.Mapping[str, str]) -> str:
+    """Run the command, and say how it has failed; empty if it has not."""
     deadline = time.monotonic() + HEARTBEAT_S
     # Its output can repeat any part of its address, which is the secret.
-    code = commands.run(f"exec >/dev/null 2>&1\n{command}", {}, may_continue=lambda: time.monotonic() < deadline).code
+    silent = f"exec >/dev/null 2>&1\n{command}"
+    code = commands.run(silent, variables, may_continue=lambda: time.monotonic() < deadline).code
+    if commands.runs_in_background(command):  # an earlier release has stored it
+        return f"runs in the background, where it is killed. {commands.QUOTE_ADDRESS}"
     if not code:
-        explanations.explain("sent the heartbeat")
-    elif time.monotonic() >= deadline:
-        explanations.explain(f"eventstore_backup_heartbeat was stopped after {HEARTBEAT_S:g} s")
-    else:
-        explanations.explain(f"eventstore_backup_heartbeat exited with {code}. To see its output, run it by hand")
+        return ""
+    if time.monotonic() >= deadline:
+        return f"was stopped after {HEARTBEAT_S:g} s"
+    if code == _NOT_FOUND:
+        return f"exited with {code}, because a program is not installed, such as curl"
+    return f"exited with {code}. To see its output, run it by hand, without the proxy variables of your login"

@@ -15,6 +15,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     FormatError,
+    Playbook,
     Problem,
     Remedy,
     Shell,
@@ -36,8 +37,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.units import (
     BACKUP,
     CONTINUOUS,
+    HEARTBEAT,
     JOBS,
     PROOF,
+    RESUME,
     SEND,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import continuous_note
@@ -79,6 +82,19 @@ def note_failure(data: str, job: str, failure: Failure, *, is_stopped: bool = Fa
     if last.get("code") and not last.get("is_waiting"):
         result["is_waiting"] = False
     _store_result(data, {"job": job, **{key: value for key, value in result.items() if value}})
+
+
+def note_heartbeat(data: str, code: str, text: str, *, is_withheld: bool = False) -> None:
+    """Keep the result of a heartbeat, and when the last one was sent. ``is_withheld``: the backups do not work."""
+    result = {"job": HEARTBEAT, "code": code, "text": make_printable(text, MAX_TEXT), "is_withheld": is_withheld}
+    sent_at = read_results(data).get(HEARTBEAT, {}).get("sent_at") if code or is_withheld else time.time()
+    _store_result(data, {**result, "sent_at": sent_at})
+
+
+def forget_heartbeat(data: str) -> None:
+    """Delete the result of the heartbeat, which says nothing about another command."""
+    if os.path.lexists(path := Path(state_files.locate_notes(data), RESULT + HEARTBEAT)):
+        atomic.remove(path)
 
 
 def _needs_drill(result: t.Mapping[str, t.Any]) -> bool:
@@ -184,9 +200,9 @@ def is_of_earlier_boot(result: t.Mapping[str, t.Any]) -> bool:
 
 
 def read_results(data: str | Path) -> dict[str, dict[str, t.Any]]:
-    """Map each job to the stored result of its last run. A job that never ran is left out."""
+    """Map each job, and the heartbeat, to the stored result of its last run. A job that never ran is left out."""
     by_job = {}
-    for job in JOBS:
+    for job in (*JOBS, HEARTBEAT):
         try:
             stored = state_files.read(Path(state_files.locate_notes(data), RESULT + job))
             result = parse_json(stored.content) if stored else None
@@ -254,6 +270,11 @@ def is_of_database(database_id: str, data: str) -> bool:
 
 def report_failed_job(job: str, reason: str, host: str, prefix: str) -> Problem:
     """Return the problem of a job whose last run has failed."""
+    if job == HEARTBEAT:
+        send = Shell(host, f"systemctl start --wait {prefix}-{RESUME}")
+        remedy = Remedy("After you have corrected the cause, to send it now", Playbook("site"), send)
+        hint = "A monitoring service may raise no alert before its first call"
+        return Problem("job-failed", f"the heartbeat has failed: {reason}", hint, host, [remedy])
     remedies = [Remedy("To read its log", Shell(host, f"journalctl -u {prefix}-{job}"))]
     if job in (BACKUP, SEND, PROOF):
         remedies.append(Remedy("To run it again", Shell(host, f"systemctl restart {prefix}-{job}")))
@@ -277,6 +298,10 @@ def describe_jobs(data: str) -> dict[str, t.Any]:
             jobs[job]["leading_s"] = time.time() - run["time"]
         if run.get("in_drill"):
             jobs[job]["in_drill"] = True
+        if run.get("is_withheld"):
+            jobs[job]["is_withheld"] = True
+        if run.get("sent_at"):
+            jobs[job]["sent_s"] = time.time() - run["sent_at"]
     return {"last": read_last(data), "jobs": jobs}
 
 

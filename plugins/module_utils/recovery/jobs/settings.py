@@ -196,7 +196,7 @@ def _build_heartbeat_settings(variables: Variables) -> _OptionalSettings:
     if is_off(command):
         return {}
     if not isinstance(command, str) or command.lstrip().lower().startswith(("http://", "https://")):
-        raise ConfigError("expected a shell command, such as curl --fail URL", where=SOURCES["heartbeat"])
+        raise ConfigError("expected a shell command, such as curl --fail 'URL'", where=SOURCES["heartbeat"])
     return {"heartbeat": command}
 
 

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import re
 import subprocess
+import time
 import typing as t
 from pathlib import Path
 
@@ -18,7 +19,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 STAMPS = Path("/var/lib/systemd/timers")
 # Longer than systemd waits for a job before it kills it.
 TIMEOUT_S = 120.0
-_PROPERTIES = "Id,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,TimersCalendar,NextElapseUSecRealtime"
+_PROPERTIES = (
+    "Id,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,TimersCalendar,NextElapseUSecRealtime,"
+    "Result,ExecMainStartTimestampMonotonic"
+)
 
 
 class Unit(t.NamedTuple):
@@ -32,6 +36,7 @@ class Unit(t.NamedTuple):
     schedules: tuple[str, ...] = ()  # in normalized form, with those of drop-ins
     next_run: str = ""  # empty unless the timer waits for a time of the calendar
     has_elapsed: bool = False  # none of its times will come again
+    failed_run_began: float = 0.0  # the Unix time at which the last run of a service began, if that has failed
 
 
 def read_units(names: t.Sequence[str]) -> dict[str, Unit]:
@@ -49,8 +54,17 @@ def read_units(names: t.Sequence[str]) -> dict[str, Unit]:
                 schedules=tuple(re.findall(r"OnCalendar=(.*?) ; ", block)),
                 next_run=state.get("NextElapseUSecRealtime", "") if state.get("SubState") == "waiting" else "",
                 has_elapsed=state.get("SubState") == "elapsed",
+                failed_run_began=_date_failed_run(state),
             )
     return units
+
+
+def _date_failed_run(state: t.Mapping[str, str]) -> float:
+    """Return when the last run of a service began; 0 unless it has failed."""
+    began_us = int(state.get("ExecMainStartTimestampMonotonic") or 0)
+    if not began_us or state.get("Result") == "success":
+        return 0.0
+    return time.time() - time.monotonic() + began_us / 1e6
 
 
 def run_systemctl(*arguments: str) -> str:

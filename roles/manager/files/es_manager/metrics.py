@@ -324,7 +324,7 @@ METRICS = (
         "eventstore_machine_job_failed",
         ("timer", "job", "reason"),
         "1 if the last run of a timer's job was refused or failed, with the code of the problem as reason. The jobs are"
-        " backup, send, scavenge, verify, proof and certificates. Use the label timer:"
+        " backup, send, scavenge, verify, proof, certificates and heartbeat. Use the label timer:"
         " Prometheus renames job to exported_job.",
         lambda own: {(job, job, code): bool(code) for disk in own.disks for job, code in disk.jobs.items()},
     ),

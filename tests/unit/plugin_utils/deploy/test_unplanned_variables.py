@@ -78,3 +78,22 @@ def test_group_vars_that_ansible_does_not_read_are_named(
     known = {"ansible_inventory_sources": [inventory], "playbook_dir": "/none/playbooks", "group_names": ["eventstore"]}
     action = make_action(variables={"preflight_sets_up": ALL, **known})
     assert len(list(unplanned_variables.warn_of_unread_directory(action))) == count
+
+
+@pytest.mark.parametrize(
+    ("command", "is_refused"),
+    [
+        ("curl --fail http://monitor/hunter2?status=up&msg=OK&ping=", True),
+        ("echo url = http://monitor/hunter2?a=1&wait=5 | curl --config -", True),
+        ("curl 'http://monitor/hunter2' &", True),
+        ("curl http://monitor/hunter2?a='1'&'b'&c", True),
+        ("curl 'http://monitor/hunter2?a&b' && curl \"http://monitor/?a&b\" http://monitor/?a\\&b", False),
+        ("curl hunter2 >/dev/null 2>&1 &>/dev/null |& cat # up & running", False),
+        ("curl hunter2 & curl other & wait", False),
+        ("curl --config - <<'END'\nurl = http://monitor/hunter2?a&b\nEND\n", False),
+        ("curl hunter2/$((3 & 1))", False),
+    ],
+)
+def test_a_heartbeat_that_would_run_in_the_background_is_refused(command: str, is_refused: bool) -> None:
+    said = check({"backup_schedule": "daily", "backup_heartbeat": command})
+    assert ("curl --fail 'https://" in said, "hunter2" in said) == (is_refused, False)
