@@ -33,6 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicio
 Params = t.Mapping[str, t.Any]
 
 DAMAGED = "# Not shown: the file is corrupt.\n"
+_MERGE_LEVEL = "MaxAutoMergeIndexLevel"
 
 
 @dataclass(frozen=True)
@@ -180,6 +181,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         )
     warnings += _check_other_names(effective, checked.values, path)
     warnings += [*(f"{path}: {text}" for text in describe_suspicious_values(effective)), *effective.ignored]
+    warnings += _warn_of_index_rebuild(params, options, before, effective)
     shown = {
         name: {"value": _mask(setting, values.plain(setting.value)), "source": setting.source}
         for name, setting in effective.items()
@@ -231,6 +233,22 @@ def _explain_dropped(error: ConfigError, dropped: t.Sequence[str]) -> ConfigErro
         "default. To keep them, set exclusive: false"
     )
     return ConfigError(error.problem, where=error.where, hint=hint, codes=error.codes)
+
+
+def _warn_of_index_rebuild(
+    params: Params, options: OptionSet, before: str | None, effective: layers.Effective
+) -> t.Iterator[str]:
+    """Yield a warning if the new file makes the node reject its index (measured on 24.10.14)."""
+    if not (before and options.find(_MERGE_LEVEL)):
+        return
+    with contextlib.suppress(ConfigError):  # no node has run with a file that it cannot read
+        old, new = _compute_effective(params, options, before).value(_MERGE_LEVEL), effective.value(_MERGE_LEVEL)
+        if isinstance(old, int) and isinstance(new, int) and new > old:
+            yield (
+                f"{params['path']}: {_MERGE_LEVEL} was {old}, and is raised or removed. The node will rebuild its "
+                "whole index at its next start, and after a restore of an earlier backup, which can take hours. "
+                f"To avoid that, set it to {old} again before the node restarts"
+            )
 
 
 def _refuse_damaged(text: str | None, *, where: str, keyed: bool) -> None:
