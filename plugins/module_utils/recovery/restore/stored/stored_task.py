@@ -341,7 +341,8 @@ def check_protection(params: Params) -> Result:
     if base and defect is not Defect.LOST_FILES:
         found["backup_age_s"] = _measure_age(base)
     if defect and not (found["is_empty"] and defect.needs_backup):
-        found["problem"] = defect.report(params["cluster"]).facts()
+        problem = defect.report(params["cluster"], is_empty=found["is_empty"], is_unmanaged=own.is_unmanaged)
+        found["problem"] = problem.facts()
     return {"changed": False, "protection": found}
 
 
