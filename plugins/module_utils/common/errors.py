@@ -10,17 +10,22 @@ from __future__ import annotations
 import contextlib
 import errno
 import json
+import re
 import shlex
 import typing as t
 from dataclasses import dataclass, field
 
 _Error = t.TypeVar("_Error", bound="EventStoreError")
+# In name=value, Ansible splits at blanks, pairs quotes and decodes backslashes. A backtick ends a printed command.
+_NEEDS_JSON = re.compile(r"""[\s'"\\`]""")
+_TEMPLATE = re.compile(r"\{[{%#]")
 
 
 class CommandFacts(t.TypedDict, total=False):
     """A command as modules return it: ``playbook``, ``variables`` and ``limit``, or ``machine`` and ``shell``.
 
     With ``again``, it is the refused command with more ``variables``, and perhaps ``without_limit``.
+    With ``check``, the playbook makes a dry run.
     """
 
     again: bool
@@ -29,6 +34,7 @@ class CommandFacts(t.TypedDict, total=False):
     playbook: str
     variables: dict[str, str]
     limit: list[str]
+    check: bool
     machine: str
     shell: str
 
@@ -62,14 +68,18 @@ class Playbook:
     name: str
     variables: t.Mapping[str, str] = field(default_factory=dict, hash=False)
     limit: t.Sequence[str] = field(default=(), hash=False)
+    check: bool = False
 
     def facts(self) -> CommandFacts:
-        return {"playbook": self.name, "variables": dict(self.variables), "limit": list(self.limit)}
+        facts: CommandFacts = {"playbook": self.name, "variables": dict(self.variables), "limit": list(self.limit)}
+        return {**facts, "check": True} if self.check else facts
 
     def __str__(self) -> str:
         words = ["ansible-playbook", f"eventstore.cluster.{self.name}", *list_arguments(self.variables)]
         if self.limit:
             words += ["--limit", ",".join(self.limit)]
+        if self.check:
+            words.append("--check")
         return f"`{shlex.join(words)}`"
 
 
@@ -94,11 +104,39 @@ class Again:
 
 
 def list_arguments(variables: t.Mapping[str, str]) -> list[str]:
+    """Return the arguments from which Ansible reads these values unchanged. ``join_list`` makes that of a list."""
     words = []
     for name, value in variables.items():
-        # Ansible splits name=value at blanks, and keeps JSON whole.
-        words += ["-e", json.dumps({name: value}) if " " in value else f"{name}={value}"]
+        argument = f"{name}={value}"
+        if _NEEDS_JSON.search(value) or _TEMPLATE.search(value):
+            items = _read_json_list(value)
+            given = list(map(_keep_as_text, items)) if items else _keep_as_text(value)
+            argument = json.dumps({name: given}).replace("`", "\\u0060")
+        words += ["-e", argument]
     return words
+
+
+def _keep_as_text(text: str) -> object:
+    return {"__ansible_unsafe": text} if _TEMPLATE.search(text) else text
+
+
+def join_list(items: t.Sequence[str]) -> str:
+    """Return a list as the value of a command's variable: with commas, or as JSON if these would be ambiguous."""
+    text = ",".join(items)
+    return text if split_list(text) == list(items) else json.dumps(list(items))
+
+
+def split_list(text: str) -> list[str]:
+    """Read a list as an operator types it, or as ``join_list`` returns it."""
+    return _read_json_list(text) or [item.strip() for item in text.split(",") if item.strip()]
+
+
+def _read_json_list(text: str) -> list[str]:
+    """Return the strings of a JSON list; nothing if the text is anything else."""
+    with contextlib.suppress(ValueError):
+        if text.startswith('["'):
+            return list(map(str, json.loads(text)))
+    return []
 
 
 @dataclass(frozen=True)
@@ -153,7 +191,7 @@ def _read_command(facts: t.Mapping[str, t.Any]) -> Playbook | Again | Shell:
     if facts.get("again"):
         return Again(variables, bool(facts.get("without_limit")), str(facts.get("without", "")))
     if facts.get("playbook"):
-        return Playbook(facts["playbook"], variables, list(facts.get("limit") or ()))
+        return Playbook(facts["playbook"], variables, list(facts.get("limit") or ()), bool(facts.get("check")))
     return Shell(facts.get("machine") or "", facts["shell"])
 
 

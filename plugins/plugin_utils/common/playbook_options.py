@@ -22,7 +22,7 @@ from ansible.module_utils.common.validation import check_type_bool, check_type_f
 from ansible.parsing.splitter import split_args
 from ansible.plugins.lookup import LookupBase
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem, join_list
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks import options, table
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.options import NAMES, OPTIONS
@@ -321,6 +321,6 @@ def list_typed(playbook: str, given: Given) -> dict[str, str]:
         if option.type != options.SECRET and name not in ("lost", table.REPORT):
             value = given.read(name)
             if value not in (option.default, []):
-                text = ",".join(value) if isinstance(value, list) else str(value)
+                text = join_list(list(map(str, value))) if isinstance(value, list) else str(value)
                 typed[name] = text.lower() if option.type == options.BOOLEAN else text
     return typed
