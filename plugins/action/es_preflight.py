@@ -25,11 +25,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.hosts import parse_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import is_off
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import is_secret_variable
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import OTHER_VERSION, is_newer
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import isolated
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import certificate_files, dotnet
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import advise_to_stop_first
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import follow_configs
@@ -91,6 +93,8 @@ class ActionModule(HostAction):
         if not found.get("failed"):
             gossip = found["ansible_facts"]["es_gossip"]
             problems = find_machine_problems(gossip, plan, looks, **given)
+            if given["playbook"] == "restore" and str(given["last_version"]) == plan["version"]:
+                problems = self._require_stop(problems, gossip, warnings)
             if not gossip.get("has_quorum"):
                 problems += (problem.facts() for problem in unplanned_variables.check_first_passwords(self))
             codes = [problem["code"] for problem in problems]
@@ -101,6 +105,15 @@ class ActionModule(HostAction):
             elif problems:
                 raise TaskFailure.of(problems)
         return {**found, "warnings": warnings, "staging": staging}
+
+    def _require_stop(self, problems: list[ProblemFacts], gossip: Result, warnings: list[str]) -> list[ProblemFacts]:
+        """Tell a restore to another version to stop the nodes first. Its dry run must be possible before that."""
+        others = [problem for problem in problems if problem["code"] != OTHER_VERSION]
+        running = [problem for problem in problems if problem["code"] == OTHER_VERSION]
+        if self._task.check_mode:
+            warnings += (f"{problem['text']}. The real run needs all nodes to be stopped" for problem in running)
+            return others
+        return [*(advise_to_stop_first(problem, gossip, self.plan).facts() for problem in running), *others]
 
     def _require_cas(self, trust: t.Mapping[str, str] | None, looks: Result) -> None:
         """Raise TaskFailure if the controller lacks the certificates of the CAs, and a machine has them."""
@@ -208,7 +221,7 @@ class ActionModule(HostAction):
             machine = t.cast("MachinePlan", plan)
             result["stop_all_needed"] = changes.list_stop_all_options(self.host, machine, result["deployed"], version)
         if result.get("software_installed") is False:
-            result["problems"] += self._check_archive(plan["software"])
+            result["problems"] += self._check_archive(plan["software"], result.get("last_versions", {}).values())
         for problem in [*result.get("problems", []), *result.get("unreached_peers", [])]:
             problem.update(conditions.advise_to_empty(read_problem(problem), self.host).facts())
             problem["where"] = ": ".join(filter(None, (self.host, problem["where"])))
@@ -225,18 +238,25 @@ class ActionModule(HostAction):
                     return archive.read_head(software["executable"])
         return b""
 
-    def _check_archive(self, software: t.Mapping[str, t.Any]) -> t.Iterator[ProblemFacts]:
+    def _check_archive(self, software: t.Mapping[str, t.Any], last: t.Iterable[str]) -> t.Iterator[ProblemFacts]:
+        """Yield the problem of an archive on the controller. ``last``: the versions that the host ran last."""
         given = str(software.get("archive") or "")
         if not given or "://" in given:
             return
+        version = ntpath.basename(software["home"])
         try:
             path = self._find_needle("files", given)
             check_checksum(path, str(software["checksum"]).lower())
             with open_archive(path) as archive:
                 archive.require(software["executable"])
-                archive.require_version(ntpath.basename(software["home"]))
+                archive.require_version(version)
         except EventStoreError as error:
             hint = error.hint.replace("Nothing was unpacked. ", "")
+            if any(is_newer(each, version) for each in last):
+                hint = (
+                    f"This host needs {version} to go back, and does not have it, as after a replacement. Set "
+                    f"eventstore_archive and eventstore_archive_checksum to the package of {version}"
+                )
             yield Problem("archive", f"eventstore_archive {error.where}: {error.problem}", hint).facts()
         except (AnsibleError, OSError):
             yield Problem(

@@ -11,7 +11,12 @@ from datetime import datetime
 from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, Playbook, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    FormatError,
+    Playbook,
+    Remedy,
+    split_list,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import configuration, way_back
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search
@@ -68,10 +73,10 @@ class ActionModule(HostAction):
         if self._params["step"] == "inspect":
             age_s = time.time() - datetime.fromisoformat(f"{file.written}+00:00").timestamp() if file else 0.0
             return {"note": stored, "note_age_s": age_s}
-        if stored != content and not host.check_mode:
-            if content:
+        if not host.check_mode:
+            if content:  # also the same again, which renews its age
                 files.write(host, {path: content.encode()})
-            else:
+            elif stored:
                 host.remove(path)
         return {"changed": stored != content}
 
@@ -214,7 +219,7 @@ class ActionModule(HostAction):
 
     def _make_upgrade(self, note: Note) -> Upgrade:
         given = self._read_option(way_back.IGNORE) or []
-        ignored = [str(name).strip() for name in (given if isinstance(given, list) else str(given).split(","))]
+        ignored = list(map(str, given)) if isinstance(given, list) else split_list(str(given))
         stopped = [host for host, look in self._collect("preflight_look").items() if look and not look.get("running")]
         pause = bool(self._hop and self._read_option(way_back.PAUSE))
         return Upgrade(self.plan, self._connect(), note, pause=pause, ignored=ignored, stopped=stopped)

@@ -112,10 +112,10 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
         age_s = time.time() - path.stat().st_mtime if stored else 0.0
         return {"changed": False, "note": stored, "note_age_s": age_s, "chunk_sizes": sizes}
     changed = stored != params["content"]
-    if changed and not check:
-        if params["content"]:
+    if not check:
+        if params["content"]:  # also the same again, which renews its age
             atomic.write(path, params["content"].encode(), mode=0o644)
-        else:
+        elif stored:
             atomic.remove(path)
     return {"changed": changed}
 

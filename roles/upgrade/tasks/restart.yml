@@ -23,5 +23,5 @@
         name: eventstore.cluster.quorum
         tasks_from: failed
       vars:
-        quorum_done: "{{ 'taken back' if upgrade_abandon else 'upgraded' }} to {{ __upgrade_version }}"
+        quorum_done: "{{ 'running' if upgrade_abandon else 'upgraded to' }} {{ __upgrade_version }}"
         quorum_reached: "{{ ansible_play_hosts_all | difference(__upgrade_left) }}"

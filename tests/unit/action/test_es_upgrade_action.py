@@ -181,7 +181,7 @@ def test_a_broken_projection_fails_every_run_until_it_is_named(cluster: Cluster,
         with pytest.raises(UpgradeError, match=r"26.0.4: p \(Unexpected token[^;]*$") as failure:
             cluster.run(full_stop=route == "full stop", upgrade_ignore_projections=ignored)
         assert list_playbooks(failure.value) == (
-            ["stop", "restore"] if is_finished else ["move_leader", "rolling_upgrade"]
+            ["restore", "stop", "restore"] if is_finished else ["move_leader", "rolling_upgrade"]
         )
         assert list(cluster.versions.values()).count(OLD) == (not is_finished)
     cluster.run(upgrade_ignore_projections="q, p")
@@ -204,6 +204,10 @@ def test_an_old_note_blames_nothing_on_a_finished_upgrade(cluster: Cluster) -> N
     with pytest.raises(UpgradeError, match="you can still go back"):
         cluster.run()
     cluster.versions["es3"] = NEW
+    with pytest.raises(UpgradeError, match="only a restore goes back"):  # the last run has renewed the note
+        cluster.run()
+    for path in cluster.list_notes():
+        os.utime(path, (0, 0))
     assert (cluster.run(), cluster.list_notes()) == ("", [])
 
 

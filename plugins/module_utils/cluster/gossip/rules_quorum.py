@@ -311,6 +311,7 @@ def check_same_version(cluster: ClusterView) -> Findings:
     if len(versions) > 1:
         details = "; ".join(f"{version} on {join_names(names)}" for version, names in sorted(versions.items()))
         newest = max(filter(None, map(parse_release, versions)), default=None)
-        finish = Playbook("rolling_upgrade", {"upgrade_accept": str(newest)} if newest else {})
+        typed = {"eventstore_version": str(newest), "upgrade_accept": str(newest)} if newest else {}
+        finish = Playbook("rolling_upgrade", typed)
         remedy = Remedy("Set eventstore_version to the newest of these versions and finish the upgrade", finish)
         yield Problem("versions-differ", f"the nodes run different versions: {details}", "", remedies=[remedy])

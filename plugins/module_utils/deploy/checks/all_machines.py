@@ -10,6 +10,7 @@ from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
     Playbook,
     Problem,
     ProblemFacts,
@@ -18,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import sizes
@@ -28,6 +29,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.routes import (
     advise_on_half_done_upgrade,
+    list_restore_commands,
+    name_lost,
 )
 
 Facts = t.Mapping[str, t.Any]
@@ -95,17 +98,51 @@ def _advise_on_both_versions(
 def report_half_done_upgrade(gossip: Facts, plan: Plan, looks: t.Mapping[str, Facts]) -> Problem | None:
     """Report nodes that run, or last ran, the two versions of a rolling upgrade."""
     found = {name: str(node["version"]) for name, node in index_own_nodes(looks).items() if node["version"]}
-    for member in gossip["members"]:
+    for member in gossip.get("members", ()):
         if version := versions.parse_release(member["es_version"]):
             found[member["name"]] = str(version)
-    way_out = advise_on_half_done_upgrade(found, plan["version"], (gossip.get("master") or {}).get("name", ""))
+    way_out = advise_on_half_done_upgrade(found, plan["version"], (gossip.get("master") or {}).get("name", ""), plan)
     if not way_out:
         return None
     groups = group_by_statement((version, name) for name, version in found.items())
     shown = "; ".join(f"{version} on {', '.join(names)}" for version, names in sorted(groups.items()))
-    return Problem(
-        "versions-differ", f"a rolling upgrade has not finished: {shown}", way_out.hint, "", way_out.remedies
-    )
+    remedies = way_out.remedies
+    if not gossip.get("has_quorum", True):  # which both finishing and abandoning need
+        newest = max(found.values(), key=versions.Version.parse)
+        recover = Remedy("To bring back quorum first", Playbook("recover", name_lost(plan)))
+        remedies = [recover, *remedies, *_advise_to_restore(plan, looks, newest)]
+    return Problem("versions-differ", f"a rolling upgrade has not finished: {shown}", way_out.hint, "", remedies)
+
+
+def _advise_to_restore(plan: Plan, looks: t.Mapping[str, Facts], version: str) -> list[Remedy]:
+    """Return the ways out of a half-done upgrade if too few nodes have data. The new ``version`` reads both kinds."""
+    nodes = index_seen_nodes(looks)
+    with_data = [name for name in list_voting_nodes(plan) if nodes.get(name, {}).get("has_data")]
+    if not nodes or len(with_data) >= plan["quorum_size"]:
+        return []
+
+    def list_commands(source: dict[str, str]) -> list[Playbook]:
+        restore = Playbook("restore", {**source, "stop_cluster": plan["cluster_name"], **name_lost(plan)})
+        return list_restore_commands(restore, version, version)
+
+    purpose, remedies = f"If a majority of the nodes has lost its data, to continue on {version} with", []
+    if readable := [name for name in with_data if nodes[name].get("log_end")]:
+        best = max(readable, key=lambda name: (nodes[name]["epoch"], nodes[name]["log_end"]))
+        commands = list_commands({"restore_until": str(nodes[best]["log_end"])})
+        cost = f"the last writes, if {best} had not received them"
+        remedies.append(Remedy(f"{purpose} the log of {best}", *commands, discards=cost))
+        purpose = "Or with"
+    commands = list_commands({"backup_name": "latest"})
+    return [*remedies, Remedy(f"{purpose} the latest backup", *commands, discards="all events that no backup has")]
+
+
+def advise_to_stop_first(problem: ProblemFacts, gossip: Facts, plan: Plan) -> Problem:
+    """Replace the advice for nodes that still run when a restore is to give them the planned version."""
+    running = filter(None, (versions.parse_release(member["es_version"]) for member in gossip["members"]))
+    version = str(max(running, default=plan["version"]))
+    stop = Playbook("stop", {"eventstore_version": version, "stop_cluster": plan["cluster_name"]})
+    remedy = Remedy("A restore changes the version only of stopped nodes. To stop them, and to restore", stop, Again())
+    return Problem(problem["code"], problem["text"], "Nothing was changed", remedies=[remedy])
 
 
 def _collect_problems(looks: t.Mapping[str, Facts], *, is_upgrade: bool) -> Problems:

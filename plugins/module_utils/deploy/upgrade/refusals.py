@@ -22,6 +22,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
+    report_half_done_upgrade,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.in_use import advise_to_stop_all
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import list_planned_servers
@@ -167,7 +170,7 @@ def _find_reasons(
     if not hops:
         return
     hop = hops[0]
-    yield from _check_single_change(plan, looks, hops)
+    yield from _check_single_change(gossip, plan, looks, hops)
     if asked.pause:
         yield from _check_pause(plan, looks, hop, asked)
     if hop["mode"] != STOP_ALL:
@@ -190,10 +193,19 @@ def _check_target(plan: Plan, asked: Asked) -> t.Iterator[Reason]:
         )
 
 
-def _check_single_change(plan: Plan, looks: t.Mapping[str, Facts], hops: t.Sequence[Facts]) -> t.Iterator[Reason]:
+def _check_single_change(
+    gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts], hops: t.Sequence[Facts]
+) -> t.Iterator[Reason]:
     """Refuse several hops in one run, and a change of TLS together with the version."""
     hop = hops[0]
-    if len(hops) > 1:
+    half_done = report_half_done_upgrade(gossip, plan, looks) if len(hops) > 1 else None
+    if half_done:
+        yield Reason(
+            f"the upgrade from {hop['from']} to {hop['to']} has not finished, so none to {plan['version']} can begin",
+            "Finish or abandon it, and then run this again",
+            half_done.remedies,
+        )
+    elif len(hops) > 1:
         yield Reason(
             f"{plan['version']} is {len(hops)} hops away, and each hop needs a separate run",
             f"Set eventstore_version to {hop['to']} first, with its archive",

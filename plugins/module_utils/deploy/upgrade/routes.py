@@ -10,11 +10,15 @@ from dataclasses import dataclass, replace
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy, UpgradeError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import is_known
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version, parse_release, series
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 
 _ASK = "Ask the vendor, or choose another version"
 _NO_DOCUMENT = "rollback is undocumented; it was tested from 23.10.6, 24.10.4 and 26.1.0"
-ABANDON = "upgrade_abandon"
+ABANDON, PAUSE = "upgrade_abandon", "upgrade_pause"
 
 
 class WayOut(t.NamedTuple):
@@ -58,11 +62,17 @@ class Route:
 
 
 def plan_route(
-    running: t.Mapping[str, str], target: str, *, down: t.Collection[str] = (), shortest: bool = False
+    running: t.Mapping[str, str],
+    target: str,
+    *,
+    down: t.Collection[str] = (),
+    shortest: bool = False,
+    plan: Plan | None = None,
 ) -> Route:
     """Plan the route of the nodes (name -> version) to ``target``; raise UpgradeError if no document allows one.
 
     ``down``: those that do not run, and have the version that they ran last. ``shortest``: that with the fewest hops.
+    ``plan``: for the commands of an error.
     """
     end = Version.parse(target, where="upgrade_to")
     if not running:
@@ -70,7 +80,7 @@ def plan_route(
     nodes = {name: Version.parse(version, where=name) for name, version in running.items()}
     newer = {name: version for name, version in nodes.items() if version > end}
     if newer:
-        raise _refuse_downgrade(newer, end, advise_on_half_done_upgrade(running, target))
+        raise _refuse_downgrade(newer, end, advise_on_half_done_upgrade(running, target, plan=plan))
     if set(nodes.values()) != {end} and not matrix.is_known(end):
         raise UpgradeError(f"there is no documented upgrade path to {end}{_name_newest(end)}", hint=_ASK)
     versions = sorted(set(nodes.values()))
@@ -90,7 +100,9 @@ def plan_route(
     )
 
 
-def plan_way_back(running: t.Mapping[str, str], target: str, abandoned: str, leader: str) -> Route:
+def plan_way_back(
+    running: t.Mapping[str, str], target: str, abandoned: str, leader: str, plan: Plan | None = None
+) -> Route:
     """Plan the return of the nodes that a half-done rolling upgrade has taken to ``abandoned``; or raise UpgradeError.
 
     ``leader``: the name of the leader, if there is one. Followers went back one by one without a loss from 23.10.6,
@@ -101,7 +113,7 @@ def plan_way_back(running: t.Mapping[str, str], target: str, abandoned: str, lea
     if old < new and set(nodes.values()) == {old}:
         return Route(nodes, old, ())
     if old >= new or set(nodes.values()) != {old, new}:
-        way_out = advise_on_half_done_upgrade(running, target, leader)
+        way_out = advise_on_half_done_upgrade(running, target, leader, plan)
         raise UpgradeError(
             f"{ABANDON} is {new}, but no upgrade from eventstore_version {old} to it is in progress: "
             f"{_describe_versions(nodes)}",
@@ -112,7 +124,8 @@ def plan_way_back(running: t.Mapping[str, str], target: str, abandoned: str, lea
         )
     obstacle = explain_no_way_back(old, new)
     if obstacle:
-        raise UpgradeError(f"the upgrade to {new} cannot be abandoned: {obstacle}", remedies=[advise_to_finish(new)])
+        finish = advise_to_finish(new, **list_ending_options(plan))
+        raise UpgradeError(f"the upgrade to {new} cannot be abandoned: {obstacle}", remedies=[finish])
     risks = _list_risks(old, new)
     if nodes.get(leader) == old:  # it goes last in an upgrade, so there is nothing to accept
         notes = (f"If a node of {new} was leader at any time: {risk.one_way}" for risk in risks)
@@ -121,7 +134,9 @@ def plan_way_back(running: t.Mapping[str, str], target: str, abandoned: str, lea
     return Route(nodes, old, (Hop(new, old, edge, _list_nodes_of(nodes, new), tuple(risks)),))
 
 
-def advise_on_half_done_upgrade(running: t.Mapping[str, str], planned: str, leader: str = "") -> WayOut | None:
+def advise_on_half_done_upgrade(
+    running: t.Mapping[str, str], planned: str, leader: str = "", plan: Plan | None = None
+) -> WayOut | None:
     """Return how to finish and how to abandon a rolling upgrade; None unless the nodes have the two versions of one."""
     nodes = {name: version for name, text in running.items() if (version := parse_release(text))}
     if len(set(nodes.values())) != 2:
@@ -130,12 +145,29 @@ def advise_on_half_done_upgrade(running: t.Mapping[str, str], planned: str, lead
     edge = matrix.find_edge(old, new)
     if not edge or edge.mode == matrix.STOP_ALL:
         return None
-    hint, finish = "Afterwards, set eventstore_version to the running version", advise_to_finish(new, planned)
+    options = list_ending_options(plan)
+    hint, finish = (
+        "Afterwards, set eventstore_version to the running version",
+        advise_to_finish(new, planned, **options),
+    )
     obstacle = explain_no_way_back(old, new)
     if obstacle:
         return WayOut(f"It cannot be abandoned: {obstacle}", [finish])
     hint = ". ".join(filter(None, [describe_mixed_limits(str(old), str(new)), hint]))
-    return WayOut(hint, [finish, advise_to_abandon(old, new, nodes.get(leader) == old)])
+    return WayOut(hint, [finish, advise_to_abandon(old, new, nodes.get(leader) == old, **options)])
+
+
+def name_lost(plan: Plan) -> dict[str, str]:
+    """Return the option that leaves out the lost hosts of this run; nothing if there are none."""
+    return {LOST: ",".join(list_lost(plan))} if list_lost(plan) else {}
+
+
+def list_ending_options(plan: Plan | None) -> dict[str, str]:
+    """Return the options without which no command could finish or abandon the upgrade of this cluster."""
+    options = name_lost(plan) if plan else {}
+    if plan and plan.get("sets_upgrade_pause"):
+        options[PAUSE] = "false"
+    return options
 
 
 def adds_new_appends(old: str, new: str) -> bool:
@@ -165,8 +197,21 @@ def advise_to_abandon(old: Version, new: Version, old_leads: bool, **more: str) 
 
 
 def advise_to_finish(new: Version, planned: str = "", **more: str) -> Remedy:
-    version = {} if planned == str(new) else {"eventstore_version": str(new)}
-    return Remedy("To finish the upgrade", Playbook("rolling_upgrade", {**version, "upgrade_accept": str(new), **more}))
+    purpose, typed = "To finish the upgrade", {"upgrade_accept": str(new), **more}
+    if planned != str(new):
+        purpose += f", with the package of {new} in the inventory"
+        typed = {"eventstore_version": str(new), **typed}
+    return Remedy(purpose, Playbook("rolling_upgrade", typed))
+
+
+def list_restore_commands(restore: Playbook, running: str, wanted: str) -> list[Playbook]:
+    """Return the commands of a restore after which the nodes run version ``wanted``, and no longer ``running``.
+
+    The dry run comes first, so that the cluster does not stop for a restore that would be refused.
+    """
+    typed = {"eventstore_version": wanted, "preflight_last_version": wanted, **restore.variables}
+    stop = Playbook("stop", {"eventstore_version": running, "stop_cluster": typed["stop_cluster"]})
+    return [Playbook("restore", typed, check=True), stop, Playbook("restore", typed)]
 
 
 def explain_no_way_back(old: Version, new: Version) -> str:

@@ -7,10 +7,16 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    Playbook,
+    Problem,
+    Remedy,
+    join_list,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST, list_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import routes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import secondary_indexes
 
@@ -19,7 +25,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.projection_check import Trial
 
-PAUSE, IGNORE = "upgrade_pause", "upgrade_ignore_projections"
+PAUSE, IGNORE = routes.PAUSE, "upgrade_ignore_projections"
 _UPLOADING_S = 600  # a continuous backup that is further behind is not expected to reach the present
 NOT_CORRECTED = "Going back does not correct what projections have computed: reset those whose results are wrong"
 
@@ -91,7 +97,7 @@ def report_broken(
 
 
 def advise_to_ignore(names: t.Iterable[str]) -> Remedy:
-    return Remedy("To go on regardless", Again({IGNORE: ",".join(names)}))
+    return Remedy("To go on regardless", Again({IGNORE: join_list(list(names))}))
 
 
 def judge_log(plan: Plan, note: Note, found: Search, *, old_leads: bool) -> tuple[str, Problem | None]:
@@ -119,17 +125,15 @@ def judge_log(plan: Plan, note: Note, found: Search, *, old_leads: bool) -> tupl
     return text, Problem("rollback-unsafe", text, "It is safer to finish the upgrade", remedies=remedies)
 
 
-def _name_lost(plan: Plan) -> dict[str, str]:
-    return {LOST: ",".join(list_lost(plan))} if list_lost(plan) else {}
-
-
 def _advise_to_finish(plan: Plan, new: str, ignored: t.Sequence[str] = ()) -> Remedy:
-    more = {IGNORE: ",".join(ignored)} if ignored else {}
-    return routes.advise_to_finish(Version.parse(new), plan["version"], **more, **_name_lost(plan))
+    more = {IGNORE: join_list(ignored)} if ignored else {}
+    return routes.advise_to_finish(Version.parse(new), plan["version"], **more, **routes.list_ending_options(plan))
 
 
 def _advise_to_abandon(plan: Plan, note: Note) -> Remedy:
-    return routes.advise_to_abandon(Version.parse(note.old), Version.parse(note.new), False, **_name_lost(plan))
+    return routes.advise_to_abandon(
+        Version.parse(note.old), Version.parse(note.new), False, **routes.list_ending_options(plan)
+    )
 
 
 def _advise_to_restore(plan: Plan, note: Note) -> Remedy:
@@ -137,12 +141,10 @@ def _advise_to_restore(plan: Plan, note: Note) -> Remedy:
         return Remedy(
             f"To find a backup of {note.old}, which the upgrade guide shows how to restore", Playbook("backups")
         )
-    named = {"stop_cluster": plan["cluster_name"]}
     source = {"restore_until": note.time} if note.time else {"backup_name": str(note.backup)}
-    before = {"eventstore_version": note.old, "preflight_last_version": note.old, **source}
+    restore = Playbook("restore", {**source, "stop_cluster": plan["cluster_name"], **routes.name_lost(plan)})
     return Remedy(
         f"To go back, with the package of {note.old} in the inventory",
-        Playbook("stop", {"eventstore_version": note.new, **named}),
-        Playbook("restore", {**before, **named, **_name_lost(plan)}),
+        *routes.list_restore_commands(restore, note.new, note.old),
         discards=f"the events since {note.time or 'that backup'}",
     )
