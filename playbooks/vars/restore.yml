@@ -39,4 +39,6 @@ services_hold_arguments:
   restore_again: "{{ restore_again | default('') }}"
   restore_discard: "{{ restore_discard | default('') }}"
   stop_cluster: "{{ stop_cluster | default('') }}"
+  eventstore_version: "{{ preflight_plan.version if preflight_last_version | default('') else '' }}"
+  preflight_last_version: "{{ preflight_last_version | default('') }}"
   lost: "{{ preflight_plan.lost | default([]) | join(',') }}"

@@ -11,10 +11,16 @@ import collections
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, Playbook, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    EventStoreError,
+    Playbook,
+    Remedy,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import CommonEnd, Relation
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import Point, read_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.routes import list_restore_commands
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import (
     candidates,
     source_choice,
@@ -25,13 +31,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
     Source,
+    can_start_with,
     list_asides,
 )
 
 _ANY_END = Point(0, is_time=False, aside=data_directory.ASIDE)
 
 
-class Review(t.TypedDict):
+class _Versions(t.TypedDict, total=False):
+    versions: dict[str, str]  # the directory of a log -> the version that ran on it last, where that is known
+
+
+class Review(_Versions):
     """The ``survey`` of all logs that are set aside on a host.
 
     ``replaced``: for each of its nodes, the directory with the log from before this restore; empty if there is none.
@@ -42,17 +53,25 @@ class Review(t.TypedDict):
 
 
 class Undo(t.NamedTuple):
-    """The ``name`` for restore_until, or else the ``obstacle``. ``unknown``: hosts that may have had more events."""
+    """The ``name`` for restore_until, or else the ``obstacle``. ``unknown``: hosts that may have had more events.
+
+    ``version``: that which ran on the log last; empty if it is unknown.
+    """
 
     name: str = ""
     obstacle: str = ""
     unknown: t.Sequence[str] = ()
+    version: str = ""
 
 
 def review(sources: t.Sequence[Source], data: t.Iterable[str], history: str) -> Review:
     """Survey the set-aside logs of a host, and say which of them the restore named ``history`` has replaced."""
     replaced = [_find_replaced_log(Path(db), sources, history) for db in data]
-    return Review(survey=candidates.survey(sources, _ANY_END, ""), replaced=replaced)
+    versions = {}
+    for source in sources:
+        if mark := history_marker.read_mark(str(source.directory)):
+            versions[source.name] = mark.version
+    return Review(survey=candidates.survey(sources, _ANY_END, ""), replaced=replaced, versions=versions)
 
 
 def _find_replaced_log(db: Path, sources: t.Iterable[Source], history: str) -> str:
@@ -90,7 +109,8 @@ def find(reviews: t.Mapping[str, Review]) -> Undo:
             obstacle = error.problem
             continue
         if chosen.epoch_id == best.epoch_id and chosen.cut == best.cut:
-            return Undo(log.directory_name, unknown=unknown)
+            version = reviews[chosen.machine].get("versions", {}).get(chosen.name, "")
+            return Undo(log.directory_name, unknown=unknown, version=version)
     return Undo(obstacle=obstacle)
 
 
@@ -128,12 +148,20 @@ def build_restore(source: t.Mapping[str, str], cluster: str, lost: t.Sequence[st
     return Playbook("restore", {name: value for name, value in variables.items() if value})
 
 
-def format_undo(undo: Undo, cluster: str, lost: t.Sequence[str]) -> list[str]:
-    """Return the last lines of a restore: the command that undoes it, or why there is none."""
+def advise_restore(purpose: str, restore: Playbook | Again, discards: str, running: str, data_version: str) -> Remedy:
+    """Return the way to restore a log or a backup of ``data_version`` on nodes of the ``running`` version."""
+    if isinstance(restore, Again) or restore.name != "restore" or can_start_with(running, data_version):
+        return Remedy(purpose, restore, discards=discards)
+    commands = list_restore_commands(restore, running, data_version)
+    return Remedy(f"{purpose}, which takes the nodes to version {data_version}", *commands, discards=discards)
+
+
+def format_undo(undo: Undo, cluster: str, lost: t.Sequence[str], running: str = "") -> list[str]:
+    """Return the last lines of a restore to version ``running``: the command that undoes it, or why there is none."""
     if not undo.name:
         return [f"This restore cannot be undone: {undo.obstacle}."]
     restore = build_restore({"restore_until": undo.name}, cluster, lost)
-    command = Remedy("To undo this restore", restore, discards="the events written since")
+    command = advise_restore("To undo this restore", restore, "the events written since", running, undo.version)
     hosts = ", ".join(undo.unknown)
     doubt = f"The old log of {hosts} is deleted, corrupt or was empty. An undo lacks any events that only it had."
     return [*([doubt] if hosts else []), str(command)]

@@ -8,7 +8,7 @@ import functools
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
@@ -22,7 +22,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.source_choice import (
     name_directory,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.undo import build_restore
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.undo import (
+    advise_restore,
+    build_restore,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.request import RestoreRequest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import (
     Comparison,
@@ -48,20 +51,26 @@ def warn_of_revival(plan: RestorePlan, offer: Offer | None, comparison: Comparis
     return [losses.format_revival(offer["base"])] if offer and offer["may_revive"] else []
 
 
-def list_later_events(request: RestoreRequest, plan: RestorePlan, reports: t.Mapping[str, HostReport]) -> list[str]:
-    """Name the logs of the repository and the backups of the hosts that have more events, each with its command."""
+def list_later_events(
+    request: RestoreRequest, plan: RestorePlan, reports: t.Mapping[str, HostReport], version: str = ""
+) -> list[str]:
+    """Name the logs of the repository and the backups of the hosts that have more events, each with its command.
+
+    ``version``: that of the restored nodes.
+    """
     if plan.source is None or request.other_hosts:  # which give these hosts all later events
         return []
     command, lines = functools.partial(_build_command, request), list[str]()
     for report in reports.values():
-        lines += [other_logs.format_line(other, command, _SINCE) for other in report.later]
+        lines += [other_logs.format_line(other, command, _SINCE, version) for other in report.later]
     kept, longest = plan.source["kept"], {}
     for host, backup in sorted(_list_backups(reports, kept), key=lambda each: each[1]["position"]):
         may_compete = backup.get("cut_of") and backup["name"] != plan.backup  # as a log that was downloaded earlier
         if backup["position"] > kept["end"] and not (backup["failed"] or may_compete):
             longest[backup.get("history")] = host, backup  # a backup after a restore lacks what that has dropped
     for host, backup in longest.values():
-        remedy = Remedy("To restore it", command({"backup_name": backup["name"]}), discards=_SINCE)
+        restore = command({"backup_name": backup["name"]})
+        remedy = advise_restore("To restore it", restore, _SINCE, version, backup.get("version", ""))
         lines.append(
             f"Backup {backup['name']} on {host} has a longer log, up to position {backup['position']}. {remedy}"
         )
@@ -158,7 +167,8 @@ def _name_later_old_log(run: RestoreRun, kept: CutFacts) -> list[str]:
         return unread
     time, host, offer = max(later, key=lambda each: each[0])
     command = _build_command(run.request, {"restore_until": name_directory(offer)})
-    remedy = Remedy("To restore that log", command, discards=_SINCE)
+    version = run.reviews[host].get("versions", {}).get(offer["name"], "")
+    remedy = advise_restore("To restore that log", command, _SINCE, run.cluster["version"], version)
     return [f"Later events, until {time}, are in {offer['name']} on {host}. {remedy}", *unread]
 
 

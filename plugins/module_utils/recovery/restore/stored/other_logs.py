@@ -16,7 +16,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     CorruptionError,
     FormatError,
     Playbook,
-    Remedy,
     StorageError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
@@ -31,13 +30,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import is_of_client
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.undo import advise_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_logs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import StoredLog
 
 _READ_SEGMENTS, _READ_BYTES = 32, 16 * 1024 * 1024  # at most, to find the last event of a log
 
 
-class OtherLog(t.TypedDict):
+class _OfVersion(t.TypedDict, total=False):
+    version: str  # of the server that wrote its end
+
+
+class OtherLog(_OfVersion):
     """A log with records that another one lacks, as es_cut returns it."""
 
     name: str  # for backup_name; empty if missing or corrupt files keep these records from being restored
@@ -56,20 +60,31 @@ def describe(other: OtherLog) -> str:
     return f"{text}, in a log that was given up with claim_repository" if other["is_given_up"] else text
 
 
-def format_line(other: OtherLog, command: t.Callable[[dict[str, str]], Playbook | Again], discards: str = "") -> str:
-    """Name a log and the command that gets it. ``command`` makes that from the variables which select the log."""
+def format_line(
+    other: OtherLog, command: t.Callable[[dict[str, str]], Playbook | Again], discards: str = "", running: str = ""
+) -> str:
+    """Name a log and the command that gets it. ``command`` makes that from the variables which select the log.
+
+    ``running``: the version of the nodes, if they are to get the log.
+    """
     if not other["name"]:
         return f"The repository has {describe(other)}, but no intact backup and segments lead to them."
     purpose = "To get them too" if other["has_all"] else "To get that log instead"
-    remedy = Remedy(purpose, command({"backup_name": other["name"]}), discards=discards)
+    remedy = advise_restore(
+        purpose, command({"backup_name": other["name"]}), discards, running, other.get("version", "")
+    )
     return f"The repository has {describe(other)}. {remedy}"
 
 
 class _Search(t.NamedTuple):
-    """The last ``event`` of a client in a part of a log. ``has_none``: all of that part was read in vain."""
+    """The last ``event`` of a client in a part of a log. ``has_none``: all of that part was read in vain.
+
+    ``version``: of the server that uploaded the last segment; empty if none was read.
+    """
 
     event: records.Record | None = None
     has_none: bool = False
+    version: str = ""
 
 
 class Branches:
@@ -104,7 +119,7 @@ class Branches:
             log = self._find_log(tip)
             end = _find_end(log) if log else own
             if log and not is_covered(end) and (other := self._compare(end, log.name)):
-                found.append(other)
+                found.append({**other, "version": other["version"] or log.manifest.backup.version})
                 if not other["is_given_up"]:
                     named.append(end)
             if not self._contains(end, tip) and (beyond_gap := self._compare(tip, "")):
@@ -150,6 +165,7 @@ class Branches:
             event=_name(search.event),
             has_all=self._contains(end, self._own) or self._search(self._own, shared).has_none,
             is_given_up=self._survey.claims.newest.demotes(*end.key),
+            version=search.version,
         )
 
     def _trace(self, end: Stretch) -> dict[str, int]:
@@ -194,10 +210,13 @@ class Branches:
         unreadable = (OSError, CorruptionError, FormatError, StorageError)
         with contextlib.suppress(*unreadable), make_scratch() as scratch:  # the log may then have any event
             self._survey.repository.download_readable([each.path for each in tail], scratch)
+            version = ""
             for segment in tail:
-                if event := _find_last_event(segment_file.read(scratch / segment.path).records, start, segment.end):
-                    return _Search(event)
-            return _Search(has_none=(tail[-1].start if tail else end.end) <= start)
+                content = segment_file.read(scratch / segment.path)
+                version = version or content.version
+                if event := _find_last_event(content.records, start, segment.end):
+                    return _Search(event, version=version)
+            return _Search(has_none=(tail[-1].start if tail else end.end) <= start, version=version)
         return _Search()
 
     def _list_tail(self, end: Stretch, start: int) -> list[Segment]:

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Gives a host the software and the configuration of the planned version, if a restore changes its version."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_config_entries
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Result
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import RestoreRun
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
+
+
+def install(action: Action, run: RestoreRun, checks: Result) -> list[Result]:
+    """Before the stop, install the version where it is missing, as on a replaced host, and try its configuration.
+
+    ``checks``: the option host.checks of es_restore_step. Return the results of the modules.
+    """
+    if not _changes_version(action, run, checks):
+        return []
+    results = []
+    if action.variables["preflight_look"].get("software_installed") is False:
+        results.append(action.run_step("es_machine", {"parts": ["software"]}))
+    tried = _write_files(action, run, check=True)
+    if tried.get("failed") or run.request.is_dry_run:
+        results.append(tried)
+    return results
+
+
+def configure(action: Action, run: RestoreRun, checks: Result) -> list[Result]:
+    """Write the configuration from the inventory, as an upgrade does. The file in use can have unknown options."""
+    return [_write_files(action, run, check=False)] if _changes_version(action, run, checks) else []
+
+
+def _changes_version(action: Action, run: RestoreRun, checks: Result) -> bool:
+    """Tell whether the operator has asked for another version than this host is known to have run last."""
+    version = run.cluster["version"]
+    if run.request.clone_of or checks.get("last_version") != version:
+        return False
+    return set(action.variables["preflight_look"].get("last_versions", {}).values()) != {version}
+
+
+def _write_files(action: Action, run: RestoreRun, *, check: bool) -> Result:
+    files = build_config_entries(run.cluster["hosts"][run.host])
+    given = {"version": run.cluster["version"], "files": files, "backup": True}
+    return action.run_step("es_config", given, check=check)

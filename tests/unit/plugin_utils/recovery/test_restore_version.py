@@ -1,0 +1,92 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A restore that changes the version: its dry run, its files, and the commands that undo it."""
+
+from __future__ import annotations
+
+import typing as t
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.action import es_preflight
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import undo
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import other_logs
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import restore_version
+from tests.advice import read_advice
+from tests.unit.module_utils.recovery.restore.choice.test_undo import EARLIER, FIRST, Cluster
+
+OLD, NEW = "26.0.3", "26.1.0"
+PLAN = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": OLD, "eventstore_tls": "insecure"}})
+
+
+def list_calls(work: t.Any, last: str, *, typed: str = OLD, is_installed: bool = True) -> list[tuple[str, bool]]:
+    calls = []
+
+    def run_step(name: str, _arguments: object, *, check: bool = False) -> dict[str, bool]:
+        calls.append((name, check))
+        return {"changed": True}
+
+    look = {"last_versions": {"es": last} if last else {}, "software_installed": is_installed}
+    action = SimpleNamespace(variables={"preflight_look": look}, run_step=run_step)
+    run = SimpleNamespace(cluster=PLAN, host="es1", request=SimpleNamespace(clone_of="", is_dry_run=False))
+    work(action, run, {"last_version": typed})
+    return calls
+
+
+@pytest.mark.parametrize("last", [NEW, ""])
+def test_the_configuration_is_tried_before_the_stop_and_written_before_the_start(last: str) -> None:
+    assert list_calls(restore_version.install, last) == [("es_config", True)]
+    assert list_calls(restore_version.install, last, is_installed=False) == [("es_machine", False), ("es_config", True)]
+    assert list_calls(restore_version.configure, last) == [("es_config", False)]
+
+
+@pytest.mark.parametrize(("last", "typed"), [(OLD, OLD), (OLD, ""), ("", "")])
+def test_a_restore_in_the_same_version_writes_no_configuration(last: str, typed: str) -> None:
+    for work in (restore_version.install, restore_version.configure):
+        assert list_calls(work, last, typed=typed) == []
+
+
+def test_only_the_dry_run_passes_while_the_other_version_runs() -> None:
+    gossip = {"members": [{"name": "es1/database", "es_version": NEW}]}
+    other = {"code": "log-deleted"}
+    problems, warnings = [*all_machines.check_running_versions(gossip, PLAN), other], list[str]()
+    action: t.Any = SimpleNamespace(plan=PLAN, _task=SimpleNamespace(check_mode=True))
+    require_stop: t.Any = es_preflight.ActionModule._require_stop
+    assert require_stop(action, problems, gossip, warnings) == [other]
+    assert "The real run needs all nodes to be stopped" in warnings[0]
+    action._task.check_mode = False
+    refusal, kept = require_stop(action, problems, gossip, warnings)
+    assert (refusal["code"], kept) == ("other-version", other)
+    assert f"cluster.stop -e eventstore_version={NEW} -e stop_cluster=cluster1`, then the same" in refusal["hint"]
+
+
+def list_versions(text: str) -> list[tuple[str, str, bool]]:
+    (advice,) = read_advice(text)
+    return [
+        (each.playbook, each.arguments[1].partition("=")[2], "--check" in each.arguments) for each in advice.commands
+    ]
+
+
+BACK_UP = [("restore", NEW, True), ("stop", OLD, False), ("restore", NEW, False)]
+
+
+def test_the_undo_returns_to_the_version_of_the_old_log(tmp_path: Path) -> None:
+    cluster = Cluster(tmp_path)
+    cluster.set_aside("es1", FIRST, history=EARLIER)
+    (line,) = undo.format_undo(cluster.find_undo(), "orders", [], OLD)
+    assert list_versions(line) == BACK_UP
+    assert f"-e preflight_last_version={NEW} -e restore_until={FIRST}" in line
+    (line,) = undo.format_undo(cluster.find_undo(), "orders", [], NEW)
+    assert list_versions(line) == [("restore", FIRST, False)]
+
+
+def test_a_later_log_of_the_repository_is_restored_in_its_version() -> None:
+    def build(source: dict[str, str]) -> Playbook:
+        return undo.build_restore(source, "orders")
+
+    other = other_logs.OtherLog(name="log", until="noon", event="", has_all=True, is_given_up=False, version=NEW)
+    assert list_versions(other_logs.format_line(other, build, "events", OLD)) == BACK_UP
