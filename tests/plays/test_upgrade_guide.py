@@ -23,7 +23,8 @@ OLD, NEW = "24.10.14", "26.0.4"
 UPGRADE, ACCEPT = "playbooks/rolling_upgrade.yml", ("-e", f"upgrade_accept={NEW}")
 GUIDE = (ROOT / "docs/docsite/rst/guide_upgrade.rst").read_text(encoding="utf-8")
 WALK = GUIDE[GUIDE.index("\nRolling upgrade\n") : GUIDE.index("\nFull stop upgrade\n")]
-BACK_UP, CLONE, STATUS, DRY_RUN, PAUSE, FINISH, GO_BACK, STOP, RESTORE = re.findall(r"\$ ansible-playbook (.*)", WALK)
+COMMANDS = re.findall(r"\$ ansible-playbook (.*)", WALK)
+BACK_UP, CLONE, STATUS, DRY_RUN, PAUSE, FINISH, GO_BACK, TRY_RESTORE, STOP, RESTORE = COMMANDS
 PASSWORD = "of-the-test"  # noqa: S105
 LOGIN = ("-k", "-u", f"admin:{PASSWORD}")
 
@@ -68,6 +69,7 @@ def deploy(tmp_path: Path) -> t.Iterator[Deploy]:
 
 
 def run(site: Site, command: str, backup: str = "") -> str:
+    command = command.replace("fetch=backups", f"fetch={site.folder.parent}/fetched")  # which both clusters share
     playbook, _flag, _inventory, *arguments = shlex.split(command.replace("NAME", backup))
     done = site.play(f"playbooks/{playbook.rpartition('.')[2]}.yml", *arguments)
     print(command, done.stdout, done.stderr)
@@ -108,8 +110,9 @@ def test_the_guide(deploy: Deploy) -> None:
     assert ({version for version, _state in ask(site)}, has(site, second)) == ({"24"}, True)
     run(site, FINISH)
     assert ({version for version, _state in ask(site)}, list(site.lab.glob("*/config/*.upgrade"))) == ({"26"}, [])
-    run(site, STOP)
     site.change(eventstore_version=OLD)
+    run(site, TRY_RESTORE, backup)
+    run(site, STOP)
     run(site, RESTORE, backup)
     assert ({version for version, _state in ask(site)}, has(site, first), has(site, second)) == ({"24"}, True, False)
 

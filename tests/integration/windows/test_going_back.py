@@ -1,0 +1,31 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A node on the stand-in for Windows goes back to an older series, without Ansible."""
+
+from __future__ import annotations
+
+import pathlib
+import typing as t
+
+import pytest
+
+from tests.doubles.windows import services
+from tests.integration.windows.test_registration import DATA, NEW, OLD, PROGRAMS, UPGRADE, Node
+
+
+@pytest.fixture
+def node(tmp_path: pathlib.Path) -> t.Iterator[Node]:
+    made = Node(tmp_path, "127.0.182.41")
+    yield made
+    services.end_all(made.machine)
+
+
+def test_going_back_sets_the_secondary_indexes_aside(node: Node) -> None:
+    node.bring("started", NEW)
+    files = {"kurrent.ddb": b"migrated", "kurrent.ddb.wal": b"last rows", "kurrent.ddb~": b"earlier"}
+    for name, content in files.items():
+        node.machine.put(f"{DATA}\\{name}", content)
+    result = node.bring("restarted", OLD, upgrade={**UPGRADE, "from": NEW, "executable": PROGRAMS[NEW]})
+    assert (node.version, "was set aside as kurrent.ddb~~" in result["warnings"][-1]) == (OLD, True)
+    found = {path.name: path.read_bytes() for path in node.machine.path(DATA).glob("kurrent.ddb*")}
+    assert found.keys() == {"kurrent.ddb~", "kurrent.ddb~~", "kurrent.ddb.wal~~"}
+    assert found["kurrent.ddb~"] == b"earlier"
