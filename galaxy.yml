@@ -28,6 +28,7 @@ build_ignore:
   - collections
   - dist
   - examples/awx # Galaxy's importer looks for the playbooks that it imports
+  - examples/two_clusters # likewise
   - inventory
   - lab
   - molecule

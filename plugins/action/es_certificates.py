@@ -28,7 +28,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence im
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.keeping import check_all_seen
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import Fence
 from ansible_collections.eventstore.cluster.plugins.modules.es_certificates import ARGUMENTS, RULES, run
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, own_group
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certificate_folder import (
     Folder,
     find_folder,
@@ -36,8 +38,10 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certific
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certificates import (
     ENDINGS,
+    HAS_CRYPTOGRAPHY,
     require_cryptography,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.shared_authority import SharedAuthority
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import fence as fences
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import own_play
 
@@ -75,8 +79,9 @@ class ActionModule(HostAction):
         if params["state"] == "tried" and plan["tls"] and not plan["hosts"][host]["certificates"]:
             return {"changed": False, "certificate": served(plan, host), "fault": "", "refused_by": {}}
         if params["state"] == "tried":
-            untried = self._list_untried(fences.find_fence(self))
-            return self._run_with({"state": "tried", **_make_arguments(plan, host, untried)})
+            fence = fences.find_fence(self)
+            result = self._run_with({"state": "tried", **_make_arguments(plan, host, self._list_untried(fence))})
+            return {**result, "warnings": [*result.get("warnings", ()), *self._warn_of_shared_ca(fence)]}
         if params["state"] == "authority":
             source = self._find_folder(plan)
             refuse_second_authority(os.path.join(source, sets.FOLDER), plan)
@@ -88,9 +93,22 @@ class ActionModule(HostAction):
         folder = Folder(self._find_folder(plan), plan, self.read_file, fence)
         advice = _require_valid(folder.problems())
         if params["state"] == "checked":
-            return {"changed": False, "warnings": advice, "keyless": folder.keyless}
+            return {"changed": False, "warnings": advice + self._warn_of_shared_ca(fence), "keyless": folder.keyless}
         arguments = {"part": params["part"], **_make_arguments(plan, host, self._list_untried(fence))}
         return self._replace(folder, arguments, params["renew_days"], fence)
+
+    def _warn_of_shared_ca(self, fence: Fence | None) -> list[str]:
+        """Return a warning for each CA that another cluster uses too. The search reads the variables of all hosts."""
+        if not HAS_CRYPTOGRAPHY or (fence and fence.get("name")):  # a fence gives the nodes their own common name
+            return []
+        note = f"shared CAs of {self.plan['cluster_name']} {ansible_internals.identify_play()}"
+        warnings = notes.read(note)
+        if warnings is None:
+            check = SharedAuthority(self._find_needle, self.read_file).check
+            problems = [problem.facts() for problem in check(self.plan, self.variables.get("hostvars", {}))]
+            warnings = [own_group.add_group_to_text(line) for line in format_problem_lines(problems)]
+            notes.write(note, warnings)
+        return list(warnings)
 
     def _find_folder(self, plan: Plan) -> str:
         """Return the path of the folder eventstore_certificates, which may not exist yet."""

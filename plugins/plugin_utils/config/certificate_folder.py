@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import functools
 import os
+import re
 import secrets
 import time
 import typing as t
@@ -49,6 +50,9 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 
 AUTHORITY, AUTHORITY_KEY = "ca.crt", "ca.key"
+# The common name of a CA that make_authority has created is that of its cluster, and a random mark.
+_OWN_NAME = re.compile(r"(.+) CA [0-9a-f]{8}")
+_CLUSTER_CHARACTERS = 52  # a common name has 64 at most
 
 
 class Folder:
@@ -256,6 +260,11 @@ def find_folder(plan: Plan, find_needle: t.Callable[[str, str], str]) -> str:
     source = next(
         (machine["certificates"]["source"] for machine in plan["hosts"].values() if machine["certificates"]), ""
     )
+    return locate_folder(source, find_needle)
+
+
+def locate_folder(source: str, find_needle: t.Callable[[str, str], str]) -> str:
+    """Return the path for a value of eventstore_certificates."""
     try:
         return find_needle("files", source)
     except AnsibleError:
@@ -266,15 +275,22 @@ def has_authority_key(root: str) -> bool:
     return os.path.isfile(os.path.join(root, FOLDER, AUTHORITY_KEY))
 
 
+def read_owner(authority: bytes, cluster: str) -> str:
+    """Return the cluster for which this CA was created, which may be ``cluster``; "" for a CA from elsewhere."""
+    found = _OWN_NAME.fullmatch(certificates.common_name(authority))
+    if not found:
+        return ""
+    return cluster if found[1] == cluster[:_CLUSTER_CHARACTERS] else found[1]
+
+
 def make_authority(root: str, cluster: str, *, check_mode: bool) -> dict[str, t.Any]:
     """Create a CA in the folder unless it has one with its key, and return the result of the task."""
     folder = os.path.join(os.path.abspath(root), FOLDER)
     key, certificate = (os.path.join(folder, name) for name in (AUTHORITY_KEY, AUTHORITY))
     if os.path.exists(key) and os.path.exists(certificate):
         return {"changed": False, "msg": f"{folder} has a CA"}
-    # Of two CAs with one name, OpenSSL can take the wrong one. A common name has 64 characters at most.
-    mark = f" CA {secrets.token_hex(4)}"
-    made = certificates.create_authority(f"{cluster[: 64 - len(mark)]}{mark}")
+    # Of two CAs with one name, OpenSSL can take the wrong one.
+    made = certificates.create_authority(f"{cluster[:_CLUSTER_CHARACTERS]} CA {secrets.token_hex(4)}")
     if not check_mode:
         atomic.make_directory(folder, 0o700)
         # Keep what is there of another CA: the nodes go on trusting its certificate, and its key may have no copy.

@@ -23,12 +23,13 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import Certificate
 
 REFUSED, DENIED = "certificate-refused", "certificate-denied"
-ADVICE = ENDS_SOON, USAGES, UNUSED, CLIENTS, OTHER_AUTHORITY = (
+ADVICE = ENDS_SOON, USAGES, UNUSED, CLIENTS, OTHER_AUTHORITY, SHARED_AUTHORITY = (
     "certificate-ends-soon",
     "certificate-usages",
     "authority-unused",
     "certificate-name-for-clients",
     "authority-changes",
+    "authority-shared",
 )
 
 COMMON_NAME = "eventstoredb-node"
