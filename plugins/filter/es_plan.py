@@ -108,7 +108,7 @@ def es_plan(
         if not other:
             ignored_variables.note_planned(hosts, hostvars)
         unclear = addresses.complete(machines, hostvars)
-        made = plan(machines, with_leaving=with_leaving)
+        made = plan(machines, with_leaving=with_leaving, limited=ansible_internals.list_limited_hosts(hostvars))
         made["problems"] = addresses.explain_problems(made["problems"], unclear)
     except TopologyError as error:
         raise AnsibleFilterError(f"es_plan: {error}") from None

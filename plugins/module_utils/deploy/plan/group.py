@@ -47,8 +47,13 @@ def check_group(
         yield Problem("no-machines", text, hint)
 
 
-def check_single_cluster(inventory: t.Sequence[HostVariables]) -> t.Iterator[Problem]:
-    """Refuse machines of several clusters, told apart by the cluster's name or, if none is set, by their groups."""
+def check_single_cluster(
+    inventory: t.Sequence[HostVariables], limited: t.Collection[str] | None = None
+) -> t.Iterator[Problem]:
+    """Refuse machines of several clusters, told apart by the cluster's name or, if none is set, by their groups.
+
+    ``limited``: the hosts that --limit leaves, if known. A group without any of them is not suggested.
+    """
     names = group_by_statement((str(variables.values[NAME]), variables.host) for variables in inventory)
     groups = group_by_statement((group, variables.host) for variables in inventory for group in variables.groups)
     groups = {group: sorted(hosts) for group, hosts in groups.items() if len(hosts) < len(inventory)}
@@ -62,11 +67,19 @@ def check_single_cluster(inventory: t.Sequence[HostVariables]) -> t.Iterator[Pro
         text = f"the groups {', '.join(own)} can each be a cluster, and {NAME} is not set"
     if own or len(names) > 1:
         way = "" if own else f": give each cluster its own group, and select one in the extra variable {VARIABLE}"
-        remedies = [Remedy(f"For {group}", Again({VARIABLE: group})) for group in own]
+        remedies = _suggest_groups({group: groups[group] for group in own}, limited)
         one = f"If this is one cluster, set {NAME} once for all hosts"
         yield Problem(
             SEVERAL_CLUSTERS, text, f"Nothing was changed. A play works on one cluster{way}. {one}", remedies=remedies
         )
+
+
+def _suggest_groups(groups: t.Mapping[str, t.Sequence[str]], limited: t.Collection[str] | None) -> list[Remedy]:
+    remedies = []
+    for group, hosts in groups.items():
+        if limited is None or any(host in limited for host in hosts):
+            remedies.append(Remedy(f"For {group}", Again({VARIABLE: group})))
+    return remedies
 
 
 def warn_of_default_name(name: str, given: t.Mapping[str, t.Any]) -> str:

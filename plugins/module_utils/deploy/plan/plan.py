@@ -62,10 +62,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.var
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import nssm
 
 
-def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool = False) -> Plan:
+def plan(
+    machines: t.Mapping[str, t.Mapping[str, t.Any]],
+    *,
+    with_leaving: bool = False,
+    limited: t.Collection[str] | None = None,
+) -> Plan:
     """Plan the cluster of these machines: host -> its eventstore_* and ansible_* variables.
 
     ``with_leaving``: the machines that leave have their nodes in it, too, which are not counted in any case.
+    ``limited``: the hosts that --limit leaves, which matter only for advice.
     ``problems`` has all that is wrong. If a variable cannot be read, ``hosts`` and ``endpoints`` are empty.
     """
     if not machines:
@@ -78,7 +84,7 @@ def plan(machines: t.Mapping[str, t.Mapping[str, t.Any]], *, with_leaving: bool 
         machines = {host: {**variables, requested_version.NAME: None} for host, variables in machines.items()}
     problems: list[Problem] = []
     inventory = [read_machine(host, variables, problems) for host, variables in machines.items()]
-    problems += [*check_single_cluster(inventory)] or check_cluster_wide_variables(inventory)
+    problems += [*check_single_cluster(inventory, limited)] or check_cluster_wide_variables(inventory)
     problems += check_environment(inventory)
     if all(variables["leaving"] for variables in inventory):
         text = "eventstore_leaving is true for all hosts, so that no cluster would be left"
