@@ -268,6 +268,16 @@ def test_old_events_come_from_the_whole_indexed_log_and_from_no_torn_batch(tmp_p
     assert ({number // 100 for number in chosen}, max(chosen), len(chosen) <= 128) == (set(range(8)), 799, True)
 
 
+def test_old_events_come_from_each_table_of_an_index_whose_tables_halve(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path)
+    writer.elect()
+    positions = [writer.write(b"s-%04d" % number) for number in range(2048)]
+    chosen = drill_node.choose_indexed(Log(writer.close()), positions[-1])
+    ages = {len(positions) - positions.index(event.position) for event in chosen}
+    for size in (2**power for power in range(11)):
+        assert ages.intersection(range(size, 2 * size)), f"no event of the table with {size} events"
+
+
 def test_the_stored_index_is_tested_unless_the_node_has_rejected_it(
     site: Site, monkeypatch: pytest.MonkeyPatch
 ) -> None:
