@@ -154,15 +154,18 @@ def unpacked(text: str) -> dict[str, str]:
 def test_a_bundle_has_what_explains_the_cluster_and_no_secret(cluster: Site) -> None:
     planted = {"eventstore_database_options": {"CertificatePassword": "PLANTED-option"}}
     config = cluster.lab / "node1/config/database.yaml"
-    log = log_of(cluster, "node1")
+    # A real server writes at its own offset of the log that it has open, and would overwrite an added line.
+    current = log_of(cluster, "node1")
+    log = current.with_name(f"earlier-{current.name}.txt")
     text = config.read_text()
     # As 3.4.0 does it at each start.
-    log.write_text(f"{log.read_text()}\nCERTIFICATE PASSWORD: PLANTED-option\n")
+    log.write_text(f"{current.read_text()}\nCERTIFICATE PASSWORD: PLANTED-option\n")
     config.write_text(f"{text}\nCertificatePassword: PLANTED-option\n")
     try:
         files = unpacked(run(cluster, "support_bundle", "-e", json.dumps(planted), *ADMIN))
     finally:
         config.write_text(text)
+        log.unlink()
     assert " has quorum, 3 of 3 nodes in sync" in files["status.txt"]
     assert json.loads(files["cluster.json"])["healthy"]
     assert list(json.loads(files["plan.json"])["hosts"]) == list(HOSTS)
