@@ -56,7 +56,8 @@ class LookupModule(OptionLookup):
                 problems.append(found.facts())
         groups = t.cast("dict[str, list[str]]", given.resolve("groups") or {})
         hosts = groups.get(str(given.resolve(GROUP) or "eventstore"), [])
-        problems += ignored_variables.check_playbook(name, hosts, t.cast("t.Any", given.hosts))
+        accepted = given.resolve("upgrade_accept")
+        problems += ignored_variables.check_playbook(name, hosts, t.cast("t.Any", given.hosts), accepted)
         rules = get_rules(name)
         if "lost" in rules.options:
             lost = [] if problems else given.read("lost")

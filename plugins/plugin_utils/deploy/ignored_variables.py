@@ -176,15 +176,20 @@ def note_planned(hosts: t.Sequence[str], hostvars: HostVars) -> None:
         _warn(_search(hosts, hostvars)[0])
 
 
-def check_playbook(playbook: str, hosts: t.Iterable[str], hostvars: HostVars) -> list[ProblemFacts]:
-    """Return the problems that stop a playbook before it connects to a host, or else warn. It searches once a play."""
+def check_playbook(
+    playbook: str, hosts: t.Iterable[str], hostvars: HostVars, accepted: object = None
+) -> list[ProblemFacts]:
+    """Return the problems that stop a playbook before it connects to a host, or else warn. It searches once a play.
+
+    ``accepted``: the value of upgrade_accept.
+    """
     if not _has_own_playbook():
         return []
     note = f"ignored variables {ansible_internals.identify_play()}"
     problems: list[ProblemFacts] | None = notes.read(note)
     if problems is None:
-        found, _used = _search(hosts, hostvars)
-        is_refused = bool(ignored.select_goals(found, playbook))
+        found, used = _search(hosts, hostvars)
+        is_refused = bool(ignored.select_goals(ignored.drop_stale_defaults(found, used, accepted), playbook))
         problems = [problem.facts() for problem in ignored.report(found)] if is_refused else []
         if not is_refused:
             _warn(found)
@@ -208,7 +213,8 @@ def require_asked_plan(action: Action, looks: Looks, *, is_upgrade: bool = False
     if not found:
         return
     if is_upgrade:
-        refused = ignored.select_for_upgrade(found, action.plan, looks)
+        accepted = action.resolve(action.variables.get("upgrade_accept"))
+        refused = ignored.select_for_upgrade(ignored.drop_stale_defaults(found, used, accepted), action.plan, looks)
     else:
         refused = ignored.select_for_deployment(found, used, action.plan, looks)
     if refused:

@@ -15,6 +15,7 @@ from dataclasses import dataclass, field
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import NEW
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version, parse_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.changes import (
     compare_machine,
@@ -22,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.describe import describe_planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import Looks, index_own_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import requested_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan as make_plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import (
     PREFIX,
@@ -49,6 +51,7 @@ _GOALS = {
     "renew_certificates": ("eventstore_certificates",),
     "scale": ("eventstore_leaving", "eventstore_nodes"),
 }
+_VERSION = requested_version.NAME
 _SOFTWARE = ("eventstore_archive", "eventstore_archive_checksum", "eventstore_executable")
 
 
@@ -113,6 +116,30 @@ def guess_variable(host: str, used: Values, name: str, value: object) -> str:
         if PREFIX + rest in PLANNED and not is_longer and not read_problems(host, used, PREFIX + rest, value):
             return PREFIX + rest
     return ""
+
+
+def drop_stale_defaults(found: t.Sequence[Ignored], used: t.Mapping[str, Values], accepted: object) -> list[Ignored]:
+    """Leave out a version that is not later than the one which both the inventory and ``upgrade_accept`` name.
+
+    The software that is set beside such a version belongs to it, if the inventory names its own.
+    """
+    target = _parse_version(accepted)
+    stale = set()
+    for each in found:
+        if target and each.variable == _VERSION and _parse_version(used[each.host].get(_VERSION)) == target:
+            version = _parse_version(each.value)
+            if version and version <= target:
+                stale.add((each.host, each.place))
+    kept = []
+    for each in found:
+        is_replaced = each.variable in _SOFTWARE and any(map(used[each.host].get, _SOFTWARE))
+        if (each.host, each.place) not in stale or not (each.variable == _VERSION or is_replaced):
+            kept.append(each)
+    return kept
+
+
+def _parse_version(value: object) -> Version | None:
+    return parse_release(requested_version.read(str(value)))
 
 
 def select_goals(found: t.Iterable[Ignored], playbook: str) -> list[Ignored]:

@@ -66,6 +66,28 @@ def test_an_upgrade(running: str, asked: t.Any, is_refused: bool) -> None:
     )
 
 
+@pytest.mark.parametrize(
+    ("asked", "planned", "accepted", "kept"),
+    [
+        ({"version": "23.10.6"}, {}, "24.10.4", []),
+        ({"version": "5.0.11"}, {"version": "v24.10.4"}, "24.10.4", []),
+        ({"version": "23.10.6"}, {}, None, ["version"]),
+        ({"version": "23.10.6"}, {}, "23.10.6", ["version"]),
+        ({"version": "23.10.6"}, {}, "26.0.4", ["version"]),
+        ({"version": "24.10.14"}, {}, "24.10.4", ["version"]),
+        ({"version": "latest"}, {}, "24.10.4", ["version"]),
+        ({"version": "23.10.6", "archive": "old.tgz", "tls": "x"}, {"archive": "new.tgz"}, "24.10.4", ["tls"]),
+        ({"version": "23.10.6", "archive": "package"}, {}, "24.10.4", ["archive"]),
+        ({"archive": "other.tgz"}, {"archive": "new.tgz"}, "24.10.4", ["archive"]),
+    ],
+)
+def test_a_default_is_stale_if_the_target_is_named_twice(
+    asked: t.Any, planned: t.Any, accepted: object, kept: list[str]
+) -> None:
+    found = ignored.drop_stale_defaults(ask(**asked), inventory(**planned), accepted)
+    assert [each.variable.removeprefix("eventstore_") for each in found] == kept
+
+
 def test_only_the_playbook_that_would_make_the_change_is_always_refused() -> None:
     assert [name for name in PLAYBOOKS if ignored.select_goals(ask(**DISK), name)] == ["move_data"]
 
