@@ -30,13 +30,15 @@ class ScriptedLeader:
     def __init__(self, clock: WaitedTime, **starts: list[Phases]) -> None:
         self.clock, self.starts = clock, starts
         self.status, self.delay_s, self.answers_commands = 200, 3, True
+        self.version = "26.0.3"
         self.enabled: list[tuple[str, float]] = []
 
     def connect(self) -> Projections:
         return Projections(t.cast("t.Any", self), t.cast("t.Any", self))
 
     def get(self, *_asked: object, **_how: object) -> list[object]:
-        body = json.dumps({"state": "leader", "projections": [self._show(name) for name in self.starts]}).encode()
+        listed = [self._show(name) for name in self.starts]
+        body = json.dumps({"state": "leader", "esVersion": self.version, "projections": listed}).encode()
         return [SimpleNamespace(status=self.status, error="" if self.status == 200 else "status", body=body)]
 
     def change(self, _target: object, change: Change) -> None:

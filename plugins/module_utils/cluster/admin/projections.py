@@ -31,6 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.untruste
     make_printable,
     parse_json,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 
 if t.TYPE_CHECKING:
@@ -169,6 +170,14 @@ class Projections:
 
     def are_off(self) -> bool:
         return are_off(self._get("/info").body)
+
+    def shows_idle_progress(self) -> bool:
+        """Tell whether an idle projection leaves -1 percent. By the source code, it need not up to 22.10."""
+        try:
+            version = parse_release(str(_get_field(parse_json(self._get("/info").body), "esVersion")))
+        except FormatError:
+            return True
+        return version is None or version.major > 22
 
     def read(self) -> Found:
         result = self._get(PATH)

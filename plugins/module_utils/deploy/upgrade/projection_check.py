@@ -60,6 +60,7 @@ class Trial:
     retry_until: float = 0.0
     faulted_at: float = 0.0
     shows_progress: bool = True
+    shows_idle_progress: bool = True
 
     def observe(self, seen: Projection | None, now: float) -> bool:
         """Take one sample, and tell whether the projection is to be enabled again."""
@@ -68,7 +69,7 @@ class Trial:
         if seen is None or seen.has_ended:
             self.verdict = Verdict.STOPPED
             return False
-        self.shows_progress = seen.engine != 2
+        self.shows_progress = seen.engine != 2 and (self.shows_idle_progress or seen.percent >= 0)
         if seen.is_caught_up or (seen.is_running and self.verdict in (Verdict.PASSED, Verdict.UNTESTED)):
             self.verdict = Verdict.PASSED if seen.progress.processed else Verdict.UNTESTED
         else:
@@ -109,7 +110,9 @@ def check_projections(
     """
     if leader.are_off():
         return [Trial(name, Verdict.STOPPED) for name in names]
-    trials, began, has_answered = [Trial(name) for name in names], time.monotonic(), False
+    shows_idle_progress = leader.shows_idle_progress()
+    trials = [Trial(name, shows_idle_progress=shows_idle_progress) for name in names]
+    began, has_answered = time.monotonic(), False
 
     def sample() -> bool:
         nonlocal has_answered

@@ -180,3 +180,11 @@ def test_a_missed_request_does_not_end_the_wait_for_a_start(clock: WaitedTime) -
     leader = ScriptedLeader(clock, p=[BROKEN])
     clock.events.update({2: lambda: setattr(leader, "status", 503), 3: lambda: setattr(leader, "status", 200)})
     assert [each.is_faulted for each in leader.connect().settled() or ()] == [True]
+
+
+@pytest.mark.parametrize(("version", "most_s"), [("22.10.5.0", 36), ("23.10.8", 300)])
+def test_an_idle_projection_of_22_10_is_not_awaited(clock: WaitedTime, version: str, most_s: int) -> None:
+    leader = ScriptedLeader(clock, p=[{0: STARTING}])
+    leader.version = version
+    assert judge(leader, "p") == ["UNDECIDED"]
+    assert most_s - 2 <= clock.now <= most_s
