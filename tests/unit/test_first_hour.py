@@ -54,6 +54,7 @@ def test_the_first_version_that_a_user_sees_is_supported_and_has_no_avoidable_de
     assert version.rpartition(".")[0] in support.LONG_TERM
     (problem,) = support.check_vendor_support([version], support.READ)
     assert "secondary index" in problem.text  # no long-term release is known to fix it
+    assert "Upgrade" not in problem.hint
 
 
 def test_the_sample_is_planned_with_its_jobs_and_its_exporter() -> None:

@@ -249,7 +249,7 @@ class Projections:
         """The fields of a started projection that depend on the time since its start."""
         age_s = asyncio.get_running_loop().time() - self._enabled_at.get(name, self._asked_first)
         query = self._data(name).get("query", "")
-        is_outdated = ".when({})" in query and "JSON.parse(" in query and int(VERSION.partition(".")[0]) >= 26
+        is_outdated = ".when({})" in query and "JSON.parse(" in query and _has_state_as_object()
         if is_outdated or f"break:{name}" in self._scripted:
             faulted_s = age_s - float(self._scripted.get(f"break:{name}") or LOOKS_WELL_S)
             if faulted_s < 0:
@@ -286,3 +286,9 @@ def _source(query: str) -> str:
 
 def _is_on(value: str) -> bool:
     return value.lower() in ("yes", "true", "1")
+
+
+def _has_state_as_object() -> bool:
+    """The vendor changed what transformBy gets in 26.0.3 and in 26.1.1."""
+    version = tuple(map(int, re.findall(r"\d+", VERSION)[:3]))
+    return (26, 0, 3) <= version < (26, 1, 0) or version >= (26, 1, 1)

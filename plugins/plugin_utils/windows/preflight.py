@@ -374,7 +374,8 @@ def _check_services(machine: InspectedMachine) -> Problems:
         yield Problem(
             "no-service",
             f"eventstore_version is {version}, whose nodes cannot run as a Windows service by themselves",
-            "Set eventstore_windows_wrapper to the path of nssm.exe, or use 24.10.6, 25.1.0 or later",
+            "Set eventstore_windows_wrapper to the path of nssm.exe, or use a supported release. NSSM is not needed "
+            "from 24.10.6 on, except for 25.0",
         )
     if machine["user"] and machine["user"] not in services.ACCOUNTS:
         yield Problem(

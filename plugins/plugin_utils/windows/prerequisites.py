@@ -77,7 +77,7 @@ def check_runtime(host: WindowsHost, machine: MachinePlan, *, installed: bool) -
                 f"version {ntpath.basename(machine['software']['home'])} needs the Visual C++ runtime, and the "
                 f"host has no {RUNTIME}",
                 "Install Microsoft's Visual C++ Redistributable for x64 on the host: vc_redist.x64.exe /install "
-                "/quiet /norestart. Or use 26.1.0 or later, which does not need it",
+                "/quiet /norestart. From 26.1 on, the server does not need it",
             )
 
 

@@ -119,7 +119,7 @@ def require_readable(wanted: t.Iterable[Wanted], versions: t.Iterable[str]) -> N
                     f"nodes of {version} accept only {characters} at login, and the name or the password of "
                     f"{user.name} contains other characters: {user.name} would be locked out",
                     where=f"users, {user.name}",
-                    hint="Nothing was changed. Use another one, or upgrade to 23.10 or later first",
+                    hint="Nothing was changed. Use another one, or upgrade first: from 23.10 on, nodes accept it",
                 )
 
 

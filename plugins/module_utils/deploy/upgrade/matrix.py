@@ -47,6 +47,7 @@ class Crossing:
     ``windows``: of machines with Windows. ``managers``: of clusters with managers. ``clusters``: of more than one
     node. ``by_leader``: only a leader of the later version makes the change; a follower changes none of its own files.
     ``in_log``: a search of the log (new_appends.py) tells whether a leader has made it.
+    ``backported``: earlier versions that already have the change.
     """
 
     reached: Span
@@ -61,6 +62,7 @@ class Crossing:
     clusters: bool = False
     by_leader: bool = False
     in_log: bool = False
+    backported: Span | None = None
 
 
 # Up to 5.0.6 the release notes are posts on eventstore.org, the later ones on eventstore.com/blog; the guides are the
@@ -184,6 +186,10 @@ EDGES: tuple[Edge, ...] = (
 _STOP_PROJECTIONS = (
     "Stop all projections and check that each is Stopped, so that it writes a checkpoint; start them after the last "
     "node. Otherwise they can fault and must be reset"
+)
+_PROJECTION_STATE = (
+    "In a projection without a handler, transformBy gets the state as an object and no longer as text, so "
+    "JSON.parse of it faults. A state that is a string is served in quotes"
 )
 BACK_UP_INDEX = "Back up the index of every node"
 _INDEX_BACK = "stop the node, restore the backup of its index, or delete the index and wait until it is rebuilt"
@@ -312,12 +318,8 @@ CROSSINGS: tuple[Crossing, ...] = (
         "release notes",
         note="A projection faults if its state and result exceed 16 MiB",
     ),
-    Crossing(
-        span("26.0.0", _ANY),
-        "measured on 24.10.14 and 26.0.3",
-        note="In a projection without a handler, transformBy gets the state as an object and no longer as text, so "
-        "JSON.parse of it faults. A state that is a string is served in quotes",
-    ),
+    Crossing(span("26.0.3", "26.1.0"), "measured on 24.10.14 and 26.0.3", note=_PROJECTION_STATE),
+    Crossing(span("26.1.1", _ANY), "pull request 5610", note=_PROJECTION_STATE, backported=span("26.0.3", "26.1.0")),
     Crossing(span("26.0.0", _ANY), _GUIDE.format("26.0"), note="YAML files now override JSON files"),
     Crossing(
         span("26.2.0", _ANY),
@@ -347,16 +349,11 @@ def find_edge(start: Version, end: Version) -> Edge | None:
     return min(found, key=lambda known: bool(known.inferred), default=None)
 
 
-def find_long_term_release(version: Version) -> Version | None:
-    """Return the newest long-term release before a version that is of no long-term series; else None."""
-    if any(waypoint.series == version.series for waypoint in WAYPOINTS):
-        return None
-    return max(waypoint for waypoint in WAYPOINTS if waypoint < version)
-
-
 def find_crossings(start: Version, end: Version) -> t.Iterator[Crossing]:
     """Yield the crossings that a step between the two versions passes."""
     for crossing in CROSSINGS:
+        if crossing.backported is not None and start in crossing.backported:
+            continue
         if start < crossing.reached.first and end in crossing.reached:
             is_open = crossing.prepared is not None and start in crossing.prepared
             yield replace(crossing, one_way="", going_back="") if is_open else crossing

@@ -25,10 +25,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import read
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import list_planned_servers
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import configuration, matrix, routes
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.support import (
-    describe_known_defects,
-    describe_remaining_work,
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import (
+    configuration,
+    matrix,
+    routes,
+    support,
 )
 
 HopFacts = t.Mapping[str, t.Any]
@@ -155,8 +156,8 @@ def _describe_hop(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
             if crossing.one_way
         ],
         "notes": [
-            *describe_known_defects(hop.end),
-            *describe_remaining_work(hop.start, hop.end),
+            *support.describe_known_defects(hop.end, support.get_today()),
+            *support.describe_remaining_work(hop.start, hop.end),
             *(crossing.note for crossing in passed if crossing.note),
             *(["No upgrade guide covers this hop; it is based on tests only"] * hop.edge.is_only_measured),
         ],
@@ -175,9 +176,7 @@ def _format_head(
     running = ((route.running[name], f"{name} ({state})") for name, state in states.items())
     for version, names in group_by_statement(running).items():
         yield from _wrap(f"{version} runs on {', '.join(names)}")
-    supported_longer = matrix.find_long_term_release(route.target)
-    if supported_longer:
-        yield from _wrap(f"{route.target} is not a long-term support release; {supported_longer} is")
+    yield from _wrap(support.describe_term(route.target, support.get_today()))
     if plan["cluster_size"] > 1 and server_traits.has(str(route.target), "26.0.0"):
         yield from _wrap(licence.LAST_WITHOUT)
         if licence.lacks_key(plan, str(route.target)):

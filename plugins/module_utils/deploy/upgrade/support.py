@@ -10,7 +10,7 @@ least two years, and for two more months to upgrade; any other one until the nex
 from __future__ import annotations
 
 import typing as t
-from datetime import date, timedelta
+from datetime import date, datetime, timedelta, timezone
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.releases import READ, SERIES
@@ -25,17 +25,23 @@ SOON = timedelta(days=90)
 RELEASED = {series.name: series.began for series in SERIES if series.began}
 LONG_TERM = {series.name for series in SERIES if series.began and series.is_station}
 _NEWEST = {series.name: Version.parse(series.newest) for series in SERIES}
+_FIRST_SCHEDULED = Version.parse(f"{next(iter(RELEASED))}.0")
 
 
 class Defect(t.NamedTuple):
     """A known defect. ``versions``: the spans that have it, each up to the release that fixes it.
 
-    ``afterwards``: what remains to be done after an upgrade to such a release.
+    ``afterwards``: what remains to be done after an upgrade to such a release. ``is_advisory``: it is a published
+    vulnerability.
     """
 
     text: str
     versions: tuple[Span, ...]
     afterwards: str = ""
+    is_advisory: bool = False
+
+    def affects(self, version: Version) -> bool:
+        return any(version in affected for affected in self.versions)
 
 
 DEFECTS = (
@@ -57,7 +63,11 @@ DEFECTS = (
         "messages",
         (span("25.1.0", "26.0.4"), span("26.1.0", "26.1.2")),
     ),
-    Defect("a user who may read $all can read files of the host (GHSA-r8vq-5875-cq97)", (span("26.1.0", "26.1.1"),)),
+    Defect(
+        "a user who may read $all can read files of the host (GHSA-r8vq-5875-cq97)",
+        (span("26.1.0", "26.1.1"),),
+        is_advisory=True,
+    ),
     Defect(
         "a scavenge fails on RHEL 8 and Ubuntu 20.04, and the schema registry can miss new schemas",
         (span("26.2.0", "26.2.1"),),
@@ -71,6 +81,7 @@ DEFECTS = (
         "custom projections can leak passwords into the log, and so into backups and clones (CVE-2024-26133)",
         (span("20.6.0", "20.10.6"), span("21.2.0", "21.10.11"), span("22.6.0", "22.10.5"), span("23.6.0", "23.10.1")),
         afterwards="Reset the passwords after the upgrade",
+        is_advisory=True,
     ),
     Defect(
         "a replay of parked messages can lose the retries of a persistent subscription, and the server can fail to "
@@ -85,6 +96,10 @@ DEFECTS = (
 )
 
 
+def get_today() -> date:
+    return datetime.now(timezone.utc).date()
+
+
 def find_end_of_support(series: str) -> date | None:
     """Return the last day for which support of a series is promised; None if it is not known."""
     if series in LONG_TERM:
@@ -93,11 +108,41 @@ def find_end_of_support(series: str) -> date | None:
     return min(later) if later else None
 
 
+def list_sound_releases(today: date) -> list[Version]:
+    """Return the only releases that advice may name, the newest first.
+
+    Each is the newest of its series, has no advisory, and is supported for a while yet as far as the schedule is known.
+    """
+    sound = []
+    for series in RELEASED:
+        release, end = _NEWEST[series], find_end_of_support(series)
+        has_advisory = any(defect.is_advisory and defect.affects(release) for defect in DEFECTS)
+        if not has_advisory and (end is None or today <= end - SOON):
+            sound.append(release)
+    return sorted(sound, reverse=True)
+
+
+def list_targets(version: Version, today: date) -> list[Version]:
+    """Return the releases to which a version should be upgraded, the best first.
+
+    Its own series comes first, and then the long-term ones. Others are advised only if neither is supported.
+    """
+    sound = [release for release in list_sound_releases(today) if release >= version]
+    own = [release for release in sound if release.series == version.series]
+    long_term = [release for release in sound if release.series in LONG_TERM and release not in own]
+    return [release for release in own + long_term or sound if release > version]
+
+
+def describe_term(version: Version, today: date) -> str:
+    """Say that a version is of no long-term series, and name a supported one; empty for a long-term version."""
+    if version.series in LONG_TERM or version < _FIRST_SCHEDULED:
+        return ""
+    others = [release for release in list_sound_releases(today) if release.series in LONG_TERM]
+    return f"{version} is not a long-term support release{f'; {others[0]} is' if others else ''}"
+
+
 def name_supported_releases(today: date) -> str:
-    """Name the newest release of each series that is still supported, as far as the schedule is known."""
-    ends = {series: find_end_of_support(series) for series in RELEASED}
-    supported = [str(_NEWEST[series]) for series, end in ends.items() if end is None or today <= end - SOON]
-    return f"Supported for longer: {', '.join(supported)}"
+    return f"Supported for longer: {', '.join(map(str, reversed(list_sound_releases(today))))}"
 
 
 def check_vendor_support(versions: t.Iterable[str], today: date, *, hint: str = "") -> t.Iterator[Problem]:
@@ -108,30 +153,29 @@ def check_vendor_support(versions: t.Iterable[str], today: date, *, hint: str = 
             ended = "was" if today > end else "is"
             until = f"at least until {end}" if version.series in LONG_TERM else f"until {end}"
             text = f"{version.series} {ended} supported {until}, according to the vendor's schedule as of {READ}"
-            yield Problem("support-ends", text, hint, remedies=[] if hint else _advise_to_plan(version))
-        yield from find_known_defects(version)
+            yield Problem("support-ends", text, hint, remedies=[] if hint else advise_to_plan(version, today))
+        yield from find_known_defects(version, today)
 
 
-def _advise_to_plan(version: Version) -> list[Remedy]:
-    """Aim at the newest long-term release, or else at the newest of all, if that is later than this version."""
-    later = [release for release in _NEWEST.values() if release > version]
-    target = max(later, key=lambda release: (release.series in LONG_TERM - {version.series}, release), default=None)
-    return [Remedy("To plan the upgrade", Playbook("upgrade_plan", {"upgrade_to": str(target)}))] if target else []
+def advise_to_plan(version: Version, today: date, purpose: str = "To plan the upgrade") -> list[Remedy]:
+    """Return the command that plans an upgrade to the best release of a later series, if there is one."""
+    later = [release for release in list_targets(version, today) if release.series != version.series]
+    return [Remedy(purpose, Playbook("upgrade_plan", {"upgrade_to": str(later[0])}))] if later else []
 
 
-def find_known_defects(version: Version) -> t.Iterator[Problem]:
-    """Yield the known defects of a version, each with the next release that does not have it."""
+def find_known_defects(version: Version, today: date) -> t.Iterator[Problem]:
+    """Yield the known defects of a version, each with the best release that does not have it."""
     for defect in DEFECTS:
-        if any(version in affected for affected in defect.versions):
-            # The release notes name a fix in 22.10.6, which has no tag.
-            fixed = min(end for _first, end in defect.versions if version < end <= _NEWEST[end.series])
-            yield Problem("known-defect", f"{version}: {defect.text}", f"Upgrade to {fixed} or later")
+        if defect.affects(version):
+            fixed = [release for release in list_targets(version, today) if not defect.affects(release)]
+            hint = f"Upgrade to {fixed[0]}" if fixed else "No supported long-term release is known to fix this"
+            yield Problem("known-defect", f"{version}: {defect.text}", hint)
 
 
-def describe_known_defects(version: Version) -> list[str]:
+def describe_known_defects(version: Version, today: date) -> list[str]:
     """Describe the known defects of a version, grouped by the release that fixes them."""
     by_fix: dict[str, list[str]] = {}
-    for defect in find_known_defects(version):
+    for defect in find_known_defects(version, today):
         by_fix.setdefault(defect.hint, []).append(defect.text)
     return [". ".join([*texts, fix]) for fix, texts in by_fix.items()]
 
@@ -139,20 +183,5 @@ def describe_known_defects(version: Version) -> list[str]:
 def describe_remaining_work(start: Version, end: Version) -> t.Iterator[str]:
     """Yield what the operator has to do about the defects that an upgrade fixes."""
     for defect in DEFECTS:
-        had_it, has_it = (any(version in affected for affected in defect.versions) for version in (start, end))
-        if defect.afterwards and had_it and not has_it:
+        if defect.afterwards and defect.affects(start) and not defect.affects(end):
             yield f"{start}: {defect.text}. {defect.afterwards}"
-
-
-__all__ = [
-    "DEFECTS",
-    "LONG_TERM",
-    "READ",
-    "RELEASED",
-    "check_vendor_support",
-    "describe_known_defects",
-    "describe_remaining_work",
-    "find_end_of_support",
-    "find_known_defects",
-    "name_supported_releases",
-]

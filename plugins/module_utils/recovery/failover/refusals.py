@@ -16,9 +16,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import get_rules
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_second
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST, list_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import support
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.failover.nodes import (
     PLAYBOOK,
     Node,
@@ -37,7 +39,6 @@ if t.TYPE_CHECKING:
 
 Problems = t.Iterator[Problem]
 UNCHANGED = "Nothing was changed"
-MEASURED = "24.10.14"  # the oldest version on which the orders of the steps were
 # These can be over in a moment: a replica lists its lost leader as alive for 12 s (measured).
 PASSING = frozenset({"promote-leader-alive", "promote-no-leader", "not-healthy"})
 
@@ -54,8 +55,9 @@ def check_request(plan: Plan, request: Request, hosts: t.Container[str]) -> Prob
     typed = request.typed.get("stop_cluster", request.cluster)
     if server_traits.traits(plan["version"]).managers:
         text = f"playbook promote needs read-only replicas, which servers have from 20.6 on; this is {plan['version']}"
-        upgrade = Remedy("To see the way to such a version", Playbook("upgrade_plan", {"upgrade_to": MEASURED}))
-        return Problem("promote-unsupported", text, UNCHANGED, remedies=[upgrade])
+        version = Version.parse(plan["version"])
+        upgrade = support.advise_to_plan(version, support.get_today(), "To see the way to such a version")
+        return Problem("promote-unsupported", text, UNCHANGED, remedies=upgrade)
     if crowded:
         text = "playbook promote needs one node on each host, as the nodes of a host get their files together"
         return Problem(

@@ -7,6 +7,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_upgrade_plan import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import support
 
 es_upgrade_plan = FilterModule().filters()["es_upgrade_plan"]
 HOSTS = ("node1", "node2", "node3")
@@ -40,6 +41,11 @@ def text(facts, target, made=None):
     return " ".join(" ".join(result["lines"]).split())
 
 
+@pytest.fixture(autouse=True)
+def fixed_day(monkeypatch):
+    monkeypatch.setattr(support, "get_today", lambda: support.READ)
+
+
 def test_the_target_is_read_as_people_write_it():
     assert text(gossip(*["3.9.3.0"] * 3), "v3.9.4-1").startswith("cluster1 from 3.9.3 to 3.9.4 in 1 hop")
 
@@ -47,7 +53,7 @@ def test_the_target_is_read_as_people_write_it():
 def test_a_known_defect_of_the_next_version_is_told_once():
     said = text(gossip(*["24.10.14"] * 3), "25.1.1", planned(eventstore_version="24.10.14", eventstore_tls="insecure"))
     assert said.count('25.1.1: a follower can fail to join with "Data sizes violation", which stops a rolling') == 1
-    assert said.count("Upgrade to 25.1.3 or later") == 1
+    assert said.count("Upgrade to 26.0.4") == 1
 
 
 def test_a_hop_as_data():

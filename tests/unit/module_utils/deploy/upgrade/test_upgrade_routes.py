@@ -20,7 +20,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     STOP_ALL,
     WAYPOINTS,
     find_edge,
-    find_long_term_release,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.routes import (
     find_oldest_version,
@@ -410,15 +409,6 @@ def test_what_5_0_leaves_open_without_a_user():
         for open_path in ("/gossip", "/info", "/ping", "/stats", "/stats/replication", "/stats/tcp", "/web")
     )
     assert "/elections" not in note
-
-
-@pytest.mark.parametrize(
-    ("version", "instead"),
-    [("26.1.0", "26.0.4"), ("25.0.0", "24.10.14"), ("24.10.1", None), ("26.0.0", None), ("5.0.11", None)],
-)
-def test_a_release_for_months_names_the_long_term_one_before_it(version, instead):
-    found = find_long_term_release(Version.parse(version))
-    assert (str(found) if found else None) == instead
 
 
 def test_a_way_back_over_24_10_names_the_persistent_subscriptions():
