@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.kept import ALL, VERSION
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import Given, list_typed
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import restore_version
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import RestoreRun
@@ -99,7 +100,8 @@ class RestoreSteps:
         if self._request.prepares_clone or not self._run.plan.must_replace:
             return {}
         override = self._request.stop_cluster if self._request.other_hosts else self._request.cluster
-        return self._bring_services_to("stopped", is_trial=True, override=override)
+        installed = restore_version.install(self._action, self._run, self._options["checks"])
+        return _follow(installed, lambda: self._bring_services_to("stopped", is_trial=True, override=override))
 
     def conclude(self) -> Result:
         """Say on which hosts a real run would restore the data."""
@@ -135,7 +137,8 @@ class RestoreSteps:
     def start(self) -> Result:
         """Start the services, and keep their results for the summary of the play."""
         self._run.require_approved_plan()
-        result = self._bring_services_to("started")
+        configured = restore_version.configure(self._action, self._run, self._options["checks"])
+        result = _follow(configured, lambda: self._bring_services_to("started"))
         self._state.store(_STARTED.format(self._host), result.get("results"))
         return result
 
@@ -173,6 +176,18 @@ def _combine(results: list[Result], *, is_trial: bool) -> Result:
     if failure := next(filter(_has_failed, results), None):
         return {**failure, "changed": combined["changed"], "warnings": combined["warnings"]}
     return combined
+
+
+def _follow(earlier: list[Result], then: t.Callable[[], Result]) -> Result:
+    """Do more work unless an ``earlier`` module has failed, and return its result with the changes of all."""
+    if not earlier:
+        return then()
+    first = _combine(earlier, is_trial=False)
+    if _has_failed(first):
+        return first
+    result = then()
+    both = {name: [*first[name], *result.get(name, ())] for name in ("warnings", "diff")}
+    return {**result, **both, "changed": first["changed"] or result["changed"]}
 
 
 def _has_failed(result: Result) -> bool:
