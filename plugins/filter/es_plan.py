@@ -25,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.var
     SECRETS,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import read_command_line
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import attach_problems
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import addresses
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import HostVars
@@ -112,6 +113,8 @@ def es_plan(
         made["problems"] = addresses.explain_problems(made["problems"], unclear)
     except TopologyError as error:
         raise AnsibleFilterError(f"es_plan: {error}") from None
+    if hosts and "upgrade_pause" in hostvars[hosts[0]] and "upgrade_pause" not in read_command_line().names:
+        made["sets_upgrade_pause"] = True
     doubtful = "" if made["problems"] else note_assumed_version(made["version"], said=made["version_said"])
     for warning in filter(None, (warn_of_default_name(made["cluster_name"], hostvars[hosts[0]]), doubtful)):
         Display().warning(warning)

@@ -36,7 +36,7 @@ def format_commands(plan: t.Mapping[str, t.Any], places: lookup.Places, stored: 
     if stored.get("error") or not (stored.get("latest") or lookup.find_latest(places, move_aside.now())):
         return []
     others = _list_others(stored)
-    alternatives = [other_logs.format_line(other, build, _SINCE) for other in others]
+    alternatives = [other_logs.format_line(other, build, _SINCE, plan.get("version", "")) for other in others]
     alternatives += [str(_suggest_backup(it, build)) for it in _list_abandoned(places, stored)]
     if doubt := stored.get("doubt"):
         return [] if doubt["code"] == lookup.CONTESTED else alternatives

@@ -74,9 +74,11 @@ def plan_upgrade_route(
         if isinstance(running, Problem):
             return _refuse(running.facts())
         if abandon:
-            route = routes.plan_way_back(running, target, abandon, gossip["master"]["name"] if gossip["master"] else "")
+            leader = gossip["master"]["name"] if gossip["master"] else ""
+            route = routes.plan_way_back(running, target, abandon, leader, plan)
         else:
-            route = routes.plan_route(running, target, down=[member["name"] for member in silent], shortest=shortest)
+            down = [member["name"] for member in silent]
+            route = routes.plan_route(running, target, down=down, shortest=shortest, plan=plan)
     except UpgradeError as error:
         return _refuse(error.as_problem("no-upgrade").facts())
     return _describe_route(route, members, gossip, plan, brief=brief)

@@ -341,7 +341,7 @@ class RestoreCoordinator:
                 comparison["shared"],
             )
         plan = dataclasses.replace(plan, source=plan.source or offer, shared=shared)
-        later = outcome.list_later_events(request, plan, reports)
+        later = outcome.list_later_events(request, plan, reports, self._run.cluster["version"])
         revival = outcome.warn_of_revival(plan, offer, comparison)
         # A run that goes on prints these at its end.
         ending = [*later, *revival] if request.is_dry_run or not (request.is_confirmed or request.other_hosts) else []
@@ -485,7 +485,7 @@ class RestoreCoordinator:
             line = "There is nothing to undo: the other nodes give these all later events again."
             return {"outcome": outcome.build(run, line), "undo": ""}
         found = self._find_undo()
-        lines = undo.format_undo(found, request.cluster, request.lost_hosts)
+        lines = undo.format_undo(found, request.cluster, request.lost_hosts, run.cluster["version"])
         return {"outcome": outcome.build(run, *lines), "undo": found.name}
 
     def _find_undo(self) -> undo.Undo:
