@@ -31,11 +31,25 @@
   vars:
     services_has_turn: "{{ __rolling_wanted | length > 0 }}"
 
+- name: Wait until the cluster is healthy, before hooks return a host to service
+  ansible.builtin.include_role:
+    name: eventstore.cluster.quorum
+    tasks_from: end.yml
+  vars:
+    quorum_until: healthy
+    quorum_show: false
+  when: ansible_play_hosts | map('extract', hostvars) | map(attribute='services_hooks.is_unfinished', default=false) is any
+
 - name: Finish the hooks of an earlier run
   ansible.builtin.include_role:
     name: eventstore.cluster.services
     tasks_from: finish_hooks.yml
   when: services_hooks.is_unfinished | default(false)
+
+- name: Stop if a host has dropped out during these hooks
+  ansible.builtin.import_role:
+    name: eventstore.cluster.services
+    tasks_from: confirm_hooks.yml
 
 - name: Check the subscriptions before the first stop
   ansible.builtin.import_role:
