@@ -69,7 +69,7 @@ def test_before_23_10_no_wildcard_is_advised_for_the_common_name(tmp_path: Path)
     pairs = {host: leaf(ip, common_name=f"{host}.es.test", key=rsa_key()) for host, ip in IPS.items()}
     (hint,) = {problem.hint for problem in problems(tmp_path, made, pairs)}
     assert "same common name for all nodes" in hint
-    assert "upgrade to 23.10" in hint
+    assert "wildcards work from 23.10 on" in hint
     assert "to a wildcard" not in hint
 
 

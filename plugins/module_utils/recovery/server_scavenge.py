@@ -192,7 +192,7 @@ class Scavenge:
             raise self._build_refusal(
                 f"it runs with ChunkSize {size}, with which {self._admin.version} looks at the first chunks, frees "
                 "nothing and reports success",
-                "Upgrade to 25.0 or later first. Do not change the ChunkSize of a database",
+                "Upgrade first: this is fixed from 25.0 on. Do not change the ChunkSize of a database",
             )
 
     def protect_undeleted(self) -> None:

@@ -352,8 +352,8 @@ def _advise_on_common_names(version: str) -> str:
     same = "Get certificates with the same common name for all nodes"
     if server_traits.traits(version).shared_name:
         return (
-            f"{same}, and set CertificateReservedNodeCommonName to that name unless it is {COMMON_NAME}. Or upgrade "
-            f"to 23.10 or later: {version} compares the option literally, even a wildcard"
+            f"{same}, and set CertificateReservedNodeCommonName to that name unless it is {COMMON_NAME}. Or upgrade: "
+            f"{version} compares the option literally, whereas wildcards work from 23.10 on"
         )
     return f"{same}, or set CertificateReservedNodeCommonName on all of them to a wildcard such as *.es.example.org"
 
