@@ -857,9 +857,11 @@ codes:
   hook-invalid:
     severity: [preflight]
     meaning: >-
-      A file that `eventstore_turn` names is not on the controller, or is not a list of tasks in valid YAML.
+      A file that `eventstore_turn` names is not on the controller, or Ansible cannot load its tasks. It is only a
+      warning if the hook may never meet the fault, as in an include with a condition.
     remedy: >-
-      Correct the name or the file. The message lists the paths that were tried.
+      Correct the name or the file, or install the collection or role that it needs. The message lists the paths that
+      were tried.
   hooks-running:
     severity: [preflight]
     meaning: >-
@@ -927,7 +929,8 @@ codes:
     meaning: >-
       The version has a defect that the vendor has published. The message describes it.
     remedy: >-
-      Upgrade to the release that the message names, or to a later one. Playbook `upgrade_plan` shows the steps.
+      If the message names a release, upgrade to it. Playbook `upgrade_plan` shows the steps. Otherwise avoid the feature
+      that has the defect.
 
   kontrol-plane:
     severity: [inventory, refusal]
@@ -1258,7 +1261,7 @@ codes:
       `vcruntime140_1.dll`. On Linux, versions from 20.6 on need the ICU library, which Debian 13 does not install by
       default.
     remedy: >-
-      Install Microsoft's Visual C++ Redistributable for x64 on the host, or use 26.1.0 or later. On Linux, install
+      Install Microsoft's Visual C++ Redistributable for x64 on the host; 26.1 and later do not need it. On Linux, install
       libicu with the command in the message.
   no-seed:
     severity: [inventory]
