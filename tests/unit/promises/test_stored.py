@@ -35,7 +35,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.pla
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import installed
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import (
     locate_full_stop_mark,
-    parse_command_version,
     read_last_versions,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import parse_note
@@ -51,6 +50,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data, replacement, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.kept import parse_command_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from es_manager import jobs
 from es_manager.state import State

@@ -17,14 +17,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     history_marker,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import (
-    parse_command_version,
-)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import units
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import sources
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.kept import parse_command_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from es_manager import inspection, jobs
 from tests.doubles.logs import Writer

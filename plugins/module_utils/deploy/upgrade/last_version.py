@@ -7,7 +7,7 @@ from __future__ import annotations
 import ntpath
 import os
 import typing as t
-from pathlib import Path, PurePosixPath
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import (
@@ -26,14 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import note
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
-
-NODE_EXECUTABLE = "--node-executable"
-
-
-def parse_command_version(command: t.Sequence[str]) -> str:
-    """Return the version whose directory holds the database node's program; "" if it is in none."""
-    program = dict(zip(command, command[1:])).get(NODE_EXECUTABLE) or (command[0] if command else "")
-    return next(filter(parse_release, reversed(PurePosixPath(program).parts[:-1])), "")
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.kept import parse_command_version
 
 
 def read_last_versions(machine: InspectedMachine) -> dict[str, str]:
