@@ -314,6 +314,16 @@ options:
         it goes back to where it ran, and the task fails with the reason.
     type: str
     version_added: 2.1.0
+  redefine:
+    description:
+      - Internal. The parts of an installed service that the task may change. For all others, the module uses the
+        installed values in place of the task's. A service that is not installed is created from the task.
+      - On Windows and with O(provider=process), V(environment) also applies the account and the paths, which only a
+        restart can change there.
+    type: list
+    elements: str
+    choices: [all, version, environment, directories]
+    version_added: 2.8.0
   wrapper:
     description: On Windows, the path of C(nssm.exe) on the host. The service runs NSSM, which runs the node and
       restarts it after any exit. Required for nodes of versions that cannot be services.
