@@ -39,6 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import compute_checksum
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import mismatches, settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import kept
 from ansible_collections.eventstore.cluster.plugins.modules.es_machine import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner
@@ -360,7 +361,7 @@ class ActionModule(Action):
         if not self._task.check_mode and (step := first_passwords.plan_marker(self)):
             self._call(*step)
         results = []
-        for service in self._list_services(cluster=cluster):
+        for service in self._list_services(cluster=cluster, redefine=self._choose_redefined()):
             done = self._call("es_service", {**service, "start_empty": start_empty})
             if done.get("reload_needed"):
                 done = {**done, **self._call("es_service", {**service, "state": "reloaded"})}
@@ -379,6 +380,10 @@ class ActionModule(Action):
         # Keep automatic updates from restarting these services.
         patched = self._call("es_patch", {"update": False, "services": units})
         return {**started, "unattended_reboot": patched.get("unattended_reboot", "")}
+
+    def _choose_redefined(self) -> list[str]:
+        """Return the parts of the services that the task deploys: all of them only together with the configuration."""
+        return [kept.ALL if "files" in self._task.args["parts"] else kept.DIRECTORIES]
 
     def _set_up_repository(self) -> None:
         """Run es_repository if the inventory names a repository, and the machine stays in the cluster."""
@@ -415,7 +420,7 @@ class ActionModule(Action):
     def _bring_services_to(self, state: str, cluster: Result | None, **more: object) -> list[Result]:
         """Call es_service for each service, also after one has failed, and return the results."""
         results = []
-        for service in self._list_services(state=state, cluster=cluster, **more):
+        for service in self._list_services(state=state, cluster=cluster, redefine=[], **more):
             done = self.run_step("es_service", service)
             results.append({**done, "item": service["name"]})
             if not done.get("failed"):
@@ -467,7 +472,7 @@ class ActionModule(Action):
         self._call(
             "ansible.builtin.copy", {"content": to_nice_yaml(exporter["options"]), "dest": config, "mode": "0644"}
         )
-        started = {**given, "executable": exporter["program"]}
+        started = {**given, "executable": exporter["program"], "redefine": self._choose_redefined()}
         if self._call("es_service", started).get("restart_needed"):  # it runs no node
             self._call("es_service", {**started, "state": "restarted"})
 

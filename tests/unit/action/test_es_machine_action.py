@@ -338,6 +338,12 @@ def test_the_machine_of_the_leader_is_spared(run, leader, is_postponed):
     assert ("postponed" in result, "es_service" in names(calls)) == (is_postponed, not is_postponed)
 
 
+@pytest.mark.parametrize(("parts", "redefined"), [(ALL, ["all"]), (["services"], ["directories"]), (["rejoin"], [])])
+def test_the_services_are_redefined_only_together_with_the_configuration(run, parts, redefined):
+    _result, calls = run(parts)
+    assert [arguments["redefine"] for name, arguments in calls if name == "es_service"] == [redefined]
+
+
 def test_a_machine_has_rejoined_only_when_the_cluster_is_stable(run):
     result, calls = run(["rejoin"], {"es_gossip_facts": REFUSED})
     assert (calls[0][1]["state"], calls[1][1]["until"], result["failed"]) == ("started", "steady", True)
