@@ -95,6 +95,8 @@ class ActionModule(HostAction):
         if params["state"] == "checked":
             return {"changed": False, "warnings": advice + self._warn_of_shared_ca(fence), "keyless": folder.keyless}
         arguments = {"part": params["part"], **_make_arguments(plan, host, self._list_untried(fence))}
+        if self.variables.get("certificates_keep_account"):
+            arguments.update(fences.collect_looks(self).get(host, {}).get("deployed", {}).get("account", {}))
         return self._replace(folder, arguments, params["renew_days"], fence)
 
     def _warn_of_shared_ca(self, fence: Fence | None) -> list[str]:

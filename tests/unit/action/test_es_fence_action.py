@@ -115,6 +115,15 @@ def folder(tmp_path: Path) -> Path:
 NOTHING_THERE = {"present": {"authorities": {}, "bundle": ""}, "is_usable": False}
 
 
+@pytest.mark.parametrize(("keeps", "owner"), [(True, "deployed"), (False, "eventstore")])
+def test_a_renewal_gives_the_certificates_to_the_deployed_account(folder, keeps, owner):
+    plan = plan_sites(FIRST, certificates=str(folder))
+    looks = look_at(plan, FIRST)
+    looks["es1"]["deployed"]["account"] = {"owner": "deployed", "group": None}
+    installed = run(es_certificates, {}, "es1", plan, looks, NOTHING_THERE, certificates_keep_account=keeps)[-1][1]
+    assert installed["owner"] == owner
+
+
 def test_an_older_folder_is_refused_or_signed_anew(folder):
     given = {"certificates": str(folder)}
     plan, fence, looks = promote(given, given)
