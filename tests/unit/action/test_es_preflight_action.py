@@ -151,6 +151,16 @@ def test_an_archive_that_the_host_needs_is_looked_at_before_anything_is_made(
         assert action.run(task_vars={"inventory_hostname": "node1"})["problems"] == []
 
 
+def test_a_replaced_host_that_goes_back_asks_for_the_old_package(make_action, archive):
+    checksum = "sha256:" + hashlib.sha256(archive.read_bytes()).hexdigest()
+    software = {"archive": str(archive), "checksum": checksum, "executable": "clusternode", "home": "/opt/3.9.4"}
+    action = make_action({"plan": {"software": software, "nodes": [], "manager": None}})
+    seen = {"problems": [], "software_installed": False, "last_versions": {"es": "4.1.4"}}
+    action._execute_module.return_value, action._find_needle = seen, lambda _kind, path: path
+    (problem,) = action.run(task_vars={"inventory_hostname": "node1"})["problems"]
+    assert "eventstore_archive_checksum to the package of 3.9.4" in problem["hint"]
+
+
 def test_the_machines_together_are_checked_with_the_answers_of_the_nodes(make_action):
     given = {"eventstore_version": "3.4.0"}
     made = plan({f"node{n}": {"eventstore_int_ip": f"127.0.71.{n}", **given} for n in (1, 2, 3)})

@@ -224,9 +224,10 @@ def _install_version(module: AnsibleModule, home: Path) -> list[str]:
     digest = params["checksum"] or compute_checksum(path)
     check_checksum(path, digest)
     with open_archive(path, package=(params["package"] or "").replace("=", "-v")) as archive:
+        archive.require_version(home.name)  # first, because the program of another version can have another name
         archive.require(params["executable"])
         archive.require_runnable(params["executable"])
-        archive.require_version(home.name)
+        archive.require_version(home.name)  # a Chocolatey package names it only in the directory of the program
         if not module.check_mode:
             installed.unpack(archive, home, params["executable"], digest)
         return archive.top_level()

@@ -105,13 +105,14 @@ def test_the_old_version_stays_until_the_controller_has_sent_the_archive(host: H
         ({}, {"checksum": OTHER_CHECKSUM}, "checksum mismatch"),
         ({"name": "top/other"}, {}, "has no file eventstored"),
         ({"name": "EventStore-v4.1.4/eventstored"}, {}, "another version"),
+        ({"name": "kurrentdb-26.0.4-linux-x64/kurrentd"}, {}, "another version"),
         (
             {"content": b"\xcf\xfa\xed\xfe"},
             {},
             "for macOS",
         ),
     ],
-    ids=["checksum", "program", "version", "platform"],
+    ids=["checksum", "program", "version", "family", "platform"],
 )
 def test_the_old_version_stays_if_the_archive_is_wrong(
     host: Host, archive: Options, options: Options, words: str, check: bool
