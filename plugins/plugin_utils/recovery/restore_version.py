@@ -45,5 +45,5 @@ def _changes_version(action: Action, run: RestoreRun, checks: Result) -> bool:
 
 def _write_files(action: Action, run: RestoreRun, *, check: bool) -> Result:
     files = build_config_entries(run.cluster["hosts"][run.host])
-    given = {"version": run.cluster["version"], "files": files, "backup": True}
+    given = {"version": run.cluster["version"], "files": files, "backup": True, "exclusive": True}
     return action.run_step("es_config", given, check=check)

@@ -13,11 +13,14 @@ from ansible_collections.eventstore.cluster.plugins.action import es_preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import undo
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import other_logs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import restore_version
 from tests.advice import read_advice
 from tests.unit.module_utils.recovery.restore.choice.test_undo import EARLIER, FIRST, Cluster
+from tests.unit.plugin_utils.recovery import test_restore_steps
 
 OLD, NEW = "26.0.3", "26.1.0"
 PLAN = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": OLD, "eventstore_tls": "insecure"}})
@@ -48,6 +51,22 @@ def test_the_configuration_is_tried_before_the_stop_and_written_before_the_start
 def test_a_restore_in_the_same_version_writes_no_configuration(last: str, typed: str) -> None:
     for work in (restore_version.install, restore_version.configure):
         assert list_calls(work, last, typed=typed) == []
+
+
+@pytest.mark.parametrize("fails", [False, True])
+def test_the_steps_of_a_restore_do_that_work(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, fails: bool) -> None:
+    monkeypatch.setattr(restore_version, "build_config_entries", lambda _machine: [])
+    answers = {"es_config": {"changed": True, "failed": fails, "msg": "unknown option"}}
+    cluster = test_restore_steps.Cluster(tmp_path, RestorePlan("H", is_approved=True), answers)
+    cluster.variables["preflight_look"] = {"last_versions": {"db": "2"}}
+    cluster.hosts[0]._options["checks"]["last_version"] = "1"
+    if fails:
+        with pytest.raises(ModuleFailed, match="unknown option"):
+            cluster.run()
+        assert cluster.done[-2:] == ["approve", "es_config"]
+    else:
+        assert "replace replace es_config started es_config started" in cluster.run()
+        assert [cluster.results[step][0]["changed"] for step in ("try_stop", "start")] == [False, True]
 
 
 def test_only_the_dry_run_passes_while_the_other_version_runs() -> None:

@@ -12,6 +12,7 @@ from ansible.parsing.dataloader import DataLoader
 from ansible.parsing.splitter import parse_kv
 from ansible.template import Templar
 
+from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Playbook,
     join_list,
@@ -19,7 +20,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     split_list,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import refusals, way_back
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
 from tests.advice import read_advice
@@ -30,8 +30,8 @@ NAMES = ["O'Brien", 'size-12"', "sales\\north", "sales,eu", " a b\t", "`id`", "{
 
 
 def make_plan(version: str = NEW, **more: object) -> t.Any:
-    shared = {"eventstore_version": version, "eventstore_tls": "insecure", "eventstore_discovery": "seeds"}
-    return {**plan({host: {"eventstore_int_ip": f"10.0.0.{host[-1]}", **shared} for host in VERSIONS}), **more}
+    shared = {"eventstore_version": version, "eventstore_tls": "insecure", "eventstore_discovery": "seeds", **more}
+    return es_plan(list(VERSIONS), {host: {"eventstore_int_ip": f"10.0.0.{host[-1]}", **shared} for host in VERSIONS})
 
 
 def make_gossip(*, has_quorum: bool = True) -> t.Any:
@@ -70,7 +70,7 @@ def test_ordinary_names_are_joined_with_commas() -> None:
 
 @pytest.mark.parametrize("is_set", [True, False])
 def test_a_pause_of_the_inventory_is_switched_off_by_both_ways_out(is_set: bool) -> None:
-    made = make_plan(sets_upgrade_pause=is_set)
+    made = make_plan(upgrade_pause=True) if is_set else make_plan()
     paused = " ".join(way_back.format_pause(made, Note(OLD, NEW), ["es1"], []))
     for text in (paused, all_machines.report_half_done_upgrade(make_gossip(), made, {})):
         commands = list_commands(getattr(text, "hint", text))
