@@ -59,7 +59,7 @@ def test_the_steps_of_a_restore_do_that_work(tmp_path: Path, monkeypatch: pytest
     answers = {"es_config": {"changed": True, "failed": fails, "msg": "unknown option"}}
     cluster = test_restore_steps.Cluster(tmp_path, RestorePlan("H", is_approved=True), answers)
     cluster.variables["preflight_look"] = {"last_versions": {"db": "2"}}
-    cluster.hosts[0]._options["checks"]["last_version"] = "1"
+    cluster.hosts[0]._options["checks"].update(last_version="1", playbook="restore")
     if fails:
         with pytest.raises(ModuleFailed, match="unknown option"):
             cluster.run()
