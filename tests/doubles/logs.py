@@ -77,9 +77,10 @@ class Writer:
         *,
         flags: int = 0x127,
         part_of: tuple[int, int] | None = None,
+        kind: bytes = b"Noted",
     ) -> int:
         """Write a batch of one event, and return its position. ``part_of``: a transaction, and the offset in it."""
-        rest = _text(stream) + bytes(32) + struct.pack("<q", self.time) + _text(b"Noted")
+        rest = _text(stream) + bytes(32) + struct.pack("<q", self.time) + _text(kind)
         rest += struct.pack("<i", len(data)) + data + bytes(4)
         self._make_room(40 + len(rest))
         place = part_of or (self.position, 0)

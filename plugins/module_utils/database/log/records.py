@@ -97,6 +97,9 @@ def is_generated(event: Record) -> bool:
     stream = event.stream
     if stream[:1] == b"$" and (stream[1:2] != b"$" or stream[2:3] == b"$"):
         return True
+    # The connectors of 24.10.0 to 24.10.4 and 25.0.0 write to $$connectors-ctrl/..., which looks like metadata.
+    if stream[:1] == b"$" and event.type.startswith(b"$conn-"):
+        return True
     return event.block.startswith(b'{"$v":"', event.data_at + event.size + 4)
 
 

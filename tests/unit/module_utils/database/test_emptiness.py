@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import candidates
 from tests.doubles import logs
 
 
@@ -29,6 +31,26 @@ def write_log(db: Path, stream: bytes) -> int:
 def test_only_the_streams_of_clients_count(tmp_path: Path, prefix: bytes, stream: bytes, is_empty: bool) -> None:
     write_log(tmp_path, prefix + stream)
     assert emptiness.is_empty(tmp_path) is is_empty
+
+
+@pytest.mark.parametrize(
+    ("stream", "kind", "is_empty"),
+    [
+        (b"$$connectors-ctrl/registry-snapshots", b"$conn-ctrl-activated-connectors-snapshot", True),
+        (b"$$" + emptiness.CANARY, b"$metadata", True),
+        (b"$$connectors-ctrl/registry-snapshots", b"$metadata", False),
+        (b"orders", b"$conn-lost", False),
+    ],
+)
+def test_a_restore_and_a_backup_agree_on_who_wrote_an_event(
+    tmp_path: Path, stream: bytes, kind: bytes, is_empty: bool
+) -> None:
+    writer = logs.Writer(tmp_path)
+    writer.elect()
+    writer.write(stream, kind=kind)
+    log = Log(writer.close())
+    assert emptiness.is_empty(tmp_path) is is_empty
+    assert (candidates.find_last_client_event(log, log.end) is None) is is_empty
 
 
 @pytest.mark.parametrize("missing", ["chunk-000000.000000", "chunk-000001.000000", "writer.chk"])

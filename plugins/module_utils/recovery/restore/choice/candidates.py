@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import ASIDE as ASIDE_PREFIX
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import PROPOSAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.emptiness import CANARY
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.emptiness import is_of_client
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
     LISTED_EPOCHS,
@@ -38,7 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
     read_time,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log, format_finding
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import EPOCH, Record, is_generated
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import EPOCH, Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import EventFacts, describe_event
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
     ASIDE,
@@ -289,11 +289,6 @@ def find_last_client_event(log: Log, end: int) -> Record | None:
         return None  # it is only shown
 
 
-def is_of_client(event: Record) -> bool:
-    """Tell whether a client wrote an event. The canary that each backup writes would make an old log look recent."""
-    return not is_generated(event) and event.stream != CANARY
-
-
 def _make_offer(source: Source, sources: t.Sequence[Source], point: Point | None) -> Offer:
     """Find where the log of a source would be cut, and whether it then has all events before the point."""
     log = source.log
@@ -397,7 +392,6 @@ __all__ = [
     "find_last_client_event",
     "find_records_end",
     "has_other_last_record",
-    "is_of_client",
     "list_bases",
     "list_candidates",
     "survey",

@@ -28,7 +28,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.identi
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import EpochStart, Lineage
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import is_generated
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import download, storage
@@ -115,7 +114,7 @@ class StoredReader:
         with self.download_end() as (db, _positions):
             log = Log(db)
             events = log.select_events(log.walk_back(self.log.end))
-            return next((each for each in events if not is_generated(each) and each.stream != emptiness.CANARY), None)
+            return next(filter(emptiness.is_of_client, events), None)
 
     def _read_last_header(self) -> chunk_files.Chunk:
         """Read the size and the format of the chunks from the header of the backup's last one.
