@@ -235,13 +235,13 @@ def warn_of_rebuild(directory: Path) -> list[str]:
 def advise_clients(shared: int | None, *, has_old_passwords: bool = True, has_connectors: bool = True) -> list[str]:
     """Say what clients must do after a restore that has kept the log up to ``shared``; None if that is not known.
 
-    ``has_old_passwords``: the restored users and ACLs have not been set again.
+    ``has_old_passwords``: the restored users have not been set again.
     """
     place = f"at or after position {shared}" if shared else "after the last event that was kept"
     other = ["The nodes had another database before: reset each client that has read from that one too."]
     consumers = "Persistent subscriptions and connectors" if has_connectors else "Persistent subscriptions"
     passwords = (
-        f"Passwords and ACLs went back too: run {Playbook('users')}. If the password of eventstore_admin_user has "
+        f"Passwords went back too: run {Playbook('users')}. If the password of eventstore_admin_user has "
         "changed since the restored state, give that run the former one as eventstore_admin_password (-e @FILE), and "
         "list this user with the current one in eventstore_users."
     )
@@ -252,4 +252,6 @@ def advise_clients(shared: int | None, *, has_old_passwords: bool = True, has_co
         f"{consumers} resume at their restored checkpoints, so events can come twice. A "
         "group on filtered $all, or one that starts at the end and had no checkpoint, can skip unprocessed events.",
         *([passwords] if has_old_passwords else []),
+        "The default ACL, projections and subscription groups are as they were in the restored log. If the inventory "
+        f"defines any, run {Playbook('definitions')}.",
     ]

@@ -6,6 +6,8 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
+import pytest
+
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import UNKNOWN_HISTORY, History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import losses
@@ -99,3 +101,8 @@ def test_a_restore_of_the_same_database_names_the_position() -> None:
     said = " ".join(advise_clients(512))
     assert "at or after position 512" in said
     assert "another database" not in said
+
+
+@pytest.mark.parametrize("has_old_passwords", [True, False])
+def test_the_definitions_of_the_inventory_are_to_be_set_again(has_old_passwords: bool) -> None:
+    assert "eventstore.cluster.definitions`" in " ".join(advise_clients(512, has_old_passwords=has_old_passwords))

@@ -19,7 +19,7 @@ from tests.unit.module_utils.recovery.restore.steps.test_coordinator import LIMI
 cluster, original = test_offsite.cluster, test_offsite.original
 ADVICE = {
     "clients": "Reset each client",
-    "passwords": "Passwords and ACLs",
+    "passwords": "Passwords went back",
     "indexes": "secondary indexes",
     "verify": "were not read",
     "tidy": "Delete before-restore",
