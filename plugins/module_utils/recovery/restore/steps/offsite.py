@@ -21,6 +21,8 @@ import dataclasses
 import functools
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, read_problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import catalog, download
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.log_name import LogName
@@ -43,6 +45,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_task import (
     AroundPoint,
     Description,
+    FoundPoint,
 )
 
 if t.TYPE_CHECKING:
@@ -88,6 +91,9 @@ class Offsite:
             raise download.report_namesake(name)
         if is_stored and self._request.point is None:
             self._choose(name)
+        elif is_stored and (cut := self._cut_named_log(found)):
+            run.store_plan(dataclasses.replace(run.plan, backup=""))  # all logs are surveyed, to compare them with it
+            self._choose(cut.exact, cut.warnings)
         elif found.get("searches_all_logs"):  # in the step download
             run.store_plan(dataclasses.replace(run.plan, backup="", backup_hosts=()))
         elif self._request.is_dry_run:
@@ -95,6 +101,21 @@ class Offsite:
         else:
             self.download_backup(name, is_stored=is_stored)
             run.store_plan(dataclasses.replace(run.plan, backup_hosts=(run.host,)))
+
+    def _cut_named_log(self, found: Result) -> FoundPoint | None:
+        """Find the point in the segments of the log that backup_name names; None if it has to be found elsewhere.
+
+        An interrupted restore may have begun with that log or with any other. The end in its name tells which.
+        """
+        plan, name, may_take_any = self._run.plan, found["name"], found.get("searches_all_logs")
+        if not LogName.parse(name) or (may_take_any and not plan.is_resumed):
+            return None
+        cut = AroundPoint.parse(self._read_repository("find_stored_point", until=self._request.until, backup=name)).at
+        if may_take_any and cut.end != RestoreName.parse(plan.history).fork:
+            return None
+        if cut.problem:
+            raise ServiceError.of(read_problem(cut.problem))
+        return cut if cut.exact else None
 
     def needs_stored_copy(self, name: str) -> bool:
         """Tell whether the hosts have only unusable copies of a backup, and the repository has it too."""

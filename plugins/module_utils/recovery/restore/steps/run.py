@@ -198,7 +198,7 @@ class RestoreRun:
         """Whether a source for a point is still to be chosen, and there is off-site storage that could have it."""
         request, plan = self.request, self.plan
         has_storage = request.repository or request.list_command
-        return bool(has_storage and request.point and plan.reads_sources and not plan.backup)
+        return bool(has_storage and request.point and plan.reads_sources and not (plan.backup or plan.source))
 
     @property
     def may_replace_backup(self) -> bool:

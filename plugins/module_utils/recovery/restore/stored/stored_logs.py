@@ -291,9 +291,22 @@ def _find_segment_of_time(point: Point, backups: t.Iterable[Manifest], listed: t
     for each in listed:
         is_same_branch = competition.identify_history(each) == competition.identify_history(first)
         if is_same_branch and each.start >= first.end and each.ticks < point.value:
-            text = f"the clock has stepped back, so the log passes {point} more than once"
-            raise ServiceError(text, where="restore_until", hint="Give a position instead", codes=[AMBIGUOUS])
+            raise report_clock_step(point)
     return first
+
+
+def report_clock_step(point: Point) -> ServiceError:
+    """Return the error for a time that the segments of a log pass twice."""
+    text = f"the clock has stepped back, so the log passes {point} more than once"
+    return ServiceError(text, where="restore_until", hint="Give a position instead", codes=[AMBIGUOUS])
+
+
+def list_following(log: StoredLog, listed: t.Iterable[Segment]) -> list[Segment]:
+    """List the segments that continue a log in the history of its last one."""
+    last = log.segments[-1]
+    own = [each for each in listed if competition.identify_history(each) == competition.identify_history(last)]
+    chain = segments.find_chain(log.end, last.epoch_id, own)
+    return [each for each in chain.segments if each.start >= log.end] if chain else []
 
 
 def _list_without_old_sites(point: Point, listed: t.Sequence[Segment]) -> list[Segment]:

@@ -34,7 +34,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import search
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
     SECOND,
     UNIX_EPOCH,
@@ -44,7 +43,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
     parse_point,
     read_time,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import download as local_download
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, node_copy, store
@@ -64,7 +62,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect, OwnLog
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import candidates, losses
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import candidates
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.source_choice import (
     NOT_IN_LOG,
     pick_download,
@@ -72,6 +70,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.undo import build_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import (
     stored_choice,
+    stored_cut,
     stored_files,
     stored_logs,
     stored_spans,
@@ -97,7 +96,7 @@ class FoundPoint(t.NamedTuple):
 
     ``backups``: the names of the backups to try, since a later one may have a point that no segment has.
     ``warnings``: lines for the preview. ``database``, ``time_before``, ``history_began``: of the last record before the
-    point. ``epochs``: the positions of those that are known to lead to it, by ID.
+    point. ``epochs``: the positions of those that are known to lead to it, by ID. ``end``: of a named log, once cut.
     """
 
     exact: str = ""
@@ -108,6 +107,7 @@ class FoundPoint(t.NamedTuple):
     time_before: int = 0
     history_began: int = 0
     epochs: t.Mapping[str, int] = {}
+    end: int = 0
 
     def has_more_than(self, log: candidates.Candidate) -> bool:
         """Tell whether the repository has a later record before the point than a log of the same database."""
@@ -154,14 +154,6 @@ class Latest(t.NamedTuple):
         until = format_time(self.log.last_ticks) if self.log else ""
         doubt = self.doubt.facts() if self.doubt else None
         return {"latest": self.name, "until": until, "doubt": doubt, "doubt_until": self.doubt_until}
-
-
-class _Cut(t.NamedTuple):
-    """The ``position`` at which a restored log ends, and the ``warnings`` about the events before it."""
-
-    position: int
-    warnings: list[str]
-    time_before: int
 
 
 class _NoOriginal(Exception):
@@ -276,7 +268,8 @@ def _advise_running_cluster(problem: Problem, cluster: str) -> ProblemFacts:
     if problem.code == "backup-unknown":  # a new backup does not rule out that of an earlier database
         hint = (
             "If this error remains after a new backup, replace the unreadable file with an intact version. "
-            "To give up that backup instead, delete it from the directory backups in the repository"
+            "To give up that backup instead, delete it from the directory backups in the repository. It may hold the "
+            "only copy of an earlier database"
         )
     return Problem(
         problem.code, problem.text, hint, remedies=[Remedy("To make a new backup", Playbook("backup"))]
@@ -412,14 +405,32 @@ def describe_log(repository: storage.Repository, name: str, target: str) -> tupl
 
 
 def find_stored_point(params: Params) -> Result:
-    """Look for restore_until in the segments of the repository."""
+    """Look for restore_until in the segments of the repository, or only in the log that ``backup`` names."""
     point = parse_point(params["until"], where="restore_until")
     try:
         repository = open_repository(params)
     except _NoOriginal:
         return {"changed": False, "found": {}}
+    if params.get("backup"):
+        return {"changed": False, "found": _find_in_named_log(repository, params["backup"], point)._asdict()}
     found, earlier, backups = look_around(repository, point)
     return {"changed": False, "found": found._asdict(), "backups": backups, "earlier": [it._asdict() for it in earlier]}
+
+
+def _find_in_named_log(repository: storage.Repository, name: str, point: Point) -> FoundPoint:
+    """Name the beginning of a log up to a point. The result is empty if the point may be inside the log's backup."""
+    survey = Survey(repository)
+    log = open_log(repository, name, survey.segment_list)[0].log
+    made = BackupName.parse(log.name).ticks or 0  # a log is also known to be complete up to the date of its backup
+    if point.value > (max(log.last_ticks + 1, made) if point.is_time else log.end):
+        text = f"log {name} ends before {point}"
+        problem = Problem(NOT_IN_LOG, text, stored_logs.UNCHANGED, remedies=[stored_logs.suggest_log(log)])
+        return FoundPoint(problem=problem.facts())
+    found = stored_cut.cut_named_log(survey, log, point)
+    if found is None:
+        return FoundPoint()
+    beginning, cut = found
+    return FoundPoint(beginning.name, warnings=cut.warnings, end=beginning.end)
 
 
 def look_around(repository: storage.Repository, point: Point) -> AroundPoint:
@@ -506,7 +517,7 @@ def _find_point(view: View, point: Point) -> FoundPoint:
             if log.manifest is oldest.manifest:
                 raise
             continue  # an earlier backup leads to the same point
-        cut = _find_cut(reader, point, view.segments)
+        cut = _find_cut(view, reader, point)
         if cut and cut.position >= backup.position:  # else the backup has later events
             found = found._replace(exact=log.cut(cut.position).name, warnings=cut.warnings)
             found = found._replace(database=backup.database, time_before=cut.time_before)
@@ -521,24 +532,14 @@ def _is_replaced(view: View, log: StoredLog, next_backup: str) -> bool:
     return log.stretch.history in histories and bool(verification.read_back(view.survey.repository, marked))
 
 
-def _find_cut(reader: StoredReader, point: Point, listed: t.Sequence[segments.Segment]) -> _Cut | None:
-    """Return where a log ends if it has only the writes before a point; None if its last chunks do not tell.
-
-    Raise ServiceError for a position at which no record begins or ends, which is probably mistyped.
-    """
-    with reader.download_end() as (db, _positions):
-        log = Log(db)
-        position = search.find_position(log, point)
-        before, after = log.find_previous(position), log.find_next(position)
-        if before is None or stored_logs.has_other_events_before(point, reader.log, position, listed):
-            return None
-        if position not in (before.end, after.position if after else log.end):
-            hint = f"{stored_logs.UNCHANGED}. Give the position of a record, or a time as 2026-12-18T14:05:00Z"
-            raise ServiceError(f"no record begins or ends at {point}", hint=hint, codes=[NOT_IN_LOG])
-        warnings = []
-        if point.is_time and after and reader.log.is_restored_at(after.position):
-            warnings.append(losses.format_possible_gap(before.time, after.time))
-        return _Cut(search.find_cut(log, Point(position, is_time=False)), warnings, before.time)
+def _find_cut(view: View, reader: StoredReader, point: Point) -> stored_cut.Cut | None:
+    """Return where a log ends at a point; None if that is unknown, or if the database had another log then."""
+    cut, listed = stored_cut.find_cut(reader, point), view.segments
+    if cut and cut.is_passed and point.is_time:
+        stored_cut.require_unique_time(view.survey.repository, point, stored_logs.list_following(reader.log, listed))
+    if cut and stored_logs.has_other_events_before(point, reader.log, cut.crossing, listed):
+        return None
+    return cut
 
 
 def receive(backups: store.Store, name: str, settings_path: str, as_of: str) -> None:
@@ -559,7 +560,8 @@ def _write_backup(reader: StoredReader, name: str, directory: Path) -> None:
     original, pieces = reader.log.manifest.backup, reader.list_pieces()
     parts = {DB: directory / DB, INDEX: directory / INDEX}
     disk.LOCAL.make_directories(*parts.values())
-    node_copy.require_space(directory, sum(piece.used for piece in pieces.values()))
+    note = "A restore downloads to another disk if you set eventstore_backup_dir for that run. "
+    node_copy.require_space(directory, sum(piece.used for piece in pieces.values()), note=note)
     positions = reader.read_checkpoints(parts[DB])
     if lost := [key for key in reader.files.fetch(pieces, parts) if FileKey.parse(key).is_log]:
         raise reader.report_lost(lost)

@@ -9,6 +9,11 @@ import shutil
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_backup_find
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
+from tests.doubles.logs import NOON, SECOND
+from tests.doubles.restores import Failed
 from tests.unit.module_utils.recovery.restore.test_readme import HOSTS, Bucket, Cluster, at, cluster, spell
 
 TIME = "2026-12-18T12:08:00Z"
@@ -60,6 +65,7 @@ def test_the_name_decides(
     rival = "staging" if "staging" in (claimed, named, on_hosts) else "rehearsal"
     cluster.restore(backup=compete(bucket, cluster, rival, claimed, on_hosts)[named], until=TIME)
     assert [spell(cluster.read_streams(host)) for host in HOSTS] == [events] * len(HOSTS)
+    assert not cluster.open_store("es1").all()
 
 
 @pytest.mark.parametrize("is_on_hosts", [True, False])
@@ -78,7 +84,6 @@ def test_another_time_after_an_interruption_takes_the_named_log(bucket: Bucket, 
     cluster.plan(backup=name, until=TIME)
     cluster.stage()
     cluster.run("replace", ["es1"])
-    shutil.rmtree(cluster.open_store("es1").path / name)
     cluster.restore(backup=name, until="2026-12-18T12:07:30Z")
     assert [spell(cluster.read_streams(host)) for host in HOSTS] == ["a t"] * len(HOSTS)
 
@@ -98,3 +103,83 @@ def test_an_interrupted_restore_stages_the_same_log_again(
     shutil.rmtree(staged)
     cluster.restore(backup=name, until=TIME)
     assert [spell(cluster.read_streams(host)) for host in HOSTS] == [events] * len(HOSTS)
+
+
+@pytest.mark.parametrize("replaced", [["es1"], []])
+def test_an_interrupted_restore_that_has_lost_its_staged_files_keeps_to_the_named_log(
+    bucket: Bucket, cluster: Cluster, replaced: list[str]
+) -> None:
+    name = compete(bucket, cluster, "rehearsal", "production", "production")["rehearsal"]
+    cluster.plan(backup=name, until=TIME)
+    cluster.stage()
+    cluster.run("replace" if replaced else "discard", ["es1"])
+    shutil.rmtree(next(cluster.db["es2"].glob(".restore-*")))
+    cluster.restore(backup=name, until=TIME)
+    assert [spell(cluster.read_streams(host)) for host in HOSTS] == ["a t"] * len(HOSTS)
+
+
+def fork_inside_a_segment(bucket: Bucket, cluster: Cluster, *, backs_up: bool = False) -> str:
+    """Let a rehearsal leave production's log in a segment that ends at 12:09. Return the name of the rehearsal's log.
+
+    That log has a at 12:01, b at 12:03, t at 12:06, u at 12:10 and v at 12:12. Production has claimed the repository.
+    """
+    production = bucket.deploy("es1")
+    at(1, production).write("event-a")
+    at(2, production).back_up()
+    at(3, production).write("event-b")
+    rehearsal = at(5, production).copy("spare")
+    at(9, production).store("event-c")
+    at(6, rehearsal).store("event-t")
+    at(10, rehearsal).store("event-u")
+    if backs_up:
+        at(11, rehearsal).back_up()
+    at(12, rehearsal).store("event-v")
+    at(13, production).store("event-d")
+    names = re.findall(r"'backup_name': '([\w-]+)", str(bucket.ask("list_stored")["doubt"]))
+    production.claim()
+    for host in HOSTS:
+        shutil.copytree(production.db, cluster.db[host], dirs_exist_ok=True)
+    return next(name for name in names if "event-v" in bucket.restore(name))
+
+
+@pytest.mark.parametrize("backs_up", [False, True])
+@pytest.mark.parametrize(
+    ("time", "events", "is_downloaded"),
+    [
+        ("01:00", "", True),  # inside the first backup
+        ("02:30", "a", False),
+        ("04:00", "a b", False),
+        ("08:00", "a b t", False),  # the segment with b has a later time, from production
+        ("09:30", "a b t", False),
+        ("11:30", "a b t u", False),
+        ("12:00.0000001", "a b t u v", False),  # the end of the span that playbook backups prints
+    ],
+)
+def test_each_time_gives_the_events_of_the_named_log(
+    bucket: Bucket, cluster: Cluster, backs_up: bool, time: str, events: str, is_downloaded: bool
+) -> None:
+    cluster.restore(backup=fork_inside_a_segment(bucket, cluster, backs_up=backs_up), until=f"2026-12-18T12:{time}Z")
+    assert [spell(cluster.read_streams(host)) for host in HOSTS] == [events] * len(HOSTS)
+    assert bool(cluster.open_store("es1").all()) == is_downloaded
+
+
+def test_a_position_gives_the_events_of_the_named_log(bucket: Bucket, cluster: Cluster) -> None:
+    name = compete(bucket, cluster, "rehearsal", "production", "production")["rehearsal"]
+    cluster.restore(backup=name, until="2171")
+    assert (spell(cluster.read_streams("es1")), cluster.open_store("es1").all()) == ("a t", [])
+
+
+def test_a_time_after_the_named_log_is_refused_without_a_download(bucket: Bucket, cluster: Cluster) -> None:
+    name = fork_inside_a_segment(bucket, cluster)
+    with pytest.raises(EventStoreError, match=f"ends before .*backup_name={name}"):
+        cluster.plan(backup=name, until=format_time(NOON + (12 * 60 + 30) * SECOND))  # production passes it
+    assert not cluster.open_store("es1").all()
+
+
+def test_a_download_that_does_not_fit_names_another_disk(
+    bucket: Bucket, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    name = fork_inside_a_segment(bucket, cluster)
+    monkeypatch.setattr(node_copy, "RESERVE_BYTES", 2**60)
+    with pytest.raises(Failed, match=r"eventstore_backup_dir.*only copy"):
+        cluster.plan(backup=name, until="2026-12-18T12:01:00Z")
