@@ -162,10 +162,10 @@ def _list_unfinished(nodes: Result) -> list[str]:
 
 
 def _may_search_all_logs(name: str, params: Result, places: lookup.Places, nodes: Result) -> bool:
-    """Tell whether a point in a log of the repository may come from any other log, which saves a whole download.
+    """Tell whether a point in a log of the repository may come from any other log, such as that of the nodes.
 
     If logs compete, the name chooses one. So it does if a claim has given up the named log, or that of the nodes.
-    But an interrupted restore that has not downloaded it goes on as it began.
+    But an interrupted restore that has not downloaded it goes on as it began, which offsite.py finds out.
     """
     log = LogName.parse(name)
     if not (places.stored and log and places.is_stored(name) and places.must_receive(name)):
@@ -214,15 +214,6 @@ def _parse_stored(listed: Result | None, wanted: str, unfinished: t.Iterable[str
         error=error,
         doubt=doubt,
         doubt_until=listed.get("doubt_until", ""),
-        newest=_describe_latest(listed),
+        newest=restore_commands.find_stored_backup(listed["latest"], listed),
         backups=list(map(catalog.parse_described, listed["backups"])),
     )
-
-
-def _describe_latest(listed: Result) -> store.ListedBackup | None:
-    """Describe the latest backup or log of the repository; None if there is none."""
-    log = LogName.parse(listed["latest"])
-    for backup in map(catalog.parse_described, listed["backups"]):
-        if backup.name == LogName.find_backup(listed["latest"]):
-            return replace(backup, time=log.time, position=log.end) if log else backup
-    return None

@@ -106,7 +106,8 @@ class ActionModule(es_restore.ActionModule):
             stored = result["stored"]
             problems = format_problem_lines([each.facts() for each in backups.find_stored_problems(stored)])
             table = backups.tabulate({}, None, stored) if stored["backups"] else []
-            commands = restore_commands.format_commands(self.plan, lookup.Places({}), stored)
+            unread: dict[str, Result] = {host: {} for host in self.plan["hosts"]}
+            commands = restore_commands.format_commands(self.plan, lookup.Places({}), stored, unread)
             self._show(["No host answers, so the controller has read the repository", *commands])
             self._show([*table, *backups.describe_stored(stored)])
             self._show([*problems, *spans.format_spans(stored.get("spans", ()))])

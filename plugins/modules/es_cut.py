@@ -29,6 +29,7 @@ options:
       - V(derive) makes the backup of O(offer) in O(path).
       - V(remove) removes the backups that V(derive) has made for O(target).
       - V(advise) prints what clients must do after the restore. Deprecated, will be removed in 4.0.0.
+      - V(list_ends) describes the last events of the logs in O(data) and of their old data. Private to the playbooks.
       - V(find_spans) says to which times the logs of the host reach.
       - V(show_spans) prints the spans in O(registered). Runs on the controller.
       - V(list_stored) lists the backups in O(repository). Private to the playbooks.
@@ -39,7 +40,7 @@ options:
     type: str
     required: true
     choices: [survey, choose, compare, list_applied, review, describe, derive, remove, advise, find_spans, show_spans,
-      list_stored, check_stored, check_protection, describe_stored, find_stored_point]
+      list_stored, check_stored, check_protection, describe_stored, find_stored_point, list_ends]
   cluster:
     description: The name of the cluster whose backups are read.
     type: str
@@ -169,7 +170,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 
 STEPS = ["survey", "choose", "compare", "describe", "derive", "remove", "advise", "find_spans", "show_spans"]
 STEPS += ["list_applied", "review", "list_stored", "describe_stored", "find_stored_point"]
-STEPS += ["check_stored", "check_protection"]
+STEPS += ["check_stored", "check_protection", "list_ends"]
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "step": {"type": "str", "required": True, "choices": STEPS},
     "cluster": {"type": "str", "required": True},
@@ -211,14 +212,15 @@ RULES: dict[str, t.Any] = {
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """Do one of the steps that run on a machine, and return the result of the module."""
     if params["step"] == "describe":
-        return blueprint.describe(params)
+        with store.leave_unmarked(is_dry_run=check):
+            return blueprint.describe(params)
     if params["step"] == "derive":
         return cut_task.derive(params, check=check)
     if params["step"] == "remove":
         return cut_task.remove(params, check=check)
     reading = (cut_task.survey, cut_task.compare, cut_task.list_applied, cut_task.review, cut_task.find_spans)
     stored = (stored_task.list_stored, stored_task.describe_stored, stored_task.find_stored_point)
-    checks = (stored_task.check_stored, stored_task.check_protection)
+    checks = (stored_task.check_stored, stored_task.check_protection, cut_task.list_ends)
     return {step.__name__: step for step in (*reading, *stored, *checks)}[params["step"]](params)
 
 

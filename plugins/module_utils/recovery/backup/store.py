@@ -9,6 +9,7 @@ has a name that begins with a dot. A finished one never changes: what happens to
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import errno
 import fcntl
 import functools
@@ -55,6 +56,23 @@ DUE, SENT, VERIFIED, FAILED, EXTRA = KINDS = "due", "sent", "verified", "failed"
 # backup.json begins with the fields that a list of backups needs. The files come after them, and can be thousands.
 _HEAD_BYTES = 4096
 _FILES = re.compile(rb',\s*"files"\s*:')
+
+_IS_DRY_RUN = contextvars.ContextVar("is_dry_run", default=False)
+
+
+@contextlib.contextmanager
+def leave_unmarked(*, is_dry_run: bool) -> t.Iterator[None]:
+    """In a dry run, mark no backup as failed inside this block. Whatever reads a backup can meet its corruption."""
+    token = _IS_DRY_RUN.set(is_dry_run or _IS_DRY_RUN.get())
+    try:
+        yield
+    finally:
+        _IS_DRY_RUN.reset(token)
+
+
+def is_marking() -> bool:
+    """Tell whether a backup that is found to be corrupt is marked as failed."""
+    return not _IS_DRY_RUN.get()
 
 
 class Status(t.NamedTuple):
@@ -345,6 +363,8 @@ class Store:
 
     def note_failure(self, name: str, files: t.Collection[str] = ()) -> None:
         """Note that a backup has failed a check, and so have all backups with a link to one of its damaged files."""
+        if not is_marking():
+            return
         failed = {name: list(files)}
         for entry in self.all():
             shared = [file for file in files if self._is_shared(entry.path, self.path / name, file)]

@@ -72,6 +72,12 @@ def list_sources(backups: store.Store, data: t.Iterable[str], named: str = "") -
             # A date in the future would claim that nothing has been written since the backup.
             copied_at = (read_time(backup.time) or 0) if backup.time <= latest_date else 0
             sources.append(Source(BACKUP, backup.name, backup.path / DB, History.parse(backup.history), copied_at))
+    return [*sources, *list_node_sources(data)]
+
+
+def list_node_sources(data: t.Iterable[str]) -> list[Source]:
+    """List the set-aside and current logs in these data directories."""
+    sources = []
     for db in map(Path, data):
         with_log = [aside for aside in list_asides(db) if (aside / data_directory.WRITER).exists()]
         sources += [Source(ASIDE, str(aside), aside, _read_aside_history(db, aside)) for aside in with_log]

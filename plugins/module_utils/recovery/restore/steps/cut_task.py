@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import (
     Point,
@@ -16,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import (
     candidates,
+    log_ends,
     losses,
     spans,
     target_choice,
@@ -25,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     ASIDE,
     BACKUP,
     can_start_with,
+    list_node_sources,
     list_sources,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import (
@@ -136,7 +139,8 @@ def derive(params: Params, *, check: bool) -> Result:
     backups, offer = _open_store(params), params["offer"]
     new = blueprint.plan_backup(offer, params["cluster"], params["target"], params["version"])
     if check:
-        return {"changed": backups.find(new.name) is None, "backup": new.name}
+        with store.leave_unmarked(is_dry_run=True):
+            return {"changed": backups.find(new.name) is None, "backup": new.name}
     sources = list_sources(backups, params["data"], offer["name"])
     return {"changed": derived_backup.derive(backups, new, offer, sources), "backup": new.name}
 
@@ -147,6 +151,15 @@ def remove(params: Params, *, check: bool) -> Result:
     for cluster in dict.fromkeys((params["cluster"], params["target"])):
         removed += derived_backup.remove_cuts(store.Store(params["path"], cluster), params["target"], check=check)
     return {"changed": bool(removed)}
+
+
+def list_ends(params: Params) -> Result:
+    """Say how the logs of this host's nodes and their old data end. A failed disk must not hide the list of backups."""
+    try:
+        ends = log_ends.read_ends(list_node_sources(params["data"]))
+    except (EventStoreError, OSError):
+        ends = log_ends.Ends(logs=[], is_complete=False)
+    return {"changed": False, "ends": ends}
 
 
 def find_spans(params: Params) -> Result:

@@ -13,6 +13,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Again,
     ConfigError,
+    Playbook,
     Problem,
     Remedy,
 )
@@ -24,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.restor
 # What es_preflight has found on each node of the cluster, by HOST/NODE.
 Nodes = t.Mapping[str, t.Mapping[str, t.Any]]
 _SINCE = "all events written since"
+_OLD_DATA = f"Nothing was restored. To get the events that the earlier restore has set aside, see {Playbook('backups')}"
 
 
 def name_target(backup: str, point: points.Point | None) -> str:
@@ -81,7 +83,7 @@ def check_latest_is_meant(nodes: Nodes, latest: str, since: str, others: t.Seque
                 "restored-before",
                 f"{name.describe()} was restored at {name.time}, and that restore has finished. The latest backup "
                 f"is now {latest}, and its restore discards all events written since",
-                "Nothing was restored",
+                _OLD_DATA,
                 remedies=[
                     *others,
                     Remedy("If you want the latest backup, name it", Again({"backup_name": latest}), discards=_SINCE),
@@ -125,6 +127,6 @@ def _report_repetition(done: RestoreName, cluster: str) -> Problem:
         "restored-before",
         f"{done.describe()} was restored at {done.time}, and that restore has finished. Another one discards all "
         "events written since",
-        "Nothing was restored",
+        _OLD_DATA,
         remedies=[Remedy("To do it once more", Again({"restore_again": cluster}), discards=_SINCE)],
     )
