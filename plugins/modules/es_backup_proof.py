@@ -187,7 +187,8 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if params.get("repository"):
         return _verify_repository(params, check=check)
     backups = store.Store(params["path"], params["cluster"])
-    backup = backups.find(params["backup"])
+    with store.leave_unmarked(is_dry_run=check):
+        backup = backups.find(params["backup"])
     if backup is None:
         return {"changed": False, "backup": ""}
     found = {"changed": False, "backup": backup.name, "position": backup.position, "event": backup.event}

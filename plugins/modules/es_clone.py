@@ -138,7 +138,8 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
         staged, changes = clone.make_from_draft(params["draft"], cluster, software, access, params["timeout"])
         return {"changed": True, "backup": staged.name, "changes": changes, "blueprint": staged.pack()}
     backups = store.Store(params["path"], params["source"])
-    backup = source_node.require_backup(backups, params["backup"])
+    with store.leave_unmarked(is_dry_run=check):
+        backup = source_node.require_backup(backups, params["backup"])
     require_readable(backup, params["version"])
     warnings = clone.require_keys(backup, software)
     if check:

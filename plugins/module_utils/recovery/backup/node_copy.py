@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import e
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     CorruptionError,
     FormatError,
+    Playbook,
     StorageError,
     is_damage,
 )
@@ -55,7 +56,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_k
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.checksums import is_valid_map
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.partial_backup import Partial
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import FAILED, UNFINISHED, Store
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import (
+    FAILED,
+    UNFINISHED,
+    Store,
+    is_marking,
+)
 
 RESERVE_BYTES = 2 * 256 * MIB  # two new chunks
 
@@ -456,11 +462,14 @@ def condemn_if_unreadable(backup: Backup) -> t.Iterator[None]:
 def _explain_damage(names: t.Sequence[str], directory: Path, reason: str) -> CorruptionError:
     """Return the error for the damaged files of a backup. ``reason``: what is wrong with the first one."""
     more = f". Also corrupt: {join_names(names[1:])}" if names[1:] else ""
+    hint = "The next restore or export prefers another copy. The next backup copies this file from the node again"
+    if not is_marking():
+        hint = (
+            f"A dry run does not mark the backup as FAILED. A real run or {Playbook('backup_verify')} does, and the "
+            "next restore or export then prefers another copy"
+        )
     return CorruptionError(
-        f"{names[0]} is corrupt: {reason}{more}",
-        where=str(directory),
-        hint="Check the disk. The next restore or export prefers another copy. "
-        "The next backup copies this file from the node again",
+        f"{names[0]} is corrupt: {reason}{more}", where=str(directory), hint=f"Check the disk. {hint}"
     )
 
 
@@ -492,7 +501,8 @@ def require_space(directory: Path, needed: int, disk: Disk = LOCAL, *, note: str
             f"not enough disk space: {free // MIB} MiB are free, but {(needed + RESERVE_BYTES) // MIB} MiB are needed, "
             f"including a reserve of {RESERVE_BYTES // MIB} MiB",
             where=str(directory),
-            hint=f"Nothing was copied. {note}Add space, or remove old backups and data",
+            hint=f"Nothing was copied. {note}Add space, or remove old backups and data. They may hold the only copy of "
+            "some events",
         )
 
 

@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, node_copy
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import mounts, node_copy, store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting.destination import (
     Destination,
     require_apart,
@@ -44,7 +44,8 @@ def run(given: Params, *, check: bool) -> dict[str, t.Any]:
     mounts.require_mounted(params["dest"])
     target = Destination(Path(params["dest"]), params["owner"], params["data"])
     try:
-        source = Chooser(params, target, is_dry_run=check).find_source()
+        with store.leave_unmarked(is_dry_run=check):
+            source = Chooser(params, target, is_dry_run=check).find_source()
     except NeedsBackup as needed:
         return {"changed": True, "backup": needed.where, "lines": [str(needed)]}
     if source.files.version and server_traits.traits(source.files.version).secondary_indexes:

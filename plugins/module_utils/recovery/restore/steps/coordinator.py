@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import target_choice, undo
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import (
     blueprint,
@@ -121,7 +122,8 @@ class RestoreCoordinator:
         """Do one step. Those that change a node run only with an approved plan."""
         if step not in PLANNING_STEPS:
             self._run.require_approved_plan()
-        return getattr(self, step)() or {}
+        with store.leave_unmarked(is_dry_run=self._request.is_dry_run):  # the backups of the controller
+            return getattr(self, step)() or {}
 
     # 1. Gather
 

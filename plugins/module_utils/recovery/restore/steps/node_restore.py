@@ -125,6 +125,12 @@ def open_target(given: t.Mapping[str, t.Any]) -> Target:
 
 def run(target: Target, *, check: bool) -> dict[str, t.Any]:
     """Do the work of es_restore, and return its result. The state restored REPLACES the data of the node."""
+    with store.leave_unmarked(is_dry_run=check):
+        return _reach_state(target, check=check)
+
+
+def _reach_state(target: Target, *, check: bool) -> dict[str, t.Any]:
+    """Do what the option state asks for."""
     params, disk = target.params, target.backups.disk
     if params["state"] == "finished" and params.get("delta"):
         return _remove_empty_old_data(target, check=check)
