@@ -9,6 +9,7 @@ import os
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
     ASIDE,
@@ -68,4 +69,5 @@ def describe(by_host: t.Mapping[str, OldData]) -> str:
         all_patterns += old["patterns"]
     patterns = " ".join(dict.fromkeys(all_patterns))
     advice = f"To free the space, delete {patterns} once no restore is unfinished and you will not go back to them"
-    return f"{sizes}. {advice}" if held else ""
+    warning = f"They may hold the only copy of events that a restore has dropped, which {Playbook('backups')} shows"
+    return f"{sizes}. {advice}. {warning}" if held else ""

@@ -164,7 +164,8 @@ class Scavenge:
                 f"not scavenged: it could fill the disk. {shared // 2**20} MiB of chunks are hard-linked to data that "
                 f"a restore or repair set aside, so rewriting them takes new space, and {free // 2**20} MiB are free",
                 where=self._node.name,
-                hint=f"Delete {files.data}/{data_directory.ASIDE}* if you will not go back to that data, or add space",
+                hint=f"Delete {files.data}/{data_directory.ASIDE}* if you will not go back to that data, or add space. "
+                "It may hold the only copy of some events",
             )
 
     def _require_free(self, directory: Path, needed: int, purpose: str) -> None:

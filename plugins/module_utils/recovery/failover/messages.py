@@ -99,7 +99,11 @@ def format_own_events(found: t.Mapping[str, Own], voters: t.Container[str] = ())
         )
         lines.append(str(Remedy("To export them", export)))
     places = ", ".join(f"{own['aside']} on {name}" for name, own in found.items() if own["aside"])
-    return [*lines, f"The old data stay in the data directories until you remove them: {places}"]
+    return [
+        *lines,
+        f"The old data stay in the data directories until you remove them: {places}. They may hold the only copy of "
+        "some events",
+    ]
 
 
 def format_end(plan: Plan, history: str) -> list[str]:

@@ -69,7 +69,8 @@ class Report:
             raise CorruptionError(
                 "; ".join(self.faults[:_NAMED_FAULTS]) + (f"; and {more} more" if more > 0 else ""),
                 where=where,
-                hint="If this error remains after a new backup, delete the backups that it then names",
+                hint="If this error remains after a new backup, delete the backups that it then names. Their intact "
+                "files may hold the only copy of some events",
                 remedies=[
                     Remedy(
                         "To store again the files that a node still has", Playbook("backup"), Playbook("backup_verify")
