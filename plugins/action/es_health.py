@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import requested_version
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import requested_version, unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.sites import review_sites
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.summary import report_two_databases
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import support
@@ -72,6 +72,8 @@ class ActionModule(ControllerAction):
         health.problems += _find_machine_problems(
             self.variables, plan, {node.name for node in nodes}, _list_in_sync(gossip)
         )
+        if plan.get("is_unmanaged"):
+            gossip = unmanaged.doubt_lost_quorum(gossip)
         gossip = rules_quorum.settle_unknown_quorum(gossip, _list_stopped_voters(self.variables, plan))
         missing = requested_version.check_version_is_set(plan, gossip)
         if missing:  # the rest was found with the ports and the access of another version

@@ -83,6 +83,8 @@ def inspect(node: Node, *, registers: bool) -> dict[str, t.Any]:
     if found and registers:
         unmanaged.register(db)
     seen: dict[str, t.Any] = {"name": node["name"], "running": bool(answer.own), "has_data": bool(found)}
+    if not (answer.own or problems):
+        seen["is_down"] = unmanaged.find_writer(db) is None
     if found:
         seen |= {"log_end": found.log_end, "epoch": found.epoch, **last_verification.describe(Path(db))}
         # A new database has no identity yet. It will be the ID of its only epoch.

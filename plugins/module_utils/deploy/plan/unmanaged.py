@@ -7,6 +7,7 @@ from __future__ import annotations
 import dataclasses
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Playbook,
     Problem,
@@ -27,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmana
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import PACKAGE
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
 
@@ -74,6 +76,19 @@ def check_playbook(plan: Plan, playbook: str) -> Problem | None:
         return refusal
     export = suggest_export("To write a data directory for the node", plan["cluster_name"])
     return Problem(CODE, refusal.text, "", remedies=[export])
+
+
+def doubt_lost_quorum(gossip: ClusterFacts) -> ClusterFacts:
+    """Turn a lost quorum into an unknown one if the node does not answer: a container can serve its clients unseen."""
+    if any(member["answers"] for member in gossip["members"]):
+        return gossip
+    unknown = Problem(
+        QUORUM_UNKNOWN,
+        "whether the node is working is not known, because it cannot be reached at the address in the inventory",
+        "It may be serving its clients: recover nothing yet. Check that it runs, and that its port is published",
+    )
+    problems = [unknown.facts() if problem["code"] == "no-quorum" else problem for problem in gossip["problems"]]
+    return {**gossip, "problems": problems}
 
 
 def drop_refused_remedies(facts: ProblemFacts) -> ProblemFacts:

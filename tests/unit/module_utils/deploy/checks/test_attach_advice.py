@@ -134,3 +134,12 @@ def test_a_host_without_icu_cannot_run_a_drill(container: Container, monkeypatch
     assert "libicu" in container.inspect(with_software=True)["warnings"][0]
     invariant = {"DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1"}
     assert container.inspect(with_software=True, environment=invariant)["warnings"] == []
+
+
+@pytest.mark.parametrize("runs", [True, False])
+def test_a_node_that_does_not_answer_is_down_only_if_no_process_has_its_data_open(
+    container: Container, monkeypatch: pytest.MonkeyPatch, runs: bool
+) -> None:
+    if not runs:
+        monkeypatch.setattr(procfs, "all_pids", lambda: iter(()))
+    assert container.inspect(node_port=2114)["nodes"][0]["is_down"] is not runs
