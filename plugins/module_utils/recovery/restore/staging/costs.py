@@ -11,6 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.space im
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
 
 NO_SPACE = "restore-space"
+_MAKE_ROOM = "Add space, or remove before-restore directories. They may hold the only copy of some events"
 _LOG_DISK, _INDEX_DISK = 0, -1  # in the ``disks`` of a Cost
 
 
@@ -151,7 +152,7 @@ def report_no_space_for_rebuild(host: str, use: DiskUse) -> Problem:
     """Return the problem of a disk that a node would fill when it rebuilds its index after the start."""
     free, needed = map(format_byte_size, (use["free"], use["needed"]))
     text = f"{use['path']} has {free} free, but with the rebuild of the index the restore needs about {needed}"
-    return Problem(NO_SPACE, text, "Add space, or remove before-restore directories that you no longer need", host)
+    return Problem(NO_SPACE, text, _MAKE_ROOM, host)
 
 
 def _report_no_space_for_files(host: str, use: DiskUse) -> Problem:
@@ -160,7 +161,6 @@ def _report_no_space_for_files(host: str, use: DiskUse) -> Problem:
     return Problem(
         NO_SPACE,
         f"{use['path']} has {free} free, but the restore needs {needed}, plus {reserve} for the node",
-        "Add space, or remove before-restore directories that you no longer need. If the node is corrupt, repair it "
-        "first, so that it can keep more of its files",
+        f"{_MAKE_ROOM}. If the node is corrupt, repair it first, so that it can keep more of its files",
         host,
     )
