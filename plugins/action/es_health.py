@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.p
     WATCH_S,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query, rules_quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     ConfigError,
@@ -72,9 +73,7 @@ class ActionModule(ControllerAction):
         health.problems += _find_machine_problems(
             self.variables, plan, {node.name for node in nodes}, _list_in_sync(gossip)
         )
-        if plan.get("is_unmanaged"):
-            gossip = unmanaged.doubt_lost_quorum(gossip)
-        gossip = rules_quorum.settle_unknown_quorum(gossip, _list_stopped_voters(self.variables, plan))
+        gossip = _settle_quorum(gossip, self.variables, plan)
         missing = requested_version.check_version_is_set(plan, gossip)
         if missing:  # the rest was found with the ports and the access of another version
             gossip, health.problems = {**gossip, "problems": []}, [missing]
@@ -125,6 +124,13 @@ def _collect_looks(task_vars: t.Mapping[str, t.Any], plan: Plan) -> dict[str, Re
 def _list_in_sync(gossip: Result) -> list[str]:
     """Return the nodes that have the log of one leader with quorum."""
     return [member["name"] for member in gossip["members"] if member["in_sync"]] if gossip["has_quorum"] else []
+
+
+def _settle_quorum(gossip: ClusterFacts, task_vars: t.Mapping[str, t.Any], plan: Plan) -> ClusterFacts:
+    """Decide between a lost and an unknown quorum with what the hosts have seen of their nodes."""
+    if plan.get("is_unmanaged"):
+        gossip = unmanaged.doubt_lost_quorum(gossip)
+    return rules_quorum.settle_unknown_quorum(gossip, _list_stopped_voters(task_vars, plan))
 
 
 def _list_stopped_voters(task_vars: t.Mapping[str, t.Any], plan: Plan) -> list[str]:
