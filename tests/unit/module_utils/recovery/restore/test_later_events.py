@@ -130,6 +130,7 @@ def test_backups_that_cannot_be_judged_may_have_later_events(change: t.Any, comm
 
 def test_the_latest_old_log_and_an_unreadable_one_are_named() -> None:
     run = make_run()
+    run.cluster = {"version": "26.1.0"}
     run.reviews = {"es1": review(2020), "es2": review(2021), "es3": review(2020, unread=["torn"])}
     latest, unread = outcome._name_later_old_log(run, describe_log(2019))
     assert ("on es2" in latest, "es3 cannot be read" in unread) == (True, True)

@@ -507,6 +507,7 @@ def test_an_off_site_backup_is_restored_whole_only_without_a_point(
 ) -> None:
     restore = begin(**REPOSITORY, **COMMANDS, **asked)
     restore.answers["es_backup_find"] |= {"is_away": True, "is_stored": True, **found}
+    restore.answers["find_stored_point"] = {"found": {}}  # the point is inside the backup
     restore.step("decide")
     plan = restore.open().plan
     assert ((plan.backup, plan.stored_log, plan.reads_sources), restore.list_downloads()) == (planned, downloads)
