@@ -111,10 +111,27 @@ class Admission:
 
     # -- the decision --------------------------------------------------------------------------------------------------
 
+    def ask_size(self, stop: stopping.Stop, *, restarts: bool) -> stopping.Stop:
+        """Add the ClusterSize with which the nodes run, which their files no longer tell after a change.
+
+        A node from 20.6 on says it. For an older one it is that of the task, or else the number of voting members.
+        """
+        peers = self._peers
+        if not peers or not peers.targets or not stop.nodes:
+            return stop
+        if not restarts and (peers.override or peers.size):  # nothing depends on it
+            return stop
+        cluster = peers.sweep()
+        told = peers.sizes(cluster)
+        sizes = [told[node.key] for node in stopping.find_stopped_nodes(cluster, stop) if node.key in told]
+        return replace(stop, cluster_size=max(sizes, default=cluster.cluster_size))
+
     def decide(self, occasion: Occasion, obstacles: t.Sequence[str] = (), size_before: int = 0) -> list[str]:
         """Raise ServiceError unless the nodes may run; return warnings. It changes nothing."""
         nodes = self._files.look(occasion)
         case = replace(self._case, occasion=occasion, nodes=nodes, obstacles=obstacles, size_before=size_before)
+        if case.cluster and not case.cluster.size:  # the task may omit it
+            case = replace(case, cluster=replace(case.cluster, size=max(case.sizes, default=0)))
         self._case = case
         self._refuse(conditions.find_refusals(case))
         problems, new = self._ask_cluster(case), conditions.list_new_voters(case)
@@ -153,8 +170,7 @@ class Admission:
         peers = self._peers
         if not peers or not peers.targets:
             return conditions.Sweep(view.ClusterView((), 1), {})
-        sizes = [place.effective.value("ClusterSize") for place in self._case.places if place.effective]
-        size = peers.size or max(sizes, default=1)
+        size = peers.size or max(self._case.sizes, default=1)
         found = election.await_election_end(lambda: peers.sweep(size)) if awaits_election else peers.sweep(size)
         return conditions.Sweep(found, peers.sizes(found))
 

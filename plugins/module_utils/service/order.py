@@ -65,6 +65,8 @@ def bring_to(service: Service, state: str, result: Outcome) -> None:
     """Bring the service to ``state``, a choice of es_service's option; raise ServiceError if that fails."""
     steps, admission = service.look(state), service.admission
     stop = service.find_running_nodes() if steps.stops else None
+    if stop and not stop.cluster_size:
+        stop = admission.ask_size(stop, restarts=steps.starts)
     occasion = _choose_occasion(state, steps, has_operation=admission.has_operation)
     if occasion:
         obstacles = service.find_obstacles(occasion) if steps.starts or steps.stops else []

@@ -135,6 +135,11 @@ class Case:
         return [node.place for node in self.nodes]
 
     @property
+    def sizes(self) -> list[int]:
+        """The ClusterSize of each node at its next start."""
+        return [int(place.effective.value("ClusterSize")) for place in self.places if place.effective]
+
+    @property
     def machine(self) -> str:
         """The inventory's name of the machine; empty if the task does not tell it."""
         own = self.cluster.split(self.places)[0] if self.cluster else []
@@ -171,6 +176,8 @@ def find_cluster_refusals(case: Case, sweep: Sweep) -> list[Problem]:
 
 def needs_sweep(case: Case) -> bool:
     """Tell whether the answers of the other nodes matter."""
+    if _would_be_alone(case):
+        return True
     return bool(_find_new_size(case) or list_discarding(case) or _check_new_nodes(case) or _may_copy_corruption(case))
 
 
@@ -386,9 +393,30 @@ def _find_new_size(case: Case) -> int:
     return size if case.occasion is Occasion.START or is_changed else 0
 
 
+def _would_be_alone(case: Case) -> bool:
+    """Tell whether a restart would make a cluster of one out of a member of a larger cluster."""
+    return case.occasion is Occasion.RESTART and case.cluster is not None and case.size_before > 1 and 1 in case.sizes
+
+
+def _stays_a_member(case: Case, sweep: Sweep) -> Problems:
+    """Refuse that, unless the operator has overridden the quorum check and the other nodes are seen to be down."""
+    if not case.cluster or not _would_be_alone(case):
+        return
+    alive = [node for node in sweep.view.nodes if node.is_alive and stopping.votes(node)]
+    if case.cluster.is_overridden and 0 < len(alive) <= len(case.nodes):
+        return
+    yield Problem(
+        "surplus-node",
+        f"it runs in a cluster of {case.size_before} nodes, but its next start would have ClusterSize 1. It would "
+        "accept writes alone, which makes two leaders (split brain)",
+        f"Nothing was stopped. Put ClusterSize and the other options of the cluster back into {case.places[0].config}",
+        remedies=[Remedy("If the ClusterSize changes", Playbook("scale"))],
+    )
+
+
 def _has_a_place(case: Case, sweep: Sweep) -> Problems:
     size = _find_new_size(case)
-    if size:
+    if size and not _would_be_alone(case):
         view = ClusterView(sweep.view.views, max(sweep.view.cluster_size, size))
         own = case.nodes[0].place.addresses
         yield from filter(None, [check_surplus(view, own, size, before=case.size_before, sizes=sweep.sizes)])
@@ -437,6 +465,7 @@ def _check_source(case: Case, view: ClusterView) -> Problem | None:
 
 
 CLUSTER_CONDITIONS: tuple[t.Callable[[Case, Sweep], Problems], ...] = (
+    _stays_a_member,
     _has_a_place,
     _cannot_outvote_the_others,
     _can_be_refilled,
@@ -449,8 +478,7 @@ def check_refill(case: Case, view: ClusterView) -> Problem | None:
     if not case.cluster:
         text = "start_empty is set and cluster is not, so the quorum of the other nodes cannot be checked"
         return Problem(EMPTY, text, "Set cluster with name, endpoints and cluster_size")
-    sizes = (place.effective.value("ClusterSize") for place in case.places if place.effective)
-    view = ClusterView(view.views, max(view.cluster_size, case.size_before, *sizes))
+    view = ClusterView(view.views, max(view.cluster_size, case.size_before, *case.sizes))
     gone = {node.key for node in stopping.find_stopped_nodes(view, _name_stop(case, case.nodes))}
     left = [node for node in view.in_sync if node.key not in gone]
     if view.master and len(left) >= view.quorum_size:

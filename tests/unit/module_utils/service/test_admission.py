@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
 from tests.doubles.gossip.answers import HEALTHY, cluster_of, node
 from tests.doubles.waited_time import WaitedTime
@@ -508,3 +509,34 @@ def test_no_new_node_copies_a_corrupt_leader_beside_a_node_with_data(host: Host)
     host.add(2)
     with pytest.raises(ServiceError, match="has a corrupt chunk"):
         host.decide(corrupt=["n1"])
+
+
+ADDRESSES = (PLACES[3].addresses,)
+
+
+@pytest.mark.parametrize(("given", "told", "size"), [(None, 0, 3), (5, 0, 5), (None, 5, 5), (3, 5, 5)])
+def test_the_former_size_is_asked_for_and_never_taken_for_one(
+    host: Host, monkeypatch: pytest.MonkeyPatch, given: int | None, told: int, size: int
+) -> None:
+    host.answers = ALL_UP
+    monkeypatch.setattr(Peers, "sizes", lambda _peers, seen: {each.key: told for each in seen.nodes if told})
+    assert host.admit(cluster_size=given).ask_size(Stop("es", ADDRESSES), restarts=True).cluster_size == size
+
+
+@pytest.mark.parametrize(
+    ("answers", "cluster", "is_refused"),
+    [
+        (ALL_UP, {}, True),
+        (ALL_UP, {"override": "c"}, True),
+        (ALL_UP, {"override": "c", "endpoints": None}, True),
+        ([*ALL_DOWN[:2], node(3, cluster_of("Unknown dead", "Unknown dead", "Unknown"))], {"override": "c"}, False),
+    ],
+)
+def test_a_restart_makes_a_cluster_of_one_only_of_the_last_node(
+    host: Host, answers: list[t.Any], cluster: Facts, is_refused: bool
+) -> None:
+    at = host.add()
+    host.answers = answers
+    host.nodes = [replace(host.nodes[0], place=replace(at, effective=place("127.0.0.1", size=1).effective))]
+    with pytest.raises(ServiceError, match="would have ClusterSize 1") if is_refused else contextlib.nullcontext():
+        host.admit(data={}, **cluster).decide(Occasion.RESTART, size_before=3)

@@ -48,6 +48,9 @@ class Service:
     def find_obstacles(self, _occasion: Occasion) -> list[str]:
         return ["obstacle"]
 
+    def ask_size(self, stop: Stop, *, restarts: bool) -> Stop:
+        return Stop("es", (), 5) if restarts else stop
+
     def decide(self, *asked: object) -> list[str]:
         self.asked = asked
         self._do("decide")
@@ -121,6 +124,7 @@ def test_the_steps_to_each_state(state: str, runs: bool, has_operation: bool, st
         ("started", {"runs": True}, (Occasion.RUNNING, [], 0)),
         ("started", {"runs": True, "may_discard": True}, (Occasion.RUNNING, [], 3)),
         ("restarted", {"runs": True}, (Occasion.RESTART, ["obstacle"], 3)),
+        ("restarted", {"runs": True, "size": None}, (Occasion.RESTART, ["obstacle"], 5)),
         ("stopped", {"runs": True, "has_operation": True, "size": None}, (Occasion.HOLD, ["obstacle"], 0)),
     ],
 )
