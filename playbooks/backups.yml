@@ -39,11 +39,19 @@
       register: backups_away
       run_once: true
 
+    - name: Read the last events of each host's logs
+      eventstore.cluster.es_cut:
+        step: list_ends
+        cluster: "{{ preflight_plan.cluster_name }}"
+        data: "{{ preflight_plan.hosts[inventory_hostname].nodes | map(attribute='options.Db') }}"
+      register: backups_ends
+
     - name: Show the backups
       eventstore.cluster.es_jobs:
         stored: "{{ backups_stored.stored | default(omit) }}"
         away: "{{ backups_away.away | default(omit) }}"
         registered: backups_found
+        ends: backups_ends
         table: true
       run_once: true
 

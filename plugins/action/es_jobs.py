@@ -42,6 +42,7 @@ class ActionModule(ControllerAction):
         "protection": {"type": "str"},
         "away": {"type": "list", "elements": "str"},
         "stored": {"type": "dict"},
+        "ends": {"type": "str"},
         "table": {"type": "bool", "default": False},
         "report": {"type": "str"},
         "spans": {"type": "list", "elements": "dict"},
@@ -93,7 +94,9 @@ class ActionModule(ControllerAction):
         """Print the commands that restore everything, the table of backups, the heartbeat and the problems."""
         away, stored = params["away"], params.get("stored")
         places = lookup.Places({host: info["backups"] for host, info in infos.items()}, away=away)
-        commands = restore_commands.format_commands(self.plan, places, stored or {})
+        hostvars, variable = self.variables["hostvars"], params.get("ends") or ""
+        ends = {host: hostvars[host].get(variable, {}) for host in self.plan["hosts"]}
+        commands = restore_commands.format_commands(self.plan, places, stored or {}, ends)
         table = backups.tabulate(infos, away, stored)
         notes = [*backups.describe_stored(stored), *(f"{fact.name}: {fact.value}" for fact in heartbeat)]
         for line in (*commands, *table, *notes, *format_problem_lines(problems)):

@@ -36,6 +36,10 @@ options:
     description: Private to the playbooks. The variable that has the comparison of the repository with a log.
     type: str
     version_added: 2.6.0
+  ends:
+    description: Private to the playbooks. The variable that has the last events of each host's logs.
+    type: str
+    version_added: 2.8.0
   table:
     description: Shows the backups in O(registered) as a table, and the problems.
     type: bool
