@@ -2217,7 +2217,8 @@ codes:
     severity: [unhealthy, start]
     meaning: >-
       There is one more voting node than `ClusterSize` allows. From 20.6 on, the leader makes it exit each time it
-      joins. A network partition while it runs could cause a split brain.
+      joins. A network partition while it runs could cause a split brain. A restart is also refused with this code if
+      the node is a member of a cluster, and its file now has `ClusterSize` 1 or none.
     remedy: >-
       If the node was replaced, stop and disable its service. To keep it, make it a read-only replica with
       `eventstore_role`, or enlarge the cluster with playbook `scale`.

@@ -21,6 +21,9 @@ description:
     makes these checks before the stop.
   - On Linux, the module fails if files of a running node's log were deleted, and never stops that node, even with
     O(cluster.override), because its events would be lost. The error shows a command that saves them.
+  - A task with O(executable) defines the whole systemd unit, and an omitted option means its default. The module
+    refuses to drop the account, a variable or an argument of the installed unit if the node would then not start, not
+    join its cluster, or open another database. It warns of any other such loss. A refused task writes no unit.
   - The module never restarts a running service because of RV(restart_needed); the play decides this.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -157,7 +160,8 @@ options:
       - The switchover and the check of subscriptions need to know which endpoint is on the host of the task. If neither
         its C(host) nor the addresses in the inventory tell that, the module warns and stops the service without them.
       - Before a stopped node is started, or restarted with another C(ClusterSize), the module refuses it if it would
-        make a split brain (two leaders) possible together with the other running voting nodes.
+        make a split brain (two leaders) possible together with the other running voting nodes. Even with
+        O(cluster.override), a member is restarted with C(ClusterSize) 1 only if the others are seen to be down.
       - A voting node without data is started only if the other nodes have quorum, or if O(cluster.data) says that none
         has data. Servers count an empty node for a majority, so others could delete acknowledged events. On Windows,
         O(cluster.data) has to say which nodes of the host have data.
@@ -178,7 +182,8 @@ options:
         elements: raw
       cluster_size:
         description: The cluster size. If C(ClusterSize) of the nodes is larger, the module uses that. From 20.6 on, it
-          asks the leader for its C(ClusterSize), which alone decides how many nodes an acknowledged write needs.
+          asks the leader for its C(ClusterSize), which alone decides how many nodes an acknowledged write needs. By
+          default it is C(ClusterSize) of the running node or, if that is unknown, the number of voting members.
         type: int
       whole:
         description: Whether to stop the service only if all other nodes of O(cluster.endpoints) are in sync, read-only
