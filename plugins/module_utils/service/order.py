@@ -64,9 +64,7 @@ class Service(t.Protocol):
 def bring_to(service: Service, state: str, result: Outcome) -> None:
     """Bring the service to ``state``, a choice of es_service's option; raise ServiceError if that fails."""
     steps, admission = service.look(state), service.admission
-    stop = service.find_running_nodes() if steps.stops else None
-    if stop and not stop.cluster_size:
-        stop = admission.ask_size(stop, restarts=steps.starts)
+    stop = _describe_stop(service, steps) if steps.stops else None
     occasion = _choose_occasion(state, steps, has_operation=admission.has_operation)
     if occasion:
         obstacles = service.find_obstacles(occasion) if steps.starts or steps.stops else []
@@ -92,6 +90,12 @@ def bring_to(service: Service, state: str, result: Outcome) -> None:
             _bring_up(service, result, permitted, runs=not steps.starts)
         else:
             service.settle(result, state)
+
+
+def _describe_stop(service: Service, steps: Steps) -> Stop:
+    """Return the nodes that go down, with their ClusterSize if their files or the cluster tell it."""
+    stop = service.find_running_nodes()
+    return stop if stop.cluster_size else service.admission.ask_size(stop, restarts=steps.starts)
 
 
 def _choose_occasion(state: str, steps: Steps, *, has_operation: bool) -> Occasion | None:
