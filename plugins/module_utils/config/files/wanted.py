@@ -190,12 +190,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         "changed": text != before,
         "path": path,
         "effective": shown,
-        "shadowed": {
-            name: {"in_file": _mask(setting, raw), **shown[name]}
-            for name, setting in effective.items()
-            for raw in [raw for source, raw in setting.hides if source in layers.FILES][:1]
-            if setting.source not in layers.FILES and name != "Config"
-        },
+        "shadowed": _describe_shadowed(effective, shown),
         "ignored": list(effective.ignored),
     }
     return Desired(
@@ -211,6 +206,16 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         warnings=warnings,
         needs_backup=bool(dropped),
     )
+
+
+def _describe_shadowed(effective: layers.Effective, shown: Params) -> dict[str, t.Any]:
+    """Describe the options of the file that the environment or the command line overrides."""
+    shadowed = {}
+    for name, setting in effective.items():
+        in_files = [raw for source, raw in setting.hides if source in layers.FILES]
+        if in_files and setting.source not in layers.FILES and name != "Config":
+            shadowed[name] = {"in_file": _mask(setting, in_files[0]), **shown[name]}
+    return shadowed
 
 
 def _list_dropped(present: Params, wanted: Params) -> list[str]:
