@@ -70,11 +70,11 @@ def find_cut(reader: StoredReader, point: Point) -> Cut | None:
         return Cut(end, warnings, before.time, position, is_passed=after is not None)
 
 
-def require_unique_time(repository: Repository, point: Point, following: t.Iterable[Segment]) -> None:
-    """Raise ServiceError if one of the segments that follow a record at or after a time has a record before it.
+def require_unique_time(repository: Repository, point: Point, start: int, following: t.Iterable[Segment]) -> None:
+    """Raise ServiceError if a log that has passed a time at the position ``start`` has an earlier record after that.
 
-    A name has only the time of the last record. So those segments are read that end soonest after the time: these are
-    the next ones, or else those in which the clock has resumed after a longer step.
+    The name of a segment has only the time of its last record. So those are read that end soonest after the time:
+    these are the next ones, or else those in which the clock has resumed after a longer step.
     """
     listed = [each for each in following if not each.is_placeholder]
     nearest = sorted(listed, key=lambda each: each.ticks)[:_READ_SEGMENTS]
@@ -85,16 +85,17 @@ def require_unique_time(repository: Repository, point: Point, following: t.Itera
     with contextlib.suppress(OSError, CorruptionError, FormatError, StorageError), make_scratch() as scratch:
         repository.download_readable([each.path for each in readable], scratch)
         for segment in readable:
-            if _has_earlier_record(segment_file.read(scratch / segment.path).records, segment.end, point.value):
+            block = segment_file.read(scratch / segment.path).records
+            if _has_earlier_record(block, start, segment.end, point.value):
                 raise stored_logs.report_clock_step(point)
 
 
-def _has_earlier_record(block: bytes, end: int, time: int) -> bool:
-    """Tell whether the records of a segment, up to the position ``end``, include one from before a time."""
+def _has_earlier_record(block: bytes, start: int, end: int, time: int) -> bool:
+    """Tell whether the records of a segment, between two positions, include one from before a time."""
     at = 0
     while at < len(block):
         record = records.parse_record(block, at, records.read_length(block, at))
-        if record.position < end and record.time < time:
+        if start <= record.position < end and record.time < time:
             return True
         at += record.length
     return False
@@ -156,7 +157,8 @@ def _cut_in_segments(repository: Repository, log: StoredLog, point: Point) -> Cu
         is_at_point = point.value == (cut.time_before + 1 if point.is_time else log.end)
         return cut if is_at_point and reaching.end == log.end else None
     if point.is_time:
-        require_unique_time(repository, point, (each for each in log.segments if each.end > reaching.end))
+        following = [each for each in log.segments if each.end > reaching.end]
+        require_unique_time(repository, point, reaching.end, following)
     return cut
 
 

@@ -306,7 +306,7 @@ def list_following(log: StoredLog, listed: t.Iterable[Segment]) -> list[Segment]
     last = log.segments[-1]
     own = [each for each in listed if competition.identify_history(each) == competition.identify_history(last)]
     chain = segments.find_chain(log.end, last.epoch_id, own)
-    return [each for each in chain.segments if each.start >= log.end] if chain else []
+    return chain.segments if chain else []
 
 
 def _list_without_old_sites(point: Point, listed: t.Sequence[Segment]) -> list[Segment]:

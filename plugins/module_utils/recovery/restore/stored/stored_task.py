@@ -536,7 +536,8 @@ def _find_cut(view: View, reader: StoredReader, point: Point) -> stored_cut.Cut 
     """Return where a log ends at a point; None if that is unknown, or if the database had another log then."""
     cut, listed = stored_cut.find_cut(reader, point), view.segments
     if cut and cut.is_passed and point.is_time:
-        stored_cut.require_unique_time(view.survey.repository, point, stored_logs.list_following(reader.log, listed))
+        following = stored_logs.list_following(reader.log, listed)
+        stored_cut.require_unique_time(view.survey.repository, point, reader.log.end, following)
     if cut and stored_logs.has_other_events_before(point, reader.log, cut.crossing, listed):
         return None
     return cut

@@ -7,7 +7,8 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import parse_point
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import list_segments
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_cut, stored_task
 from tests.unit.module_utils.recovery.restore.test_readme import Bucket, at
 
 TIME = "2026-12-18T12:10:00Z"
@@ -63,3 +64,12 @@ def test_a_corrupt_segment_after_the_time_hinders_nothing(bucket: Bucket) -> Non
     last.write_bytes(bytes(last.stat().st_size))
     found = stored_task.look_around(bucket.open(), parse_point(TIME, where="test")).at
     assert bucket.restore(found.exact) == ["1", "5"]
+
+
+def test_a_segment_that_overlaps_the_one_with_the_time_is_no_step(bucket: Bucket) -> None:
+    upload(bucket, [[5, 11]])
+    (segment,) = list_segments(bucket.open())
+    point = parse_point(TIME, where="test")
+    stored_cut.require_unique_time(bucket.open(), point, segment.end - 1, [segment])
+    with pytest.raises(EventStoreError, match="stepped back"):
+        stored_cut.require_unique_time(bucket.open(), point, segment.start, [segment])
