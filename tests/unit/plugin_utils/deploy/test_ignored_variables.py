@@ -10,6 +10,7 @@ from unittest import mock
 import pytest
 from ansible import context
 
+from ansible_collections.eventstore.cluster.plugins.action import es_preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import ignored
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.describe import describe_planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
@@ -95,6 +96,27 @@ def test_an_upgrade_needs_the_asked_archive_until_its_last_host(
 ) -> None:
     run = Run(monkeypatch, OUR_PLAY, {"eventstore_archive": "package"})
     assert run.is_refused(*versions, is_upgrade=True) == is_refused
+
+
+def test_preflight_refuses_such_an_upgrade_before_it_asks_a_node(monkeypatch: pytest.MonkeyPatch) -> None:
+    run = Run(monkeypatch, OUR_PLAY, {"eventstore_archive": "package"})
+    run.action.preflight_results = run.inspect(NEW, OLD, OLD)
+    run.action.validate_argument_spec.return_value = (None, {"together": {"other_version": True}})
+    monkeypatch.setattr(es_preflight.unplanned_variables, "warn_of_unread_directory", lambda _action: [])
+    with pytest.raises(TaskFailure, match="eventstore_archive"):
+        es_preflight.ActionModule._check_all_machines(run.action)
+    run.action.run_step.assert_not_called()
+
+
+@pytest.mark.parametrize(("playbook", "codes"), [("move_data", {"ignored-variable"}), ("status", set())])
+def test_a_playbook_whose_goal_is_ignored_is_refused_for_each_host_of_its_play(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, playbook: str, codes: set[str]
+) -> None:
+    Run(monkeypatch, OUR_PLAY, {"eventstore_data_dir": "/srv/big"})
+    monkeypatch.setattr("ansible.constants.DEFAULT_LOCAL_TMP", str(tmp_path))
+    for _host in INVENTORY:  # all but the first get the verdict from a note
+        problems = ignored_variables.check_playbook(playbook, INVENTORY, INVENTORY)
+        assert {problem["code"] for problem in problems} == codes
 
 
 def test_a_role_with_variables_of_its_own_does_no_work_on_a_new_host(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -382,6 +382,12 @@ def test_the_invariant_mode_needs_no_icu(without_icu: Host, value: str, codes: l
     assert without_icu.codes() == codes
 
 
+def test_one_node_that_needs_icu_is_enough_for_the_refusal(without_icu: Host) -> None:
+    nodes = [{"environment": {"DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1"}}, {"environment": {}}]
+    machine: t.Any = {"software": without_icu.software, "nodes": nodes}
+    assert [problem.code for problem in preflight.dotnet.check_icu(machine, b"")] == ["no-runtime"]
+
+
 def test_a_program_that_does_not_use_icu_is_accepted(without_icu: Host) -> None:
     assert without_icu.codes(program_head=b"#!/bin/sh\n".hex()) == ["no-runtime"]
     assert without_icu.codes(program_head=b"#!/usr/bin/python3\n".hex()) == []
