@@ -64,6 +64,11 @@
         tasks_from: finish_hooks.yml
       when: services_hooks.is_unfinished | default(false)
 
+    - name: Stop if a host has dropped out during these hooks
+      ansible.builtin.import_role:
+        name: eventstore.cluster.services
+        tasks_from: confirm_hooks.yml
+
     - name: Check the subscriptions before the first stop
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum

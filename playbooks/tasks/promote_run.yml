@@ -9,6 +9,11 @@
     - services_hooks.is_unfinished | default(false)
     - preflight_look.running | length > 0 and inventory_hostname not in promotion.stops
 
+- name: Stop if a host has dropped out during these hooks
+  ansible.builtin.import_role:
+    name: eventstore.cluster.services
+    tasks_from: confirm_hooks.yml
+
 - name: Stop the nodes that cannot change one at a time, and prepare them
   ansible.builtin.include_tasks: promote_prepare.yml
   when: (promotion.stops + promotion.new) | length > 0

@@ -10,11 +10,11 @@ module: es_hooks
 short_description: Internal - Find the hooks of a host, and record whether they have finished
 version_added: 2.7.0
 description:
-  - Finds the task files of C(eventstore_turn) on the controller, and checks that each is a list of tasks.
+  - Finds the task files of C(eventstore_turn) on the controller, and checks that Ansible can load each of them.
   - If there are C(after) hooks, keeps a marker file on the host until they have succeeded.
 options:
   state:
-    description: V(checked) reads the marker, V(begun) writes it, and V(finished) removes it.
+    description: V(checked) reads the marker, V(begun) writes it, and V(finished) clears it of the hooks that ran.
     type: str
     choices: [checked, begun, finished]
     default: checked
@@ -27,6 +27,18 @@ options:
     description: Whether the playbook is going to restart this host. A bad file that will not run is only a warning.
     type: bool
     default: true
+  after:
+    description:
+      - For O(state=finished), the files that have run. By default, all hooks count as finished.
+      - For O(state=begun), the action plugin sets it.
+    type: list
+    elements: str
+    version_added: 2.8.0
+  has_before_failed:
+    description: For O(state=begun), records that a C(before) hook has failed.
+    type: bool
+    default: false
+    version_added: 2.8.0
   path:
     description: The marker. The action plugin sets it.
     type: str
@@ -56,6 +68,16 @@ is_unfinished:
   description: Whether this run still has to run the C(after) hooks. False in check mode.
   returned: success
   type: bool
+is_in_before:
+  description: Whether the marker was written, so that a failure of the C(before) hooks has to be recorded in it.
+  returned: if O(state=begun) and there are C(after) hooks
+  type: bool
+  version_added: 2.8.0
+can_defer:
+  description: Whether the hooks that an earlier run has left may wait for this host's turn, should they fail now.
+  returned: if there are such hooks
+  type: bool
+  version_added: 2.8.0
 remedies:
   description: What to do if the hooks that an earlier run has left fail again.
   returned: if there are such hooks
@@ -74,17 +96,21 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {"type": "str", "choices": ["checked", "begun", "finished"], "default": "checked"},
     "kinds": {"type": "list", "elements": "str", "default": ["before", "after"]},
     "has_turn": {"type": "bool", "default": True},
+    "after": {"type": "list", "elements": "str"},
+    "has_before_failed": {"type": "bool", "default": False},
     "path": {"type": "str"},
     "owner": {"type": "str"},
 }
 
 
 def run(module: AnsibleModule) -> dict[str, t.Any]:
-    state, path = module.params["state"], module.params["path"]
+    params = module.params
+    state, path = params["state"], params["path"]
     if state == "checked" or module.check_mode:
-        return {"changed": False, "begun_by": hook_marker.read(path)}
+        marker = hook_marker.read(path)
+        return {"changed": False, "marker": marker._asdict() if marker else None}
     if state == "begun":
-        hook_marker.write(path, module.params["owner"])
+        hook_marker.write(path, hook_marker.Marker(params["owner"], params["after"], params["has_before_failed"]))
     else:
         hook_marker.remove(path)
     return {"changed": True}

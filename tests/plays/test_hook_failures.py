@@ -96,7 +96,7 @@ def test_no_failure_of_a_hook_is_lost(site: Site, playbook: str) -> None:
 
     said, ran = project.run(2, after=UNDEFINED)
     assert "'balancer' is undefined" in said
-    assert (ran, site.pids()) == ([f"after {host}"], pids)
+    assert (ran, site.pids()) == ([f"after {host}", f"before {host}", f"after {host}"], pids)
     assert f"`rm {site.lab}/{host}/config/unfinished-hooks`" in said
 
     said, ran = project.run(2, after=FAILS_THE_SECOND_TIME)
@@ -129,11 +129,33 @@ def test_a_hook_fails_while_all_hosts_are_in_the_batch(site: Site, fault: str, c
     (site.lab / leader / "config/database.yaml").touch()
     said, ran = Project(site, site.folder / "pending", "rolling_restart").run(code, before=fault)
     assert (ran, said.count("unreachable=0 failed=0")) == ([f"before {leader}"], 2)
-    project = Project(site, site.folder / "all", "rolling_restart", rolling_all="cluster1")
-    assert project.run(code, after=fault)[1] == [f"after {leader}"]
+    (site.lab / leader / "config/unfinished-hooks").write_text("operator@controller:4242\n")  # as 2.7.0 wrote it
+    project, pids = Project(site, site.folder / "all", "rolling_restart", rolling_all="cluster1"), site.pids()
+    attempts = ["after"] if fault == UNREACHABLE else ["after", "before", "after"]
+    assert (project.run(code, after=fault)[1], site.pids()) == ([f"{kind} {leader}" for kind in attempts], pids)
     assert f"{leader}: an earlier run has not finished the 'after' hooks" in site.done("playbooks/start.yml")
     roles = ["eventstore.cluster.services", "eventstore.cluster.rolling"]
     project = Project(site, site.folder / "own", "")
     (site.folder / "own/wrapper.yml").write_text(json.dumps([{"hosts": leader, "gather_facts": False, "roles": roles}]))
     assert project.run(0)[1][0] == f"after {leader}"
     assert not list(site.lab.glob("node?/config/unfinished-hooks"))
+
+
+@pytest.mark.slow  # tests/unit/action/test_es_hooks_action.py
+@pytest.mark.parametrize("has_turn", [True, False])
+def test_after_a_failed_before_hook_the_next_run_succeeds(cluster: Site, tmp_path: Path, has_turn: bool) -> None:
+    """The 'after' hook needs a variable of the 'before' hook."""
+    opens, ends = (
+        "- {ansible.builtin.raw: 'true', register: silence}",
+        "- ansible.builtin.debug: {msg: '{{ silence.rc }}'}",
+    )
+    project = Project(cluster, tmp_path / "all", "rolling_restart", rolling_all="cluster1")
+    (drained,) = project.run(2, before=UNDEFINED, after=ends)[1]
+    if not has_turn:
+        (tmp_path / "all").rename(tmp_path / "earlier")
+        project = Project(cluster, tmp_path / "all", "rolling_restart")
+    pids, returned = cluster.pids(), drained.replace("before", "after")
+    ran = project.run(0, before=opens, after=ends)[1]
+    assert ran[:3] == [returned, drained, returned]
+    assert (len(ran), cluster.pids() == pids) == ((7, False) if has_turn else (3, True))
+    assert not list(cluster.lab.glob("node?/config/unfinished-hooks"))

@@ -3,14 +3,28 @@
 """The file that a host has from before its ``before`` hooks until its ``after`` hooks have succeeded.
 
 It is on the host, because the next run can come from another controller. Its one line names the run that wrote it.
+From 2.8.0 on, a colon and a JSON object follow. Release 2.7.0 ignores whatever follows a colon after the run's name.
 """
 
 from __future__ import annotations
 
+import json
 import os
+import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
+
+
+class Marker(t.NamedTuple):
+    """``after``: the files that still have to run, as paths on the controller; empty if they are not known.
+
+    ``has_before_failed``: the run ended in a ``before`` hook, so it has not stopped the host's nodes.
+    """
+
+    owner: str
+    after: t.Sequence[str] = ()
+    has_before_failed: bool = False
 
 
 def locate(config_dir: str) -> str:
@@ -23,22 +37,32 @@ def find(config_dir: str) -> str:
     return path if os.path.exists(path) else ""
 
 
-def decode(content: bytes) -> str:
-    return content.decode(errors="replace").strip()
+def decode(content: bytes) -> Marker:
+    """Read a marker. A damaged one still says that some hooks are unfinished."""
+    owner, _start, rest = content.decode(errors="replace").strip().partition(":{")
+    try:
+        details = json.loads("{" + rest)
+    except (ValueError, RecursionError):
+        return Marker(owner)
+    after = details.get("after")
+    if not isinstance(after, list) or not all(isinstance(path, str) for path in after):
+        return Marker(owner)
+    return Marker(owner, after, details.get("has_before_failed") is True)
 
 
-def encode(owner: str) -> bytes:
-    return f"{owner}\n".encode()
+def encode(marker: Marker) -> bytes:
+    details = {"after": list(marker.after), "has_before_failed": marker.has_before_failed}
+    return f"{marker.owner}:{json.dumps(details)}\n".encode()
 
 
-def read(path: str) -> str | None:
-    """Return the run that wrote the marker; None if there is no marker."""
+def read(path: str) -> Marker | None:
+    """Return the marker; None if there is none."""
     return atomic.read_text(path, decode)
 
 
-def write(path: str, owner: str) -> None:
+def write(path: str, marker: Marker) -> None:
     atomic.make_directory(os.path.dirname(path), 0o755)
-    atomic.write(path, encode(owner), mode=0o644)
+    atomic.write(path, encode(marker), mode=0o644)
 
 
 def remove(path: str) -> None:

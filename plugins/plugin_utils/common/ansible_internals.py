@@ -17,7 +17,11 @@ import typing as t
 from ansible import constants, errors
 from ansible.executor import module_common
 from ansible.executor.process.worker import WorkerProcess
+from ansible.playbook.block import Block
+from ansible.playbook.helpers import load_list_of_blocks
 from ansible.playbook.play_context import PlayContext
+from ansible.playbook.role_include import IncludeRole
+from ansible.playbook.task_include import TaskInclude
 from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import connection_loader
 from ansible.release import __version__
@@ -132,12 +136,16 @@ class Base(ActionBase):
 
     def load_yaml(self, path: str) -> object:
         """Parse a file of the controller as an include would, or raise AnsibleError."""
-        return self._loader.load_from_file(path)
+        return _load_yaml(self._loader, path)
 
     def read_file(self, path: str) -> bytes:
         """Read a file of the controller; a vaulted one is decrypted in memory only."""
         content, _is_shown = self._loader._get_file_contents(path)
         return bytes(content)
+
+
+def _load_yaml(loader: t.Any, path: str) -> t.Any:
+    return loader.load_from_file(path, **({"trusted_as_template": True} if HAS_TAGS else {}))
 
 
 def _copy_warnings(result: Result) -> Result:
@@ -260,6 +268,81 @@ def list_rescuers(task: t.Any) -> list[t.Any]:
         found += getattr(parent, "always", None) or []
         task = parent
     return found
+
+
+class Include(t.NamedTuple):
+    """An ``include_tasks`` or ``include_role``, whose tasks Ansible loads only when it runs.
+
+    ``names``: the file, or the role and its files, as written. ``is_certain``: it runs whenever the tasks around it
+    do, and nothing rescues its failure.
+    """
+
+    task: t.Any
+    names: tuple[str, ...]
+    is_role: bool
+    is_certain: bool
+
+
+class TaskLoader:
+    """Loads tasks as an include in the place of ``task`` would, without running them, or raises AnsibleError.
+
+    Loading adds roles to the play, which does no harm in the process of a task.
+    """
+
+    def __init__(self, task: t.Any) -> None:
+        self._play, self._loader, self._manager = task.get_play(), task.get_loader(), task.get_variable_manager()
+        self._root = Block(play=self._play, role=task._role)  # without the conditions of the task
+        self._root.collections = task.collections
+
+    def load_file(self, path: str, include: Include | None = None) -> list[Include]:
+        """Load a task file, by itself or for an include, and return the includes in it."""
+        tools = {"variable_manager": self._manager, "loader": self._loader}
+        if include:
+            parent = include.task.copy(exclude_parent=True)
+            parent._parent = include.task._parent
+            parent.args = {**parent.args, "_raw_params": path}
+        else:
+            written = {"ansible.builtin.include_tasks": {"file": path}}
+            parent = TaskInclude.load(written, block=self._root, role=self._root._role, **tools)
+        tasks = _load_yaml(self._loader, path)
+        blocks = load_list_of_blocks(tasks, self._play, parent.build_parent_block(), parent._role, **tools)
+        return list(self._find_includes(blocks, is_certain=True))
+
+    def load_role(self, include: Include) -> list[Include]:
+        """Load the role of an include, and return the includes in it."""
+        blocks, _handlers = include.task.get_block_list(self._play, self._manager, self._loader)
+        return list(self._find_includes(blocks, is_certain=True))
+
+    def find_file(self, include: Include) -> str:
+        """Return the file of an include, from its role or beside a file that leads to it; empty if there is none."""
+        role, parent = include.task._role, include.task
+        directories = [role._role_path] if role else []
+        directories.append(os.path.dirname(include.task.get_path().rpartition(":")[0]))
+        while (parent := parent._parent) is not None:
+            if isinstance(parent, TaskInclude):
+                directories.append(os.path.dirname(parent.args.get("_raw_params", "")))
+        paths = (self._loader.path_dwim_relative(each, "tasks", include.names[0]) for each in directories)
+        return next(filter(os.path.isfile, paths), "")
+
+    def _find_includes(self, tasks: t.Iterable[t.Any], *, is_certain: bool) -> t.Iterator[Include]:
+        for task in tasks:
+            if isinstance(task, Block):
+                yield from self._find_includes(task.block, is_certain=is_certain and not task.rescue)
+                yield from self._find_includes(task.rescue, is_certain=False)
+                yield from self._find_includes(task.always, is_certain=is_certain)
+            elif isinstance(task, TaskInclude):
+                is_role = isinstance(task, IncludeRole)
+                keys = ("name", "role", *sorted(IncludeRole.FROM_ARGS)) if is_role else ("_raw_params",)
+                names = tuple(str(task.args[key]) for key in keys if key in task.args)
+                yield Include(task, names, is_role, is_certain and self._is_unconditional(task))
+
+    def _is_unconditional(self, task: t.Any) -> bool:
+        if task.when or task.loop is not None or task.ignore_errors:
+            return False
+        try:
+            return bool(task.evaluate_tags(self._play.only_tags, self._play.skip_tags, {}))
+        except errors.AnsibleError:  # a tag is a template
+            return False
 
 
 def find_task() -> t.Any:

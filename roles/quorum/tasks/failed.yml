@@ -7,7 +7,7 @@
 - name: End the play for a host that has not failed itself
   ansible.builtin.meta: end_host
   when:
-    - ansible_failed_task is undefined
+    - ansible_failed_task | default({}) | length == 0
     - ansible_play_hosts_all | difference(ansible_play_hosts + [inventory_hostname]) | length > 0 # another host has dropped out
 
 - name: Show the cluster after a failure

@@ -90,6 +90,11 @@
     - services_hooks.is_unfinished | default(false)
     - preflight_look.running | length > 0 or inventory_hostname in scaling_step.left
 
+- name: Stop if a host has dropped out during these hooks
+  ansible.builtin.import_role:
+    name: eventstore.cluster.services
+    tasks_from: confirm_hooks.yml
+
 - name: Run each step
   ansible.builtin.include_tasks: step.yml
   when:

@@ -9,5 +9,6 @@
 - name: Record that the hooks of this host have finished
   eventstore.cluster.es_hooks:
     state: finished
+    after: "{{ services_hooks.files.after }}"
   when: services_hooks.is_unfinished
   register: services_hooks

@@ -5,7 +5,7 @@
   ansible.builtin.set_fact:
     services_failure:
       # A task of a hook may have no name.
-      task: "{{ ansible_failed_task.name | default(ansible_failed_task.action, true) if ansible_failed_task is defined else '' }}"
+      task: "{{ ansible_failed_task.name | default(ansible_failed_task.action, true) if ansible_failed_task | default({}) else '' }}"
       error: "{{ services_failed | eventstore.cluster.es_problems }}"
       codes: "{{ services_failed.results | default([services_failed]) | map(attribute='codes', default=[]) | flatten | unique }}"
   vars:

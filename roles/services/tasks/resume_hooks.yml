@@ -7,5 +7,4 @@
     services_has_turn: false # a turn refuses bad files itself
 
 - name: Finish the hooks of an earlier run
-  ansible.builtin.include_tasks: finish_hooks.yml
-  when: services_hooks.is_unfinished | default(false)
+  ansible.builtin.import_tasks: finish_all_hooks.yml

@@ -13,6 +13,10 @@
     - name: Run the operator's tasks before the stop
       ansible.builtin.import_tasks: before_hooks.yml
 
+    - name: Record that the hooks before the stop have succeeded
+      ansible.builtin.set_fact:
+        services_hooks: "{{ services_hooks | combine({'is_in_before': false}) }}"
+
     - name: Restart this host's services, or run its maintenance tasks
       ansible.builtin.include_tasks: "{{ services_middle | default('service.yml') }}"
 
@@ -27,6 +31,12 @@
     - name: Run the operator's tasks after the restart
       ansible.builtin.import_tasks: after_hooks.yml
   rescue:
+    - name: Record for the next run that a hook has failed before the stop
+      eventstore.cluster.es_hooks:
+        state: begun
+        has_before_failed: true
+      when: services_hooks.is_in_before | default(false)
+
     - name: Collect a support bundle for the failure
       eventstore.cluster.es_collect:
         path: "{{ eventstore_turn.support }}"

@@ -42,6 +42,18 @@
 - name: Start stopped hosts
   ansible.builtin.import_tasks: back.yml
 
+# A node that is unhealthy on the new version must not block the way back.
+- name: Wait until the cluster is healthy, before hooks return a host to service
+  ansible.builtin.include_role:
+    name: eventstore.cluster.quorum
+    tasks_from: end.yml
+  vars:
+    quorum_until: healthy
+    quorum_show: false
+  when:
+    - upgrade_abandon is falsy and __upgrade_status.stopped | length == 0 # otherwise back.yml has waited
+    - ansible_play_hosts | map('extract', hostvars) | map(attribute='services_hooks.is_unfinished', default=false) is any
+
 # A smoke test that fails on the new version must not block the way back.
 - name: Finish the hooks of an earlier run
   ansible.builtin.include_role:
@@ -50,3 +62,8 @@
   when:
     - services_hooks.is_unfinished | default(false)
     - not (upgrade_abandon is truthy and inventory_hostname in __upgrade_left)
+
+- name: Stop if a host has dropped out during these hooks
+  ansible.builtin.import_role:
+    name: eventstore.cluster.services
+    tasks_from: confirm_hooks.yml

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import re
 import typing as t
 from pathlib import Path
 from types import SimpleNamespace
@@ -34,7 +35,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(context, "CLIARGS", {"args": ("playbooks/wrapper.yml",)})
 
 
-def make(after: object = None, *, check: bool = False, **arguments: object) -> t.Any:
+def make(hooks_after: object = None, /, *, check: bool = False, **arguments: object) -> t.Any:
     task = MagicMock(args=arguments, check_mode=check)
     templar = MagicMock(template=lambda value: value)
     action: t.Any = ActionModule(task, MagicMock(), MagicMock(), DataLoader(), templar, MagicMock())
@@ -42,7 +43,7 @@ def make(after: object = None, *, check: bool = False, **arguments: object) -> t
         "inventory_hostname": "es1",
         "inventory_dir": "inventory",
         "playbook_dir": str(ROOT / "playbooks"),
-        "eventstore_turn": {"after": after or ["hook.yml"], "patch": ["only-for-patch.yml"]},
+        "eventstore_turn": {"after": hooks_after or ["hook.yml"], "patch": ["only-for-patch.yml"]},
         "preflight_plan": {"hosts": {"es1": {"config_dir": str(MARKER.parent.absolute())}}},
     }
     action.run_module = lambda params: es_hooks.run(t.cast("t.Any", SimpleNamespace(params=params, check_mode=check)))
@@ -107,20 +108,27 @@ def test_the_hooks_of_a_run_that_is_still_at_work_are_left_to_it(monkeypatch: py
 
 def test_a_windows_host_has_the_same_marker() -> None:
     path, owner = "c:\\es\\unfinished-hooks", runs.identify_play()
-    results = []
-    with Scripted(put(path, f"{owner}\n".encode()), content(path, owner), *done(script.remove(path))) as host:
-        for state in ("begun", "checked", "finished"):
-            action = make(state=state)
-            action.plan = {"hosts": {"es1": {"config_dir": "c:\\es"}}}
-            results.append(action.on_windows(host))
-    assert results[1]["begun_by"] == owner
+    stored = hook_marker.encode(hook_marker.Marker(owner, [str(Path("hook.yml").absolute())]))
+    answers = content(path, owner), put(path, stored), content(path, stored.decode()), *done(script.remove(path))
+    with Scripted(*answers) as host:
+        results = [run_on_windows(host, state) for state in ("begun", "checked", "finished")]
+    assert [result["is_unfinished"] for result in results] == [True, True, False]
+
+
+def run_on_windows(host: object, state: str) -> t.Any:
+    action = make(state=state)
+    action.plan = {"hosts": {"es1": {"config_dir": "c:\\es"}}}
+    action.run_on_posix = lambda: action.on_windows(host)
+    return action.act()
 
 
 @pytest.mark.parametrize("name", ["rolling_restart", "rolling_upgrade", "patch", "move_data", "scale", "promote"])
 def test_a_playbook_checks_and_finishes_hooks_before_it_begins_others(name: str) -> None:
-    steps = [find(name, f"es_hooks {text}") for text in ("has_turn=", "state=finished", "state=begun")]
+    selectors = ("es_hooks has_turn=", "es_hooks state=finished", "es_refuse services_dropped", "es_hooks state=begun")
+    steps = [find(name, selector) for selector in selectors]
     assert steps == sorted(steps, key=list_tasks(name).index)
-    assert all(step.get("any_errors_fatal") for step in steps[:2])
+    repeated = find(name, "include_tasks repeat_hooks")
+    assert all(step.get("any_errors_fatal") for step in (steps[0], repeated, steps[2]))
 
 
 def test_valid_hooks_keep_their_order_and_need_no_inventory_file(
@@ -171,7 +179,7 @@ def test_a_marker_that_cannot_be_written_fails_the_task() -> None:
 def test_a_dry_run_on_windows_only_reads_the_marker() -> None:
     host = SimpleNamespace(check_mode=True, read=lambda _path: None)
     for state in ("begun", "finished"):
-        assert make(state=state).on_windows(host) == {"changed": False, "begun_by": None}
+        assert not run_on_windows(host, state)["changed"]
 
 
 def test_a_run_that_will_not_finish_the_hooks_says_so() -> None:
@@ -184,3 +192,76 @@ def test_a_run_that_will_not_finish_the_hooks_says_so() -> None:
         assert hooks.note_unfinished(action, "/marker") == []
     del action.variables["eventstore_turn"]
     assert hooks.note_unfinished(action, "/marker")
+
+
+def write_hooks(**texts: str) -> list[str]:
+    """Write a file after.yml into each of these directories, and return their paths."""
+    for directory, text in texts.items():
+        Path(directory).mkdir()
+        Path(directory, "after.yml").write_text(f"- debug: {{msg: {text}}}")
+    return [str(Path(directory, "after.yml").absolute()) for directory in texts]
+
+
+def take_turn(names: list[str]) -> None:
+    after = make(names, state="begun").act()["files"]["after"]
+    make(names, state="finished", after=after).act()
+
+
+def test_other_hooks_neither_resume_nor_clear_those_that_were_left() -> None:
+    (undrain,) = write_hooks(balancer="undrain")
+    make([undrain], state="begun").act()
+    result = make().act()
+    assert not result["is_unfinished"]
+    assert f"has not finished the 'after' hooks {undrain}" in result["warnings"][0]
+    take_turn(["hook.yml"])
+    assert make([undrain]).act()["is_unfinished"]
+    take_turn([undrain])
+    assert not MARKER.exists()
+
+
+def test_a_part_of_the_hooks_clears_only_itself() -> None:
+    (undrain,) = write_hooks(balancer="undrain")
+    make(["hook.yml", undrain], state="begun").act()
+    assert make().act()["is_unfinished"]
+    take_turn(["./hook.yml"])
+    assert not make().act()["is_unfinished"]
+    assert make([undrain]).act()["is_unfinished"]
+
+
+def test_a_file_of_the_same_name_counts_only_if_it_can_be_the_same_hook() -> None:
+    first, copy, other = write_hooks(first="undrain", copy="undrain", other="notify")
+    make([first], state="begun").act()
+    take_turn([other])
+    assert MARKER.exists()
+    take_turn([copy])
+    assert not MARKER.exists()
+    make([first], state="begun").act()
+    Path(first).unlink()  # as on another controller
+    take_turn([other])
+    assert not MARKER.exists()
+
+
+@pytest.mark.parametrize("text", ["me@old:42\n", 'me@old:42:{"after": ["a', 'me@old:42:{"after": 7}'])
+def test_any_hooks_finish_a_marker_that_names_none(text: str) -> None:
+    MARKER.parent.mkdir()
+    MARKER.write_text(text)
+    result = make().act()
+    assert (result["is_unfinished"], result["can_defer"], result.get("warnings")) == (True, False, None)
+    make(state="finished", after=result["files"]["after"]).act()
+    assert not MARKER.exists()
+
+
+def test_release_2_7_finds_the_run_in_a_new_marker() -> None:
+    """That release strips the content, and matches it against this pattern."""
+    line = hook_marker.encode(hook_marker.Marker("me@here:42", ["/a@b:7\n.yml"], True)).decode().strip()
+    found = re.fullmatch(r"[^@]*@(?P<controller>[^:]+):(?P<pid>\d+)(?::.*)?", line)
+    assert found
+    assert found.groups() == ("here", "42")
+
+
+def test_hooks_wait_for_the_turn_only_after_a_failed_before_hook() -> None:
+    make(state="begun", has_before_failed=True).act()
+    assert make().act()["can_defer"]
+    assert not make(has_turn=False).act()["can_defer"]
+    make(state="begun").act()
+    assert not make().act()["can_defer"]

@@ -49,6 +49,7 @@ LAST: Variables = {"upgrade_last_turn": True, "rolling_last_turn": True}
 PAUSED: Variables = {"upgrade_turn": {"paused": True}}
 GOES_ON: Variables = {"upgrade_turn": {"checked": True, "paused": False}}
 REPOSITORY: Variables = {"upgrade_inspected": {"nodes": [1]}, "eventstore_backup_repository": "/backups"}
+WITHOUT_B: Variables = {"ansible_play_hosts": ["a"]}
 WITH_HOOKS: Variables = {"eventstore_turn": {"after": ["a.yml"]}}
 STOPPED, FAILED, UPGRADED = status(stopped=["b"]), status(problems=["x"]), status(upgrading=["b"])
 RESTARTED = on("a", services_results={"results": []})
@@ -118,6 +119,19 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
         [UNFINISHED | {"promotion": {"left_stopped": ["a"]}}],
     ),
     ("services/resume_hooks", "include_tasks finish_hooks"): ([UNFINISHED], [FINISHED]),
+    ("services/finish_hooks", "include_tasks repeat_hooks"): (
+        [UNFINISHED],
+        [FINISHED, hooks(is_unfinished=True, can_defer=True)],
+    ),
+    ("services/confirm_hooks", "es_refuse"): (
+        [on("b", services_waiting_for_hooks=["a", "b"]) | WITHOUT_B],
+        [on("b", services_waiting_for_hooks=["a", "b"]), on("a", services_waiting_for_hooks=["a"]) | WITHOUT_B],
+    ),
+    ("services/turn", "es_hooks has_before_failed"): ([hooks(is_in_before=True)], [{}, UNFINISHED]),
+    ("upgrade/prepare", "Wait until the cluster is healthy, before"): (
+        [on("b", **UNFINISHED)],
+        [{}, on("b", **UNFINISHED) | BACK],
+    ),
     ("services/check_hooks", "es_hooks"): ([WITH_HOOKS], [{"eventstore_turn": None}]),
     ("services/after_hooks", "es_hooks"): ([UNFINISHED], [FINISHED]),
     ("quorum/failed", "es_report", "outcome", "| length > 0"): ([UNFINISHED], [{}, FINISHED]),

@@ -171,7 +171,9 @@ def open_first_passwords_marker(path: Path) -> None:
 
 
 def open_hook_marker(path: Path) -> None:
-    assert hook_marker.read(hook_marker.find(str(path.parent))) == "operator@controller:4242"
+    details = () if path.parent.name == "2.7.0" else (["/srv/project/tasks/undrain.yml"], True)
+    expected = hook_marker.Marker("operator@controller:4242", *details)
+    assert hook_marker.read(hook_marker.find(str(path.parent))) == expected
 
 
 def open_data_note(path: Path) -> None:

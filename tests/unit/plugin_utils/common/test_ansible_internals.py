@@ -39,7 +39,8 @@ PRIVATE = {
     "ansible.plugins.loader:PluginLoader": "_load_name",
     "ansible.executor.process.worker:WorkerProcess": "_play_context _task",
     "ansible.parsing.dataloader:DataLoader": "_get_file_contents",
-    "ansible.playbook.task:Task": "_parent _uuid",
+    "ansible.playbook.task:Task": "_parent _role _uuid",
+    "ansible.playbook.role:Role": "_role_path",
     "ansible.vars.hostvars:HostVars": "_inventory _loader _variable_manager",
     "ansible.vars.hostvars:HostVarsVars": "_vars",
 }
