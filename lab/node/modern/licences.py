@@ -24,11 +24,12 @@ _FEATURES = {
     "EncryptionAtRest": ("Enabled", "EncryptionAtRest"),
     "Archive": ("Enabled", "Archiver"),
 }
-_AUTHENTICATIONS = {"ldaps": "LdapsAuthentication", "oauth": "OAuthAuthentication"}
+AUTHENTICATIONS = {"ldaps": "LdapsAuthentication", "oauth": "OAuthAuthentication"}
 _MISSING = (
     "A license is required to use the {} feature, but was not found. Please obtain a license or disable the feature."
 )
 VERDICT, INCONCLUSIVE = "lab-licence", "inconclusive"
+UNENDING_DAYS = 2912077.0
 
 
 def answer(db: str) -> Response:
@@ -39,7 +40,7 @@ def answer(db: str) -> Response:
     is_known = verdict != INCONCLUSIVE
     if is_known and not re.fullmatch(r"-?[0-9]+(\.[0-9]+)?", verdict):
         return Response.of_json(verdict, 404)
-    days = float(verdict) if is_known else 0.0
+    days = float(verdict) if is_known else UNENDING_DAYS
     return Response.of_json(
         {
             "isExpired": str(days < 0).lower(),
@@ -60,8 +61,8 @@ def missing(config: str, sections: t.Collection[str], authentication: str = "int
 
     ``sections``: those that the version knows; it passes over all others.
     """
-    if "Licensing" in sections and authentication in _AUTHENTICATIONS:
-        return _MISSING.format(_AUTHENTICATIONS[authentication])
+    if "Licensing" in sections and authentication in AUTHENTICATIONS:
+        return _MISSING.format(AUTHENTICATIONS[authentication])
     content = document.load_options(file_text.read_if_exists(config) or "", where=config) if config else {}
     for section, (switch, name) in _FEATURES.items():
         given = content.get(section) if section in sections else None

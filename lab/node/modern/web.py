@@ -203,6 +203,7 @@ class ModernWeb:
 
     async def _info(self, _request: Request) -> Response:
         version = self._node.membership.own.es_version
+        kind = licences.AUTHENTICATIONS.get(self._authentication, self._authentication)
         has_two = self._node.traits.family == server_traits.KURRENT
         return Response.of_json(
             {
@@ -214,7 +215,7 @@ class ModernWeb:
                     "userManagement": self._authentication == "internal",
                     "atomPub": self._named["EnableAtomPubOverHttp"],
                 },
-                "authentication": {"type": self._authentication, "properties": []},
+                "authentication": {"type": kind, "properties": []},
             }
         )
 

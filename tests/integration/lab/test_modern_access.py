@@ -15,7 +15,7 @@ from tests.doubles.certificates import authority, leaf, rsa_key
 from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, ask, build, trusting, until
 
 pytestmark = pytest.mark.slow
-IPS = ("127.0.171.11", "127.0.171.12", "127.0.171.13")
+IPS = ("127.0.240.11", "127.0.240.12", "127.0.240.13")
 Make = t.Callable[..., ModernNodes]
 # Anonymous, admin, a certificate at the leader, a certificate at a follower.
 MEASURED = {
@@ -185,4 +185,4 @@ def test_other_authentication_needs_a_licence_and_has_no_users(make: Make, kind:
     until("it is ready", lambda: nodes.ask(1, "/health/live").status == 204)
     until("it has judged the password", lambda: nodes.ask(1, "/info/options", user=ADMIN).status == with_password)
     assert (ask_as_node(nodes, 1, "/info/options"), ask_as_node(nodes, 1, "/users")) == (200, 404)
-    assert nodes.ask(1, "/info").json()["authentication"]["type"] == kind
+    assert nodes.ask(1, "/info").json()["authentication"]["type"].lower() == f"{kind}authentication"

@@ -13,8 +13,10 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.default_password import (
     CURRENT,
+    OAUTH,
     USERS,
     accepts_default_password,
+    find_external_authentication,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
@@ -136,6 +138,17 @@ class Admin:
             raise GossipError(result.text, where=target.label)
         return result.status == 200
 
+    def require_password(self, target: Target) -> None:
+        """Raise GossipError if the node rejects this user and password, or does not answer.
+
+        With LDAP a node has no ``/users``, but it checks the password before it says so.
+        """
+        result = self.get([target], CURRENT)[0]
+        if result.status == 401:
+            raise self.refusal(target)
+        if result.status not in (200, 404):
+            raise GossipError(result.text, where=target.label)
+
     def send(
         self,
         method: str,
@@ -188,6 +201,12 @@ class Admin:
             names = make_printable(", ".join(map(str, groups)))
             text = f"user {self.user} has no permission to {asked}; its groups are {names}"
             hint = "Set eventstore_admin_user to a user in the group $admins"
+        elif current and current.status == 404:
+            text = f"user {self.user} has no permission to {asked}"
+            hint = "Set eventstore_admin_user to a user to whom LdapGroupRoles gives the role $admins"
+        elif self.user and find_external_authentication(target, self._tls, TIMEOUT_S) == OAUTH:
+            text = "the node uses OAuth and accepts only tokens, which this collection cannot send"
+            hint = "Remove eventstore_admin_password, and use the vendor's tools for what needs a user of the database"
         elif self.user:
             text = f"the password of user {self.user} is wrong, or there is no such user, or it is disabled"
             hint = (
@@ -202,7 +221,8 @@ class Admin:
     def report_refusal(self, target: Target) -> Problem:
         """Report a node's 401 to a check that goes on without the answer, such as one right after the deployment."""
         is_refused = self.user in USERS and self.get([target], CURRENT)[0].status == 401
-        if is_refused and accepts_default_password(target, self._tls, self.user, TIMEOUT_S):
+        is_internal = is_refused and not find_external_authentication(target, self._tls, TIMEOUT_S)
+        if is_internal and accepts_default_password(target, self._tls, self.user, TIMEOUT_S):
             text = f"not asked, because user {self.user} still has the default password"
             return Problem("options-unknown", text, "", target.label, [Remedy("To set it", Playbook("users"))])
         return self.refusal(target).as_problem("options-unknown")

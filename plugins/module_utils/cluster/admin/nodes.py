@@ -91,8 +91,8 @@ def make_command_sender(
 
     first = target(t.cast("view.ServerView", cluster.master))
     admin = Admin.of([first], trust, user, password)
-    if admin.user and not admin.knows_password(first):
-        raise admin.refusal(first)
+    if admin.user:
+        admin.require_password(first)
     return lambda node, path: admin.change(target(node), Change("POST", path, None, ""))
 
 

@@ -6,8 +6,14 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    FormatError,
+    Playbook,
+    Problem,
+    Remedy,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Access, Request, Sweeper
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
 
 if t.TYPE_CHECKING:
     import ssl
@@ -18,7 +24,22 @@ CODE = "default-password"
 USERS = ("admin", "ops")
 _VARIABLES = {"admin": "eventstore_admin_password", "ops": "a password for ops in eventstore_users"}
 PASSWORD = "changeit"  # noqa: S105  (known to everyone)
-CURRENT = "/users/$current"  # the cheapest check of a password; 404 where nodes run with Insecure and have no users
+CURRENT = "/users/$current"  # the cheapest check of a password; 404 where nodes have no users of their own
+LDAP, OAUTH = "ldaps", "oauth"
+
+
+def find_external_authentication(target: Target, tls: ssl.SSLContext | None, timeout_s: float) -> str:
+    """Return LDAP or OAUTH if the node says that it uses one of them, and otherwise an empty string."""
+    if tls is None:
+        return ""
+    with Sweeper(Access(tls)) as sweeper:
+        (answer,) = sweeper.sweep([Request(target.address, "/info", target.server_name)], timeout_s=timeout_s)
+    try:
+        name = str(parse_json(answer.body)["authentication"]["type"]).lower()
+    except (FormatError, KeyError, TypeError):
+        return ""
+    # The node shows the name of the plugin, such as LdapsAuthentication (InfoController.cs, Plugin.cs).
+    return next((kind for kind in (LDAP, OAUTH) if name.startswith(kind)), "")
 
 
 def accepts_default_password(target: Target, tls: ssl.SSLContext | None, user: str, timeout_s: float) -> bool:
@@ -32,6 +53,8 @@ def accepts_default_password(target: Target, tls: ssl.SSLContext | None, user: s
 
 
 def check_default_password(target: Target, tls: ssl.SSLContext | None, timeout_s: float) -> t.Iterator[Problem]:
+    if find_external_authentication(target, tls, timeout_s):  # a directory can lock an account after failed logins
+        return report_default_password([])
     return report_default_password([user for user in USERS if accepts_default_password(target, tls, user, timeout_s)])
 
 
