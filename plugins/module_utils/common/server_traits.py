@@ -59,6 +59,7 @@ class Traits:
     max_append_size: int = 16767216
     max_event_size: int = 0  # 0: not looked at. Later ones also refuse one above MaxAppendSize
     starts_alone: bool = True  # without seeds and DNS: logs an error and continues
+    licence_keys: bool = False  # plugins need a key, and /license tells of it
     licensed_clusters: bool = False  # a node of a cluster shuts down without a licence
     licensed_single_nodes: bool = True  # else a single node has all plugins without a licence
     files_per_chunk: int = 5  # that a node keeps open; read in TFChunk.cs of 3.4.0 to 24.2.0, and of 24.10
@@ -149,6 +150,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ("24.6.0", {"reader": SECTIONS, "unreadable_file": CRASH, "truncations": 2, "stats_of_data_disk": False}),
     ("24.6.0", {"files_per_chunk": 1}),
     ("24.10.0", {"package": "eventstoredb-ee", "gossip": "internalHttpEndPointIp", "scavenge": BY_LAST}),
+    ("24.10.0", {"licence_keys": True}),
     ("24.10.2", {"stats_of_data_disk": True}),
     ("24.10.6", {"windows_service": True}),
     (

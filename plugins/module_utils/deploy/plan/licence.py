@@ -24,6 +24,14 @@ SCALE_DOWN = Remedy(
     "A single node needs no licence. To keep only one, set eventstore_leaving: true for the other hosts, and first",
     Playbook("scale"),
 )
+EXITS = "the node would start, and then exit"
+# The values of a setting that choose a licensed plugin, and what happens without a key. They were read in the vendor's
+# manual and in the requiredEntitlements of its plugins, not measured.
+_LICENSED_VALUES = {
+    "AuthenticationType": (("ldaps", "oauth"), EXITS),
+    "AuthorizationType": (("legacy-authorization-with-stream-authorization-disabled",), EXITS),
+    "Authorization.DefaultPolicyType": (("streampolicy",), "only administrators could read and write streams"),
+}
 
 
 def read_planned_settings(version: str, node: ServicePlan) -> Settings:
@@ -41,6 +49,16 @@ def has_plugins(version: str, node: ServicePlan) -> bool:
     """Tell whether the node may use the plugins that need a licence (SingleNodeFallbackLicenseProvider.cs)."""
     is_free = not server_traits.traits(version).licensed_single_nodes and not _is_in_cluster(node)
     return is_free or has_key(read_planned_settings(version, node))
+
+
+def list_licensed_values(version: str, settings: Settings) -> t.Iterator[tuple[str, str, str]]:
+    """Yield each setting whose value needs a licence, that value, and what happens without one."""
+    if not server_traits.traits(version).licence_keys or settings.is_on("Insecure"):  # which loads none of them
+        return
+    for name, (values, harm) in _LICENSED_VALUES.items():
+        found = settings.find(name)
+        if isinstance(found, Found) and found.value.strip().lower() in values:
+            yield name, found.value.strip(), harm
 
 
 def shuts_down(version: str, node: ServicePlan) -> bool:

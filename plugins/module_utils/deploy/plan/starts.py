@@ -216,6 +216,10 @@ def _check_plugins(
     """Refuse plugins that make the node exit without a licence; note those that do nothing, or duplicate a job."""
     settings = licence.read_planned_settings(version, service)
     is_licensed = licence.has_plugins(version, service)
+    if not is_licensed:
+        for name, value, harm in licence.list_licensed_values(version, settings):
+            text = f"{name}: {value} needs a licence, and none is set: {harm}"
+            yield Problem("no-licence", text, f"{licence.SET_KEY}, or remove {name}", label)
     written = {str(name).lower(): value for name, value in service["options"].items()}
     for section, names in _SWITCHES.items():
         given = written.get(section.lower())
@@ -223,7 +227,7 @@ def _check_plugins(
         values = [setting.value.strip().lower() for setting in found if isinstance(setting, Found)]
         is_on = any(value not in ("", "false") for value in values)
         if is_on and not is_licensed and section not in _WITHOUT_LICENCE:
-            text = f"{section} needs a licence, and none is set: the node would start, and then exit"
+            text = f"{section} needs a licence, and none is set: {licence.EXITS}"
             hint = f"{licence.SET_KEY}, or remove {section}"
             yield Problem("no-licence", text, hint, label)
         if is_on and is_licensed and is_scavenged and section == "AutoScavenge":

@@ -81,3 +81,36 @@ def test_users_without_tls_are_refused():
 def test_a_key_is_lacking_if_any_node_would_shut_down(monkeypatch):
     monkeypatch.setattr(licence, "shuts_down", lambda _version, node: node == "b")
     assert licence.lacks_key({"hosts": {host: {"nodes": [host]} for host in "abc"}}, "26.1.0")
+
+
+LICENSED_VALUES = [
+    ({"AuthenticationType": "ldaps"}, {}, "AuthenticationType: ldaps needs a licence"),
+    ({"AuthenticationType": "OAuth"}, {}, "AuthenticationType: OAuth needs a licence"),
+    ({}, {"EVENTSTORE_AUTHENTICATION_TYPE": "ldaps"}, "and then exit"),
+    ({"AuthorizationType": "legacy-authorization-with-stream-authorization-disabled"}, {}, "and then exit"),
+    ({"Authorization": {"DefaultPolicyType": "streampolicy"}}, {}, "only administrators"),
+    ({}, {"EVENTSTORE_AUTHORIZATION__DEFAULT_POLICY_TYPE": "streampolicy"}, "only administrators"),
+]
+
+
+@pytest.mark.parametrize("version", ["24.10.14", "26.1.2"])
+@pytest.mark.parametrize(("options", "environment", "said"), LICENSED_VALUES)
+def test_a_value_that_chooses_a_licensed_plugin_needs_a_key(version, options, environment, said):
+    problems = planned(version, eventstore_database_options=options, eventstore_environment=environment)["problems"]
+    assert [problem["code"] for problem in problems] == ["no-licence"] * 3
+    assert said in problems[0]["text"]
+    options = {**options, **KEY["eventstore_database_options"]}
+    assert planned(version, eventstore_database_options=options, eventstore_environment=environment)["problems"] == []
+
+
+@pytest.mark.parametrize(
+    ("version", "count", "options", "variables"),
+    [
+        ("23.10.6", 3, {"AuthenticationType": "ldaps"}, {}),  # the commercial build, which has no keys
+        ("26.2.2", 1, {"AuthenticationType": "ldaps"}, {}),
+        ("26.1.2", 3, {"AuthenticationType": "ldaps"}, {"eventstore_tls": "insecure"}),
+        ("26.1.2", 3, {"AuthenticationType": "internal", "Authorization": {"DefaultPolicyType": "acl"}}, {}),
+    ],
+)
+def test_values_that_need_no_key(version, count, options, variables):
+    assert planned(version, count, eventstore_database_options=options, **variables)["problems"] == []
