@@ -15,6 +15,7 @@ description:
   - Reads the plan from the variable C(preflight_plan).
   - A projection counts as faulted after 10 seconds under the same leader, and as stalled if it has work and makes no
     progress for that time. The variable C(status_watch) changes the time for stalls.
+  - Reports a licence that is invalid or expires within 30 days, unless the role C(preflight) has already warned of it.
   - Checks that the subscription groups in C(quorum_health.consuming) still have a consumer.
 options:
   user:

@@ -7,7 +7,11 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import group_health, projections
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import (
+    group_health,
+    licences,
+    projections,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Groups
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import is_healthy_with
@@ -109,8 +113,12 @@ def check_health(
     versions: Versions,
     *,
     watch: Watch | None = None,
+    licensed: t.Sequence[Target] = (),
 ) -> Health:
-    """Query the nodes that answer. ``enable``: projections to enable if faulted or stalled; ``*`` is all."""
+    """Query the nodes that answer. ``enable``: projections to enable if faulted or stalled; ``*`` is all.
+
+    ``licensed``: the nodes whose licence is checked.
+    """
     health = Health()
     answers = admin.get(nodes, "/stats", as_user=False)
     refused = next((node for node, answer in zip(nodes, answers) if answer.status == 401), None)
@@ -120,6 +128,7 @@ def check_health(
     health.needs_user = refused is not None
     health.add_disks(nodes, answers, versions)
     health.problems += _check_auto_scavenge(nodes, admin, plan)
+    health.problems += licences.check_licences(licensed, admin)
     if leader:
         asked = projections.Projections(leader, admin, only_system=_plans_only_system_projections(plan))
         watch = watch or Watch()

@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Warns of a licence before a playbook changes anything, because a node validates its key again at each start."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import licences
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.passwords import VARIABLE, explain_unresolved
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
+
+
+def warn_of_licences(action: Action, cluster: t.Mapping[str, t.Any], gossip: ClusterFacts) -> list[str]:
+    """Return one warning for each problem with the licence, with all nodes that have it."""
+    nodes = licences.select_nodes(cluster["endpoints"], gossip)
+    given = action.variables.get(VARIABLE)
+    if not nodes or explain_unresolved(given, action._templar):  # the first task that needs the password says why
+        return []
+    trust = action.load_trust(cluster["tls"])
+    admin = Admin(None)  # the password is sent over TLS only
+    if trust:
+        user = decrypt(action.resolve(action.variables.get("eventstore_admin_user")))
+        password = decrypt(action.resolve(given))
+        admin = Admin(trust, str(user or "admin"), str(password or ""))
+    problems = licences.check_licences(nodes, admin)
+    return [line.removeprefix("- ") for line in format_problem_lines(problem.facts() for problem in problems)]
