@@ -9,6 +9,7 @@ sections:
       - guide_inventories
       - guide_take_over
       - guide_certificates
+      - guide_licence
       - guide_production
       - guide_own_playbooks
   - title: Operating
