@@ -1990,8 +1990,8 @@ codes:
       The files that a node needs for the restore, or its rebuilt index, do not fit beside its old data. Without
       OpenSSH, the controller needs space for the transferred files too.
     remedy: >-
-      Add space, or remove old `before-restore` directories. `restore_discard` deletes the old index or, with
-      `backup_name`, all old data first.
+      Add space, or remove old `before-restore` directories, which may hold the only copy of some events.
+      `restore_discard` deletes the old index or, with `backup_name`, all old data first.
   restore-undone:
     severity: [refusal]
     meaning: >-

@@ -139,7 +139,7 @@ def advise_restore(cluster: str, protection: Protection | None) -> Fact:
     remedy = Remedy("To list the backups", Playbook("backups"))
     if protection and protection.backup_age_s is not None and not protection.problem:
         restore = Playbook("restore", {"backup_name": "latest", "stop_cluster": cluster})
-        remedy = Remedy("If the data are lost, to restore everything", restore)
+        remedy = Remedy("If the data are lost, to restore everything that was backed up", restore)
     return Fact("Data", f"no node has any. {remedy}", overview.BAD)
 
 

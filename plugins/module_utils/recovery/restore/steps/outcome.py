@@ -39,7 +39,10 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
 
 
-_OLD_DATA = "Delete before-restore-TIME before the next scavenge: its hard links keep every replaced chunk on the disk."
+_OLD_DATA = (
+    "Delete before-restore-TIME before the next scavenge: its hard links keep every replaced chunk on the disk. First "
+    "make sure that you do not need the dropped events, because it may hold their only copy."
+)
 _DAY_S = 86400
 _SINCE = "the events written since this restore"
 
