@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Playbook,
     StorageError,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.emptiness import is_of_client
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.messages import format_event
@@ -29,7 +30,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import is_of_client
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.undo import advise_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_logs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import StoredLog
