@@ -61,13 +61,8 @@
     - name: Finish the hooks of an earlier run
       ansible.builtin.include_role:
         name: eventstore.cluster.services
-        tasks_from: finish_hooks.yml
-      when: services_hooks.is_unfinished | default(false)
-
-    - name: Stop if a host has dropped out during these hooks
-      ansible.builtin.import_role:
-        name: eventstore.cluster.services
-        tasks_from: confirm_hooks.yml
+        tasks_from: finish_all_hooks.yml
+      when: ansible_play_hosts | map('extract', hostvars) | map(attribute='services_hooks.is_unfinished', default=false) is any
 
     - name: Check the subscriptions before the first stop
       ansible.builtin.import_role:

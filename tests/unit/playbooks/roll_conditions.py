@@ -110,7 +110,7 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
     ("rolling_restart", "es_hooks", "has_turn"): ([roll("a", "es")], [roll("a")]),
     ("patch", "es_hooks", "kinds", "| sort == ['after', 'before', 'patch']"): ([{}], []),
     **{
-        (name, "include_role finish_hooks"): ([UNFINISHED], [hooks(skipped=True)])
+        (name, "include_role finish_all_hooks"): ([on("b", **UNFINISHED)], [on("b", **hooks(skipped=True))])
         for name in ("rolling/check", "rolling_restart", "patch", "move_data")
     },
     ("scaling/main", "Finish the hooks of a host that was stopped"): ([UNFINISHED], [FINISHED]),
