@@ -965,6 +965,24 @@ codes:
       Wait for the other run, and try again. If that run was killed and the message names an owner, add `-e
       break_lease=<owner>`.
 
+  licence-ends-soon:
+    severity: [warning]
+    meaning: >-
+      The licence of a node expires within 30 days. If the vendor then rejects the key, a node that needs a licence
+      shuts down. From 26.2 on, that is every node of a cluster.
+    remedy: >-
+      Renew the licence with the vendor. If you get a new key, put it into the inventory, and run playbooks `site` and
+      `rolling_restart`.
+
+  licence-invalid:
+    severity: [warning]
+    meaning: >-
+      The licence of a node has expired, the vendor has rejected its key, or the node could not validate the key and
+      runs with a temporary licence. A node validates its key at each start, and can shut down if it is rejected.
+    remedy: >-
+      Get a valid key before you restart nodes. If the node could not validate the key, let the host reach the vendor's
+      licence server over HTTPS.
+
   log-deleted:
     severity: [unhealthy, stop, start]
     meaning: >-
@@ -1173,9 +1191,9 @@ codes:
     severity: [inventory]
     meaning: >-
       The version, or a plugin that is enabled, needs a licence, and no licence key is set. The node would start and
-      then exit.
+      then exit. With stream policies it would run, but only administrators could use streams.
     remedy: >-
-      Set `LicenseKey` in the section `Licensing` of `eventstore_database_options`, or remove the plugin's section. The
+      Set `LicenseKey` in the section `Licensing` of `eventstore_database_options`, or remove the plugin's settings. The
       last series that run as a cluster without a licence are 26.0 and 26.1.
 
   no-machines:

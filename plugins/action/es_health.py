@@ -8,6 +8,7 @@ import shlex
 import typing as t
 from datetime import datetime, timezone
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import licences
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.health import Watch, check_health
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import Look
@@ -68,7 +69,9 @@ class ActionModule(ControllerAction):
         enable = params["enable"] if gossip["has_quorum"] and not self._task.check_mode else []
         after_start = not params["support"] and bool(self.variables.get(REGISTERED, {}).get("changed"))
         watch = Watch(self._read_watch_time(), params["support"], self._list_earlier_consumers(), after_start)
-        health = check_health(nodes, leader, admin, plan, enable, versions, watch=watch)
+        has_warned = not params["support"] and "preflight_together" in self.variables  # es_preflight, of the licence
+        licensed = [] if has_warned else licences.select_nodes(plan["endpoints"], gossip)
+        health = check_health(nodes, leader, admin, plan, enable, versions, watch=watch, licensed=licensed)
         health.needs_user &= context is not None
         health.problems += _find_machine_problems(
             self.variables, plan, {node.name for node in nodes}, _list_in_sync(gossip)

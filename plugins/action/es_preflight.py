@@ -53,6 +53,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs imp
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import (
     hooks,
     ignored_variables,
+    licence_warnings,
     unmanaged,
     unplanned_variables,
 )
@@ -104,6 +105,7 @@ class ActionModule(HostAction):
                 staging = in_use.explain_staging(plan, looks, check_mode=bool(self._task.check_mode))
             elif problems:
                 raise TaskFailure.of(problems)
+            warnings = [*warnings, *licence_warnings.warn_of_licences(self, cluster, gossip)]
         return {**found, "warnings": warnings, "staging": staging}
 
     def _require_stop(self, problems: list[ProblemFacts], gossip: Result, warnings: list[str]) -> list[ProblemFacts]:

@@ -14,6 +14,8 @@ ADVICE = frozenset(
         "drift",
         "history-not-recorded",
         "known-defect",
+        "licence-ends-soon",
+        "licence-invalid",
         "not-looked-at",
         "old-member",
         "options-unknown",
