@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import HOLD_LOST
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import STOPS
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
@@ -28,7 +29,6 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lo
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import (
     NO_ENDPOINTS,
     Batch,
-    HandedOver,
     Operator,
     hand_over,
     make_pulse,

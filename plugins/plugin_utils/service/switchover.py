@@ -7,6 +7,7 @@ Both run on the controller, so that no module needs the password of the operator
 
 from __future__ import annotations
 
+import functools
 import typing as t
 
 from ansible.module_utils.parsing.convert_bool import boolean
@@ -14,91 +15,49 @@ from ansible.module_utils.parsing.convert_bool import boolean
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs, nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.canary import Pulse
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Groups
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
-    Again,
     EventStoreError,
     ServiceError,
     read_problem,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover, preparation
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
 
-if t.TYPE_CHECKING:
-    import ssl
-
-# These operations replace the data or follow a disaster, so a backlog must not prevent their full stop.
-_RECOVERIES = ("restore", "clone", "promote")
 WAIT_S = 15.0  # the default of the option wait in cluster
-_COST = "{} is the leader and is stopped without a switchover, so clients may be unable to write for up to 10 s: {}"
 _SKIPPED = "es_service can make neither a switchover nor the check that no subscription skips events, because {}"
 NO_ENDPOINTS = _SKIPPED.format("the task has no cluster.endpoints. From 20.6 on, list all nodes there")
 
 
-class Operator:
+class Operator(preparation.Caller):
     """The user of the database who asks for a switchover and writes the canary, from the inventory's variables."""
 
     def __init__(self, task_vars: t.Mapping[str, t.Any], templar: t.Any) -> None:
         def value(name: str) -> t.Any:
             return decrypt(templar.template(task_vars[name])) if name in task_vars else None
 
+        super().__init__()
         self.user = str(value("eventstore_admin_user") or "admin")
         self.password = str(value("eventstore_admin_password") or "")
         self.has_canary = bool((value("eventstore_turn") or {}).get("canary"))
         self.may_skip = _list_groups(value(backlogs.OVERRIDE))
         self.unfiltered = _list_groups(value(backlogs.UNFILTERED))
-        self.rerun: backlogs.Rerun = Again
 
-    def protect_subscriptions(self, cluster: ClusterView, trust: ssl.SSLContext | None, wait_s: float) -> list[str]:
-        """Wait for backlogs before an election and return warnings. Raise ServiceError if a group would skip events."""
-        groups = self.find_groups(cluster, trust)
-        if not groups:
-            return []
-        return backlogs.await_backlogs(groups, self.may_skip, wait_s, show=_show_once, rerun=self.rerun)
-
-    def find_groups(self, cluster: ClusterView, trust: ssl.SSLContext | None) -> Groups | None:
-        """Return the subscription groups; None if there is no leader from 20.6 on to ask."""
-        if not (cluster.is_modern and cluster.master and cluster.master.target):
-            return None
-        return Groups(cluster.master.target, Admin(trust, self.user, self.password if trust else ""), self.unfiltered)
+    def show(self, line: str) -> None:
+        """Show the result of a check that a run repeats, unless it is the same as before."""
+        if notes.read("subscriptions at risk") != line:
+            notes.write("subscriptions at risk", line)
+            show(line)
 
 
 def _list_groups(given: object) -> list[str]:
     """Return the names in a list, or in a text with commas."""
     names = given if isinstance(given, list) else str(given).split(",")
     return [str(name).strip() for name in names] if given else []
-
-
-def _show_once(line: str) -> None:
-    """Show the result of a check that a run repeats, unless it is the same as before."""
-    if notes.read("subscriptions at risk") != line:
-        notes.write("subscriptions at risk", line)
-        show(line)
-
-
-class HandedOver(t.NamedTuple):
-    """The result of a switchover: ``warnings``, and ``cost``, one more warning if the leader is stopped.
-
-    ``elections``: how many the switchover has caused. ``skipped``: a warning if the endpoints of the task do not show
-    whether the service is the leader.
-    """
-
-    warnings: t.Sequence[str] = ()
-    cost: str = ""
-    has_ended: t.Callable[[], bool] = bool
-    elections: int = 0
-    skipped: str = ""
-
-    def after(self, result: Result) -> list[str]:
-        """Return the warnings for this result of es_service. If it has failed, ``has_ended`` looks up the leader."""
-        was_stopped = self.cost and (self.has_ended() if result.get("failed") else result.get("changed"))
-        return [*self.warnings, *([self.cost] if was_stopped else [])]
 
 
 class Batch(t.NamedTuple):
@@ -128,18 +87,6 @@ def _decide_once(subject: str, host: str, batch: Batch, protect: t.Callable[[], 
     if note["refusal"]:
         raise ServiceError.of(read_problem(note["refusal"]))
     return list(note["warnings"] or ())
-
-
-def _ends_leadership(cluster: ClusterView, hosts: t.Container[str], *, is_forced: bool) -> bool:
-    """Tell whether stopping these machines stops the leader or, in a forced stop, takes its quorum away."""
-    staying = [node for node in cluster.in_sync if not (node.target and node.target.host in hosts)]
-    loses_quorum = is_forced and len(staying) < min(cluster.quorum_size, len(cluster.in_sync))
-    return cluster.master is not None and (cluster.master not in staying or loses_quorum)
-
-
-def _is_exempt(cluster: t.Mapping[str, t.Any], turn: handover.Switchover, *, removes: bool) -> bool:
-    """Tell whether this is the full stop of a removal or a recovery. A switchover is never exempt."""
-    return not turn.successors and (removes or cluster.get("hold") in _RECOVERIES)
 
 
 def _explain_skipped(turn: handover.Switchover, host: str, *, is_forced: bool) -> str:
@@ -184,42 +131,16 @@ def hand_over(
         return HandedOver(skipped="" if cluster.get("endpoints") else NO_ENDPOINTS)
     whole = boolean(cluster.get("whole") or False, strict=False)
     is_forced = bool(cluster.get("override"))
-    turn = handover.await_switchover(look, host, leaving, wait_s=0.0 if is_forced or check else wait_s, whole=whole)
-
-    def protect(now: ClusterView = turn.cluster) -> list[str] | None:
-        if not _ends_leadership(now, {host, *batch.hosts} if is_forced else {host}, is_forced=is_forced):
-            return None
-        return operator.protect_subscriptions(now, trust, wait_s)
-
-    if not is_forced:
-        warnings = protect() or []
-    elif _is_exempt(cluster, turn, removes=removes):
-        warnings = []
-    else:
-        warnings = _decide_once(f"backlogs {batch.play} {cluster.get('name')} {check}", host, batch, protect)
+    is_exempt = preparation.is_exempt(str(cluster.get("hold")), removes=removes)
+    stop = preparation.PlannedStop(host, leaving, batch.hosts, is_forced, is_exempt, wait_s, whole, check)
+    turn = stop.await_turn(look)
+    decide = functools.partial(_decide_once, f"backlogs {batch.play} {cluster.get('name')} {check}", host, batch)
+    handed = preparation.prepare(stop, turn, look, trust, operator, decide)
+    if handed.moved:
+        show(f"{host}: {handed.moved}")
     if check or not (turn.successors or turn.refusal):
-        return HandedOver(warnings, skipped=_explain_skipped(turn, host, is_forced=is_forced))
-    leader = t.cast(ServerView, turn.cluster.master)
-
-    def has_ended() -> bool:
-        running = {node.own.instance_id for node in look().nodes if node.own}
-        return not (leader.own and leader.own.instance_id in running)
-
-    if turn.refusal:
-        return HandedOver(warnings, _COST.format(leader.name, turn.refusal), has_ended)
-    try:
-        post = nodes.make_command_sender(turn.cluster, trust, operator.user, operator.password)
-        done = handover.hand_over(
-            look, post, turn.successors, lambda now: operator.protect_subscriptions(now, trust, wait_s)
-        )
-    except EventStoreError as error:
-        if backlogs.CODE in error.codes:
-            raise
-        # The attempts can have taken minutes, and the stop causes one more election.
-        warnings = list(dict.fromkeys([*warnings, *(protect(look()) or ())]))
-        return HandedOver(warnings, _COST.format(leader.name, error), has_ended)
-    show(f"{host}: {done.after} is the leader in place of {done.before}, which can be stopped now")
-    return HandedOver([*warnings, *done.warnings], elections=done.elections)
+        return handed._replace(skipped=_explain_skipped(turn, host, is_forced=is_forced))
+    return handed
 
 
 def warn_of_missing_password(cluster: t.Mapping[str, t.Any], operator: Operator) -> list[str]:

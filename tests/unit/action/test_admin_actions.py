@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     GossipError,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import switchover
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import preparation
 from tests.doubles.gossip.answers import AWAY
 from tests.unit.module_utils.service.stopping.test_handover import KEYS, see
 
@@ -54,7 +54,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> t.Any:
     monkeypatch.setattr(es_master.handover, "hand_over", made.hand_over)
     monkeypatch.setattr(backlogs, "await_backlogs", made.await_backlogs)
     monkeypatch.setattr(nodes, "make_command_sender", lambda *given: made.logins.append(given[2:]))
-    monkeypatch.setattr(switchover, "Admin", lambda *given: made.logins.append(given[1:]))
+    monkeypatch.setattr(preparation, "Admin", lambda *given: made.logins.append(given[1:]))
     return made
 
 

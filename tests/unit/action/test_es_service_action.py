@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.action.es_service import Act
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import HandedOver
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import reload, replacement, service
 from tests.doubles import certificates
 

@@ -13,10 +13,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin i
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover, preparation
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import switchover
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Batch, HandedOver, Operator
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Batch, Operator
 from tests.doubles.gossip.answers import FROZEN, HEALTHY, REFUSED, node
 
 ALL_UP = ClusterView([node(number, HEALTHY) for number in (1, 2, 3)], 3)
@@ -169,8 +170,8 @@ def test_only_the_named_groups_may_skip_events() -> None:
 def test_a_leader_from_20_6_on_is_asked_and_gets_the_password_only_over_tls(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(switchover, "Admin", lambda _trust, *account: account)
-    monkeypatch.setattr(switchover, "Groups", lambda target, account, _unfiltered: [target, *account])
+    monkeypatch.setattr(preparation, "Admin", lambda _trust, *account: account)
+    monkeypatch.setattr(preparation, "Groups", lambda target, account, _unfiltered: [target, *account])
     monkeypatch.setattr(backlogs, "await_backlogs", lambda groups, *_limits, show, **_more: show("checked") or groups)
     operator, leader = (
         make_operator(**{"eventstore_admin_user": "ann", "eventstore_admin_password": "word"}),
@@ -194,7 +195,7 @@ def test_a_leader_without_gossip_counts_as_stopped_after_a_failure(cluster: Clus
 
 @pytest.mark.parametrize("names", [["archive", "audit"], "archive, audit"])
 def test_the_inventory_names_the_groups_without_a_filter(monkeypatch: pytest.MonkeyPatch, names: object) -> None:
-    monkeypatch.setattr(switchover, "Groups", lambda _leader, _admin, unfiltered: unfiltered)
+    monkeypatch.setattr(preparation, "Groups", lambda _leader, _admin, unfiltered: unfiltered)
     cluster = SimpleNamespace(is_modern=True, master=SimpleNamespace(target="n1"))
     assert make_operator(eventstore_unfiltered_subscriptions=names).find_groups(cluster, None) == ["archive", "audit"]
 
