@@ -22,18 +22,31 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.effectiv
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet
 
-YAML, ENVIRONMENT, COMMAND_LINE = "Yaml", "Environment Variables", "Command Line"
+YAML, JSON, ENVIRONMENT, COMMAND_LINE = "Yaml", "Json", "Environment Variables", "Command Line"
 # What a server of the new name says of layers with the old one.
 OLD_ENVIRONMENT, OLD_COMMAND_LINE = f"Event Store {ENVIRONMENT}", f"Event Store {COMMAND_LINE}"
 _ROOTS = {"EVENTSTORE_": "eventstore", "KURRENTDB_": "kurrentdb"}
 
 
 def read(
-    layers: Layers, file: str | None, where: str, environment: t.Mapping[str, str], arguments: t.Sequence[str]
+    layers: Layers,
+    file: str | None,
+    where: str,
+    environment: t.Mapping[str, str],
+    arguments: t.Sequence[str],
+    home: str = "",
 ) -> None:
-    """Add what the text of a file, the environment and the command line give."""
+    """Add what the text of a file, the environment and the command line give.
+
+    ``home``: the directory of the program, if the JSON files of this host are to be read too.
+    """
+    is_json_weakest = layers.options.traits.file_overrides_json
+    if home and is_json_weakest:
+        _read_json_files(layers, home)
     if file is not None:
         _read_file(layers, file, where)
+    if home and not is_json_weakest:
+        _read_json_files(layers, home)
     _read_environment(layers, environment)
     _read_command_line(layers, arguments)
 
@@ -51,12 +64,27 @@ def check_json_options(options: OptionSet, home: str) -> t.Iterator[Problem]:
 
     These hold for all nodes of a machine, and up to 25.1 they are stronger than the file of a node.
     """
-    if not _has_sections(options):
-        return
-    roots = [_ROOTS[prefix] for prefix in options.traits.prefixes]
-    for folder in list_json_folders(options.traits, home):
-        for path in sorted(glob.glob(f"{glob.escape(folder)}/*.json")):
-            yield from _check_json_file(options, path, roots)
+    for path in list_json_files(options.traits, home):
+        try:
+            settings = _read_json_options(options, path)
+        except ConfigError as error:
+            yield Problem("other-options", error.problem, error.hint, path)
+            continue
+        for name, _value in settings:
+            yield Problem(
+                "other-options",
+                "every node of this host reads this option, and most versions prefer it to the node's own file",
+                "Remove it there, and set it in eventstore_database_options",
+                f"{path}, {name}",
+            )
+
+
+def list_json_files(traits: server_traits.Traits, home: str) -> list[str]:
+    """List the JSON files that a node that is installed in ``home`` reads on Linux, the weakest first."""
+    paths = []
+    for folder in list_json_folders(traits, home):
+        paths += sorted(glob.glob(f"{glob.escape(folder)}/*.json"))
+    return paths
 
 
 def list_json_folders(traits: server_traits.Traits, home: str) -> list[str]:
@@ -67,20 +95,25 @@ def list_json_folders(traits: server_traits.Traits, home: str) -> list[str]:
     return [f"{parent}/config" for parent in parents if parent]
 
 
-def _check_json_file(options: OptionSet, path: str, roots: t.Sequence[str]) -> t.Iterator[Problem]:
+def _read_json_options(options: OptionSet, path: str) -> list[tuple[str, object]]:
+    """Return the name and the value of each option in a JSON file."""
     try:
         content = json.loads(file_text.read(path))
     except ValueError as error:
-        yield Problem("other-options", f"not valid JSON: {error}", "Correct the file, or remove it", path)
-        return
-    for name, value in _list_json_settings(content, roots):
-        if _is_read_as_option(options, name, value):
-            yield Problem(
-                "other-options",
-                "every node of this host reads this option, and most versions prefer it to the node's own file",
-                "Remove it there, and set it in eventstore_database_options",
-                f"{path}, {name}",
-            )
+        raise ConfigError(f"not valid JSON: {error}", where=path, hint="Correct the file, or remove it") from None
+    settings = _list_json_settings(content, [_ROOTS[prefix] for prefix in options.traits.prefixes])
+    return [(name, value) for name, value in settings if _is_read_as_option(options, name, value)]
+
+
+def _read_json_files(layers: Layers, home: str) -> None:
+    for path in list_json_files(layers.options.traits, home):
+        for name, value in _read_json_options(layers.options, path):
+            option = _find_option(layers.options, name)
+            if not option:
+                layers.unknown.append((name, f"{path}, {name}"))
+            elif value is not None:
+                text = ",".join(map(str, value)) if isinstance(value, list) else str(value)
+                layers.given.append(Given(option, text, text, JSON, f"{path}, {name}"))
 
 
 def _list_json_settings(content: object, roots: t.Sequence[str]) -> t.Iterator[tuple[str, object]]:

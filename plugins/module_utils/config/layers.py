@@ -40,15 +40,17 @@ def effective(
     environment: t.Mapping[str, str] | None = None,
     arguments: t.Sequence[str] = (),
     checked: bool = True,
+    home: str = "",
 ) -> Effective:
     """Compute the options of a node that is started with these layers. ``file``: its configuration file's content.
 
     ConfigError where the server refuses or crashes, with place and remedy; ``Refused`` where it does so for an
     option. Unless ``checked``, unknown options and values that keep the server from starting are let pass.
+    ``home``: the directory of the program, if the JSON files of this host count too.
     """
     layers = Layers(options)
     if options.keyed:
-        keyed.read(layers, file, file_name or "the configuration file", environment or {}, arguments)
+        keyed.read(layers, file, file_name or "the configuration file", environment or {}, arguments, home)
     else:
         if file is not None:
             _read_file(layers, file, file_name)

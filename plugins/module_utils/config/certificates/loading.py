@@ -9,11 +9,13 @@ A running node notices neither the expiry of its certificate nor new files, and 
 from __future__ import annotations
 
 import contextlib
+import os
 import ssl
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import pkcs12
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import memory_file
 
 MAX_BYTES = 64 * 1024
 _WRONG_PURPOSE = 26  # X509_V_ERR_INVALID_PURPOSE, at which no server looks when it starts
@@ -45,17 +47,27 @@ def load_identity(context: ssl.SSLContext, certificate: str, key: str, password:
     if not key:
         return pkcs12.load(context, certificate, password)
     open(key, "rb").close()  # OpenSSL does not say which file it misses
-    if _is_der(certificate):
-        return False
-    context.load_cert_chain(certificate, key, password)  # without a password it would ask on the terminal
-    return True
-
-
-def _is_der(path: str) -> bool:
-    with open(path, "rb") as stream, contextlib.suppress(ssl.SSLError):
-        tls.build_context_from_pem(ssl.DER_cert_to_PEM_cert(stream.read(MAX_BYTES)))
+    pem = _convert_der(certificate)
+    if not pem:
+        context.load_cert_chain(certificate, key, password)  # without a password it would ask on the terminal
         return True
-    return False
+    if not hasattr(os, "O_TMPFILE"):  # only Linux has files in memory
+        return False
+    with open(memory_file.create(), "w", encoding="ascii") as stream, contextlib.suppress(ssl.SSLError):
+        stream.write(pem)
+        stream.flush()
+        context.load_cert_chain(f"/proc/self/fd/{stream.fileno()}", key, password)
+        return True
+    return False  # the key may be in DER form, too
+
+
+def _convert_der(path: str) -> str:
+    """Return a certificate in PEM form if its file has it in DER form; else an empty string."""
+    with open(path, "rb") as stream, contextlib.suppress(ssl.SSLError):
+        pem = ssl.DER_cert_to_PEM_cert(stream.read(MAX_BYTES))
+        tls.build_context_from_pem(pem)
+        return pem
+    return ""
 
 
 def _explain_mistrust(served: ssl.SSLContext, asking: ssl.SSLContext) -> str:
