@@ -55,7 +55,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import Claim
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons, unit_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers
 from es_manager import leases
 from lab.node import former_layout
@@ -230,6 +230,10 @@ def parsers() -> dict[str, Parser]:
         ),
         "size": Parser(quantities.read_size, ["512k", "1.5 MiB/s"]),
         "time": Parser(members.parse_time_stamp, [TIME, "2026-11-22T22:46:08Z"]),
+        "unit start": Parser(
+            lambda text: unit_start.read({"ExecStart": [text], "Environment": [text]}, "es@a.service"),
+            ["/bin/sh -c 'A=${B:-c}; cd /x && exec ./eventstored --db=\"$A\" 2>&1 >log'", "-/usr/bin/kurrentd $X %i"],
+        ),
         "url": Parser(
             lambda text: (secret.strip_credentials(text), secret.has_credentials(text)), ["https://u:p@h/a?b"]
         ),

@@ -24,16 +24,21 @@ class Program(subprocess.Popen[bytes]):
 
 
 def run(
-    argv: t.Sequence[str], *, environment: t.Mapping[str, str] | None = None, timeout_s: float = TIMEOUT_S
+    argv: t.Sequence[str],
+    *,
+    environment: t.Mapping[str, str] | None = None,
+    timeout_s: float = TIMEOUT_S,
+    **account: t.Any,
 ) -> tuple[int, str, str]:
     """Run a program; return its exit code, output and errors. Raise subprocess.TimeoutExpired if it takes too long.
 
     ``environment``: by default that of this process, but without translations, colours and a pager.
+    ``account``: ``user``, ``group`` and ``extra_groups``, as Popen takes them.
     """
     if environment is None:
         environment = {**os.environ, "LC_ALL": "C", "SYSTEMD_PAGER": "", "SYSTEMD_COLORS": "0"}
     with Program(
-        argv, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE
+        argv, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, **account
     ) as program:
         try:
             output, errors = program.communicate(timeout=timeout_s)
@@ -43,10 +48,10 @@ def run(
     return program.returncode, output.decode("utf-8", "replace"), errors.decode("utf-8", "replace")
 
 
-def said(*argv: str, fails: bool = False, environment: t.Mapping[str, str] | None = None) -> str:
+def said(*argv: str, fails: bool = False, environment: t.Mapping[str, str] | None = None, **account: t.Any) -> str:
     """Return the output of a program; empty if it is missing or fails. With ``fails``, any exit code is accepted."""
     with contextlib.suppress(OSError, subprocess.TimeoutExpired):
-        code, output, _errors = run(argv, environment=environment)
+        code, output, _errors = run(argv, environment=environment, **account)
         return output if code == 0 or fails else ""
     return ""
 

@@ -12,9 +12,8 @@ from __future__ import annotations
 import contextlib
 import functools
 import os
+import pwd
 import re
-import shlex
-import shutil
 import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -29,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
     foreign_unit,
     process_tree,
     systemd,
+    unit_start,
 )
 
 if t.TYPE_CHECKING:
@@ -36,15 +36,10 @@ if t.TYPE_CHECKING:
 
 TAKE_OVER = Playbook("take_over")
 _EXECUTABLES = {traits.unit: traits.executable for traits in map(server_traits.traits, server_traits.SAMPLES)}
-SCRIPT_BYTES = 65536
 
 # A drop-in that keeps a unit from being started, where it cannot be masked.
 BARRED = "es_taken_over.conf"
 _HIDDEN = ("/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system")  # below a mask in /etc
-_PROGRAM = re.compile(rf"(?:[^\s'\";]*/)?(?:{'|'.join(process_tree.DEFAULT_FILES)})(?=[\s;'\"]|$)[^;'\"]*")
-# Where a script names the program to stop it or to look for it, it does not start it.
-_IN_SCRIPT = re.compile(rf"(?m)^(?:.*[;&|]|.*\bexec)?[ \t]*({_PROGRAM.pattern})")
-_CHANGES_DIRECTORY = re.compile(r"""(?m)(?:^|[;&'"])[ \t]*cd[ \t]+["']?([^\s;&|'"$`]+)""")
 
 
 @dataclass(frozen=True)
@@ -118,9 +113,8 @@ def list_services() -> list[Service]:
         return []
     running = {unit: pid for pid in nodes() if (unit := procfs.unit(pid))}
     barred = (path.parent.name.removesuffix(".d") for path in systemd.UNITS.glob(f"*.service.d/{BARRED}"))
-    made = (
-        path.name for path in sorted(systemd.UNITS.glob("*.service")) if _find_command(foreign_unit.read_lines([path]))
-    )
+    units = sorted(systemd.UNITS.glob("*.service"))
+    made = (path.name for path in units if unit_start.read(foreign_unit.read_lines([path])).command)
     found = (
         describe_service(unit, running.get(unit)) for unit in dict.fromkeys([*_EXECUTABLES, *running, *barred, *made])
     )
@@ -176,68 +170,33 @@ def describe_service(unit: str, pid: int | None = None) -> Service | None:
     if not fragment and not os.path.isfile(left):
         return None
     lines = foreign_unit.read_lines([Path(fragment or os.devnull), *foreign_unit.list_drop_ins(unit)])
-    words = procfs.command_line(pid) if pid else _find_command(lines) or [_EXECUTABLES.get(unit, "")]
-    program = next((at for at, word in enumerate(words[:2]) if os.path.basename(word) in process_tree.DEFAULT_FILES), 0)
-    environment = procfs.environment(pid) if pid else _read_environment(lines)
-    directory = (procfs.directory(pid) if pid else _find_working_directory(lines)) or "/"
+    start = unit_start.read_process(pid) if pid else unit_start.read(lines, unit)
     return Service(
         unit=unit,
         state=state["UnitFileState"] or state["LoadState"],
         fragment=fragment,
         pid=pid,
-        command=(
-            *(_resolve_program(word, directory, environment) for word in words[program:][:1]),
-            *words[program + 1 :],
-        ),
-        environment=environment,
-        working_directory=directory,
+        command=tuple(start.command or [unit_start.resolve_program(start, _EXECUTABLES.get(unit, ""))]),
+        environment=start.environment,
+        working_directory=start.directory,
     )
 
 
-def _find_command(lines: t.Mapping[str, t.Sequence[str]]) -> list[str]:
-    """Return the command line with which a unit starts a node, itself or in a script; empty if it starts none."""
-    for command in reversed(lines.get("ExecStart", [])):
-        found = _PROGRAM.search(command) or _IN_SCRIPT.search(_read_script(command.lstrip("@-:+!").partition(" ")[0]))
-        if found and "oneshot" not in lines.get("Type", []):
-            return found[found.re.groups].split()
-    return []
+def ask_version(program: str, user: str | None = None) -> str:
+    """Return the version that a program prints; empty if it prints none.
 
-
-def _find_working_directory(lines: t.Mapping[str, t.Sequence[str]]) -> str:
-    """Find the directory in which a unit, or the script that it runs, starts its node."""
-    directory = [*lines.get("WorkingDirectory", [])[-1:], "/"][0].removeprefix("-")
-    for command in lines.get("ExecStart", [])[-1:]:
-        text = command if _PROGRAM.search(command) else _read_script(command.lstrip("@-:+!").partition(" ")[0])
-        for target in _CHANGES_DIRECTORY.findall(text):
-            directory = os.path.join(directory, target)
-    return directory
-
-
-def _read_environment(lines: t.Mapping[str, t.Sequence[str]]) -> dict[str, str]:
-    """Return the variables of a unit that does not run; those of its files win. systemd.exec(5)."""
-    words: list[str] = []
-    for line in lines.get("Environment", []):
-        words = [*words, *shlex.split(line)] if line else []
-    found = dict(word.partition("=")[::2] for word in words if "=" in word)
-    paths: list[Path] = []
-    for line in lines.get("EnvironmentFile", []):
-        paths = [*paths, Path(line.removeprefix("-"))] if line else []
-    return found | {name: values[-1].strip("\"'") for name, values in foreign_unit.read_lines(paths).items()}
-
-
-def _resolve_program(program: str, directory: str, environment: t.Mapping[str, str]) -> str:
-    """Resolve the path of a program as a shell in ``directory`` would."""
-    if "/" in program:
-        return os.path.normpath(os.path.join(directory, program))
-    return shutil.which(program, path=environment.get("PATH")) or program
-
-
-def _read_script(path: str) -> str:
-    """Read a program that is a short script; empty for any other."""
-    with contextlib.suppress(OSError, ValueError):
-        if os.path.isabs(path) and os.path.getsize(path) <= SCRIPT_BYTES:
-            return Path(path).read_text("utf-8")
-    return ""
+    ``user``: the account that runs it. An account that owns the program must not get its code run as root.
+    """
+    account: dict[str, t.Any] = {}
+    if user and os.geteuid() == 0:
+        with contextlib.suppress(KeyError):
+            entry = pwd.getpwuid(int(user)) if user.isdigit() else pwd.getpwnam(user)
+            groups = os.getgrouplist(entry.pw_name, entry.pw_gid)
+            account = {"user": entry.pw_uid, "group": entry.pw_gid, "extra_groups": groups}
+    environment = {"PATH": os.defpath, "HOME": "/nonexistent"}
+    output = programs.said(program, "--version", fails=True, environment=environment, **account)
+    found = re.search(r"version (\d+\.\d+\.\d+)", output)
+    return found[1] if found else ""
 
 
 def package_of(path: str) -> str:

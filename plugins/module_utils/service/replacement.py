@@ -8,7 +8,6 @@ Never are both started by a boot, and a node that does not come back in the new 
 from __future__ import annotations
 
 import os
-import re
 import typing as t
 from dataclasses import dataclass, replace
 
@@ -289,13 +288,15 @@ def _describe_last_run(running: ServiceProcesses) -> Run:
     program = command[0] if command else ""
     # The collection installs each version in a directory of its name.
     named = "" if isinstance(running, Others) else _read_directory_version(program)
-    version = answer.get("version") or named or (_ask_version(program) if program else "")
+    version = answer.get("version") or named or (packaged.ask_version(program) if program else "")
     return Run(configured.service, directory, index, version)
 
 
 def _describe_next_run(running: ServiceProcesses) -> Run:
     """Describe the run that a start of the service would bring."""
-    version = _ask_version(running.definition.program) if isinstance(running, Others) else running.options.version
+    version = (
+        packaged.ask_version(running.definition.program) if isinstance(running, Others) else running.options.version
+    )
     return replace(_describe_configured(running), version=version)
 
 
@@ -311,14 +312,6 @@ def _describe_configured(running: ServiceProcesses) -> Run:
 def _read_directory_version(program: str) -> str:
     name = os.path.basename(os.path.dirname(program))
     return name if parse_release(name) else ""
-
-
-def _ask_version(program: str) -> str:
-    """Return the version that a program prints; empty if it prints none."""
-    environment = {"PATH": os.defpath, "HOME": "/nonexistent"}
-    output = programs.said(program, "--version", fails=True, environment=environment)
-    found = re.search(r"version (\d+\.\d+\.\d+)", output)
-    return found[1] if found else ""
 
 
 def replace_service(
