@@ -42,7 +42,10 @@ class ActionModule(ControllerAction):
         cluster = Look(params["endpoints"], params["cluster_size"], trust)()
         if not (cluster.master and cluster.master.target and cluster.master.target.host in params["stopping"]):
             return []
-        return self._make_operator(params).protect_subscriptions(cluster, trust, params["wait"])
+        operator = self._make_operator(params)
+        if trust and not operator.is_known_to([cluster.master.target], trust):
+            return []  # es_service checks them before it stops the leader, with the node's certificate
+        return operator.protect_subscriptions(cluster, trust, params["wait"])
 
     def _warn_of_restore(self, params: Result) -> list[str]:
         """Return warnings whatever happens: a restore must work when the cluster does not."""

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks on the controller itself, without a connection to the host; the module runs for ``from: target`` only."""
+"""Asks on the controller itself, without a connection to the host; the module runs only where the host must ask."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ from ansible.utils.display import Display
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.facts import (
     ARGUMENT_SPEC,
+    RULES,
     ConditionNotMet,
     build_not_met_result,
     gather,
@@ -27,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.refusals import is_ours
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import router
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
@@ -62,10 +63,35 @@ class ActionModule(HostAction):
                 f" {endpoint_hosts.ADVICE}"
             )
 
+    def _ask_from_node(self) -> Result:
+        """Let the host list the endpoints of its node's cluster, name their hosts, and let it query them."""
+        self.validate_argument_spec(ARGUMENT_SPEC, **RULES)
+        if self.is_on_windows or self._task.args.get("from") == "controller":
+            raise TaskFailure(
+                "One of the options endpoints and cluster is required. Only a Linux host can find the cluster from "
+                "its node, and it also sends the queries then."
+            )
+        written = self._task.args
+        self._task.args = {**written, "local": {"host": self.target}}
+        try:
+            self.retire_dead_connection()
+            listed = super().act()
+            if listed.get("failed"):
+                return listed
+            self._task.args["endpoints"] = listed["endpoints"]
+            self._name_hosts()
+            for entry in self._task.args["endpoints"]:
+                entry.pop("internal", None)  # it has served to find the host
+            return super().act()
+        finally:
+            self._task.args = written  # a retry of the task finds the cluster again
+
     def act(self) -> Result:
+        if self._task.args.get("endpoints") is None and self._task.args.get("cluster") is None:
+            return self._ask_from_node()
         if not is_ours(self._task):  # the plan names every host
             self._name_hosts()
-        params = query.expand_cluster_option(self.validate_argument_spec(ARGUMENT_SPEC, **query.RULES)[1])
+        params = query.expand_cluster_option(self.validate_argument_spec(ARGUMENT_SPEC, **RULES)[1])
         if params["from"] != "controller":
             self.retire_dead_connection()
             return super().act()

@@ -40,10 +40,6 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import list_typed, read_given
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner, is_other_run_here
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import (
-    Operator,
-    warn_of_missing_password,
-)
 
 PASSING_S = 20.0
 PATIENCE_S = 120.0
@@ -166,12 +162,9 @@ class ActionModule(HostAction):
         unconfirmed = refusals.require_confirmation(sites, request)
         stopped = steps.list_left_stopped(sites, request)
         repairs = messages.advise_repair(stopped)
-        warnings = list(repairs)
-        if sites.leader and not sites.leader.is_to_vote:
-            warnings += warn_of_missing_password(cluster, Operator(self.variables, self._templar))
         return {
             "changed": bool(planned and self._task.check_mode),
-            "warnings": warnings,
+            "warnings": list(repairs),
             "steps": planned,
             "stops": present if is_full_stop else _list_hosts(sites.returning),
             "current": _list_hosts(sites.current),

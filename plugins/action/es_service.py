@@ -6,8 +6,9 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import (
     format_restart_line,
@@ -15,8 +16,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     list_write_loss_alarms,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import HOLD_LOST
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import STOPS
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import (
+    DISCOVER,
+    REHEARSE,
+    STOPS,
+    may_be_installed,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import (
+    HandedOver,
+    is_exempt,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
@@ -25,11 +34,12 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.corrupt_leader import list_corrupt
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.restart_progress import show_progress
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import lock_stops
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import join_queue, lock_stops
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import (
     NO_ENDPOINTS,
     Batch,
     Operator,
+    decide_once,
     hand_over,
     make_pulse,
     warn_of_missing_password,
@@ -39,8 +49,22 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 
 
+# Refusals that can end by themselves. The real run waits for that, and a rehearsal does not.
+_PASSING = frozenset({"no-one-master", "disagree", "no-majority", "behind", "not-settled", "others-away"})
+
+
+class _RefusedStop(Exception):
+    """The rehearsal of a stop has failed with ``result``."""
+
+    def __init__(self, result: Result) -> None:
+        super().__init__()
+        self.result = result
+
+
 class ActionModule(HostAction):
     """Runs the module es_service, or on Windows does its work from here."""
+
+    _windows: WindowsHost | None = None
 
     def run_on_posix(self) -> Result:
         if self._task.args.get("kind") != "manager":  # which the exporter is
@@ -49,17 +73,20 @@ class ActionModule(HostAction):
         return self._run_as_step(super().run_on_posix)
 
     def on_windows(self, host: WindowsHost) -> Result:
+        self._windows = host
         return self._run_as_step(lambda: self._run_from_here(host))
 
     def _run_from_here(self, host: WindowsHost) -> Result:
         from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import (
             ARGUMENTS,
             RULES,
+            complete_definition,
             make_peers,
         )
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import reload, replacement, service
 
         params = self.read_arguments(ARGUMENTS, **RULES)
+        complete_definition(params, "On Windows, a service is not started or stopped by its name alone")
         service.refuse_unsupported(params)
         if params["state"] == "reloaded":
             return reload.reload(host, params)
@@ -101,10 +128,39 @@ class ActionModule(HostAction):
         stops = restarts or self._task.args.get("state") in STOPS
         if not stops:
             return run()
+        if self._windows or not may_be_installed(self._task.args):
+            return self._stop(run, given, restarts, is_as_node=False)
+        written = dict(self._task.args)
+        try:
+            return self._stop_installed(run, given, restarts)
+        finally:
+            self._task.args = written  # a retry of the task finds the cluster again
+
+    def _stop_installed(self, run: t.Callable[[], Result], given: t.Any, restarts: bool) -> Result:
+        """Stop a node whose task may name no more than its unit."""
+        with join_queue() as let_others_pass:
+            found = self._run_step(DISCOVER, as_node={"host": self._own_host})
+            if found.get("failed"):
+                return found
+            if "cluster" not in found:
+                return self._stop(run, given, restarts, is_as_node=False)
+            self._task.args.pop("kind", None)  # with kind and cluster, a stop would not look at the unit
+            self._task.args["cluster"] = cluster = {**found["cluster"], **(given or {})}
+            if found["version"]:
+                self._task.args["version"] = found["version"]
+            if found["is_leader"] and not (self._task.check_mode or cluster.get("override")):
+                let_others_pass()  # so that the leader moves only once
+            return self._stop(run, cluster, restarts, is_as_node=not found["needs_password"])
+
+    def _stop(self, run: t.Callable[[], Result], given: t.Any, restarts: bool, *, is_as_node: bool) -> Result:
+        """Run a module that stops a node. ``is_as_node``: the host prepares the stop, even if there is a password."""
         if not isinstance(given, dict):
             return self._warn_of_skipped(run(), NO_ENDPOINTS)
+        operator = Operator(self.variables, self._templar)
         if self._task.check_mode:
-            return self._add_check_warnings(run(), given, restarts)
+            if is_as_node or self._needs_certificate(given, operator):
+                return self._check_as_node(run, operator, restarts)
+            return self._add_check_warnings(run(), given, operator, restarts)
         if self._task.async_val:
             raise TaskFailure(
                 "es_service was not started: with async, the next host could stop its node at the same time. Run the "
@@ -112,24 +168,103 @@ class ActionModule(HostAction):
             )
         owner = f"{runs.identify_play()}:{self.host}"
         with lock_stops(given, owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
-            operator = Operator(self.variables, self._templar)
+            self._task.args["cluster"] = {"owner": owner, **given}
             canary = during.enter_context(make_pulse(given, operator)) if restarts and operator.has_canary else None
-            handed = self._hand_over(given, operator, restarts)
+            try:
+                if is_as_node or self._needs_certificate(given, operator):
+                    handed = self._leave_to_host(operator, restarts)
+                else:
+                    handed = self._hand_over(given, operator, restarts)
+            except _RefusedStop as refusal:
+                return refusal.result
             if restarts:  # a node that is stopped for good makes no progress
                 during.enter_context(show_progress(given, self.host))
-            self._task.args["cluster"] = {"owner": owner, **given}
             result = run()
+            handed = self._read_handed_over(result, operator, handed)
             warnings = handed.after(result)
             if warnings:
                 result.setdefault("warnings", []).extend(warnings)
             self._report(result, handed.elections, canary.no_write_s if canary else None)
             return self._warn_of_skipped(result, handed.skipped)
 
+    def _run_step(self, step: str, **more: object) -> Result:
+        """Run a step of the module that changes nothing. On Windows, that is a dry run of the task."""
+        if self._windows:
+            return self._run_from_here(type(self._windows)(self, self.host, True))
+        return self.run_module({**self._task.args, "step": step, **more})
+
+    def _rehearse(self) -> bool:
+        """Tell whether the task would stop anything. Raise if it would be refused, so that the leader stays."""
+        try:
+            result = self._run_step(REHEARSE)
+        except ServiceError as error:  # on Windows
+            if not _is_passing(error.codes):
+                raise
+            return True
+        if result.get("failed") and not _is_passing(result.get("codes") or ()):
+            raise _RefusedStop(result)
+        return bool(result.get("failed") or result.get("changed"))
+
+    # -- with the node's certificate -----------------------------------------------------------------------------------
+
+    def _needs_certificate(self, cluster: t.Mapping[str, t.Any], operator: Operator) -> bool:
+        is_node_on_linux = not self._windows and self._task.args.get("kind") != "manager"
+        return is_node_on_linux and not operator.is_accepted(cluster)
+
+    def _leave_to_host(self, operator: Operator, restarts: bool) -> HandedOver:
+        """Let the module prepare the stop. Return the warnings of a forced stop, which is checked once for all."""
+        arguments = self._task.args
+        cluster, batch = arguments["cluster"], self._make_batch()
+        arguments["as_node"] = {
+            "host": self._own_host,
+            "may_skip": operator.may_skip,
+            "unfiltered": operator.unfiltered,
+            "is_exempt": is_exempt(str(cluster.get("hold")), removes=arguments.get("state") == "absent"),
+        }
+        if not cluster.get("override"):
+            return HandedOver()
+        arguments["cluster"] = self._name_hosts(cluster)
+        arguments["as_node"] |= {"leaving": self._list_leaving(restarts), "batch": list(batch.hosts)}
+        warnings = decide_once(cluster, self._own_host, batch, self._check_backlogs, check=bool(self._task.check_mode))
+        arguments["as_node"]["is_decided"] = True
+        return HandedOver(warnings)
+
+    def _check_backlogs(self) -> list[str] | None:
+        """Check the subscriptions on the host; None if its node did not get that far."""
+        result = self._run_step(REHEARSE)
+        if backlogs.CODE in result.get("codes", ()):
+            raise ServiceError(result["msg"].removesuffix(f" [{backlogs.CODE}]"), codes=[backlogs.CODE])
+        return list(result["handed_over"]["warnings"]) if "handed_over" in result else None
+
+    def _read_handed_over(self, result: Result, operator: Operator, before: HandedOver) -> HandedOver:
+        """Take the host's report out of the result, and print its lines. ``before`` stands if there is none."""
+        report = result.pop("handed_over", None)
+        if not report:
+            return before
+        for line in report["lines"]:
+            operator.show(line)
+        if report["moved"]:
+            show(f"{self._own_host}: {report['moved']}")
+        warnings = [*before.warnings, *report["warnings"]]
+        if report["needs_password"] and self._task.check_mode:
+            warnings += warn_of_missing_password(self._task.args["cluster"], operator)
+        return HandedOver(warnings, report["cost"], elections=report["elections"])
+
+    def _check_as_node(self, run: t.Callable[[], Result], operator: Operator, restarts: bool) -> Result:
+        handed = self._leave_to_host(operator, restarts)
+        result = run()
+        warnings = self._read_handed_over(result, operator, handed).warnings
+        if warnings and result.get("changed"):
+            result.setdefault("warnings", []).extend(warnings)
+        return result
+
+    # -- with the operator's password ----------------------------------------------------------------------------------
+
     def _warn_of_skipped(self, result: Result, reason: str) -> Result:
         """Tell the author of a task why a node from 20.6 on was stopped as if it were not the leader."""
         arguments = self._task.args
         was_stopped = result.get("changed") and not result.get("failed")
-        if not (reason and was_stopped) or arguments.get("kind") != "database" or is_ours(self._task):
+        if not (reason and was_stopped) or arguments.get("kind") == "manager" or is_ours(self._task):
             return result
         if not (arguments.get("version") and server_traits.traits(str(arguments["version"])).managers):
             result.setdefault("warnings", []).append(f"{self.target}: {reason}")
@@ -138,17 +273,27 @@ class ActionModule(HostAction):
     def _hand_over(self, cluster: t.Mapping[str, t.Any], operator: Operator, restarts: bool) -> HandedOver:
         leaving = self._list_leaving(restarts) if cluster.get("override") else ()
         removes = self._task.args.get("state") == "absent"
-        hosts, play = self.variables.get("ansible_play_batch", ()), self.variables.get("ansible_play_name", "")
-        batch = Batch(hosts, str(self._task.args.get("name")), play)
         check = bool(self._task.check_mode)
         if self.variables.get("rolling_all") and not check:
             operator.rerun = self._continue_roll
-        host = self.host
-        if not is_ours(self._task):  # the plan names every host
-            found = endpoint_hosts.complete(cluster.get("endpoints"), self.variables)
-            cluster = {**cluster, "endpoints": found.endpoints}
-            host = self.host if self.target in ("localhost", "127.0.0.1") else self.target
-        return hand_over(cluster, host, operator, leaving, batch, check=check, removes=removes)
+        operator.rehearse = self._rehearse
+        named, batch = self._name_hosts(cluster), self._make_batch()
+        return hand_over(named, self._own_host, operator, leaving, batch, check=check, removes=removes)
+
+    @property
+    def _own_host(self) -> str:
+        """The host of the service, as the endpoints name it."""
+        return self.host if is_ours(self._task) or self.target in ("localhost", "127.0.0.1") else self.target
+
+    def _name_hosts(self, cluster: t.Mapping[str, t.Any]) -> t.Mapping[str, t.Any]:
+        """Give each endpoint its host in the inventory. The plan names every host already."""
+        if is_ours(self._task):
+            return cluster
+        return {**cluster, "endpoints": endpoint_hosts.complete(cluster.get("endpoints"), self.variables).endpoints}
+
+    def _make_batch(self) -> Batch:
+        hosts, play = self.variables.get("ansible_play_batch", ()), self.variables.get("ansible_play_name", "")
+        return Batch(hosts, str(self._task.args.get("name")), play)
 
     def _continue_roll(self, variables: dict[str, str]) -> Again | Playbook:
         """Return the command that finishes a restart of all machines. The same command would restart them all again."""
@@ -160,10 +305,11 @@ class ActionModule(HostAction):
         given = {"rolling_all": str(self.resolve(self.variables["rolling_all"])), **variables}
         return Playbook("rolling_restart", given, [host for host in machines if host not in restarted])
 
-    def _add_check_warnings(self, result: Result, cluster: t.Mapping[str, t.Any], restarts: bool) -> Result:
+    def _add_check_warnings(
+        self, result: Result, cluster: t.Mapping[str, t.Any], operator: Operator, restarts: bool
+    ) -> Result:
         """Add to a result in check mode what the real run would warn of too late."""
         if result.get("changed") and not result.get("failed"):
-            operator = Operator(self.variables, self._templar)
             handed = self._hand_over(cluster, operator, restarts)
             for warning in (*warn_of_missing_password(cluster, operator), *handed.warnings):
                 result.setdefault("warnings", []).append(warning)
@@ -186,6 +332,10 @@ class ActionModule(HostAction):
             result["watched"] = watched
             show(f"{self.host}: {format_restart_line(str(self._task.args.get('name')), watched)}")
             result.setdefault("warnings", []).extend(f"{self.host}: {line}" for line in list_write_loss_alarms(watched))
+
+
+def _is_passing(codes: t.Collection[str]) -> bool:
+    return bool(codes) and _PASSING.issuperset(codes)
 
 
 def _find_seen_nodes(cluster: object, task_vars: t.Mapping[str, t.Any]) -> dict[str, t.Any]:

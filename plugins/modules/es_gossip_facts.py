@@ -18,6 +18,9 @@ description:
   - Runs on the controller by default, without a connection to the host of the task. That takes a few milliseconds and
     works for Windows hosts too. If the controller cannot reach the servers, a Linux host of the cluster relays the
     queries; see the variable C(eventstore_query_from).
+  - Without O(endpoints) and O(cluster), the module finds the endpoints, the cluster size and the CAs from the database
+    node on the host of the task, and sends the queries from there, with that node's certificate. This needs root
+    and a Linux host with exactly one node. If the node is stopped, its seeds are asked.
   - Works with 3.x to 26.2, over plain HTTP or with O(tls).
 options:
   endpoints:
@@ -48,7 +51,7 @@ options:
   tls:
     description: Use TLS, which nodes from 20.6 on need unless they run with C(Insecure). The certificate of each node
       must be signed by O(tls.ca), and cover the host of the endpoint or its C(server_name). This check cannot be
-      switched off. No client certificate is sent.
+      switched off. With O(endpoints), no client certificate is sent.
     type: dict
     version_added: 2.0.0
     suboptions:
@@ -137,6 +140,15 @@ options:
     choices: [controller, target]
     default: controller
   cluster: {version_added: 2.1.0}
+  local:
+    description: Internal. Set by the action plugin to find the cluster from the node on this host.
+    type: dict
+    version_added: 2.8.0
+    suboptions:
+      host:
+        description: The name of this host in the inventory.
+        type: str
+        required: true
 extends_documentation_fragment:
   - eventstore.cluster.nodes.cluster
   - eventstore.cluster.attributes
@@ -343,22 +355,39 @@ ansible_facts:
               where: ""
 """
 
+import typing as t
+
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.facts import (
     ARGUMENT_SPEC,
+    RULES,
     ConditionNotMet,
     build_not_met_result,
     gather,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import require_yaml
+
+
+def run(module: AnsibleModule) -> dict[str, t.Any]:
+    params = query.expand_cluster_option(module.params)
+    if params["local"] or params["endpoints"] is None:
+        require_yaml(module)
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service import local_cluster
+
+        lists_only = params["local"] and params["endpoints"] is None
+        params = local_cluster.complete(params)
+        if lists_only:
+            return {"endpoints": local_cluster.add_addresses(params["endpoints"])}
+    return {"ansible_facts": {"es_gossip": gather(params)}}
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True, **query.RULES)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True, **RULES)
     try:
-        module.exit_json(changed=False, ansible_facts={"es_gossip": gather(query.expand_cluster_option(module.params))})
+        module.exit_json(changed=False, **run(module))
     except ConditionNotMet as error:
         result = build_not_met_result(error, module.params["fail"])
         if result.pop("failed", False):

@@ -11,6 +11,12 @@ version_added: 1.0.0
 description:
   - Runs a manager or a node as a service, and checks that the server works. A running process alone is not enough; a
     server whose port is in use can report its exit and keep running.
+  - B(Without O(executable)), the module works with an existing systemd unit of a database node, whoever wrote it, and
+    never changes that unit. It reads the program, the version and the configuration from the unit, and asks the node
+    for everything that O(cluster) needs. The leader's host is restarted last. O(config), O(version), O(arguments),
+    O(environment) and the keys of O(cluster) replace what the module would find, but change nothing on the host.
+  - B(With O(executable)), the task defines the service. Every start or restart writes the unit from the task's options,
+    so give all of them each time.
   - A service is started when its process runs, its external HTTP port belongs to the process, and the server answers
     there (V(/info) of a node, V(/gossip) of a manager). From 20.6 on, V(/info) must show O(version), and over TLS the
     node must serve the certificate that is in its file. M(eventstore.cluster.es_gossip_facts) checks the state of the
@@ -37,17 +43,19 @@ attributes:
     platforms: linux, windows
 options:
   name:
-    description: The name of the service.
+    description: The name of the service. With systemd, it may end in C(.service). A stop fails if another unit runs
+      the node.
     type: str
     required: true
   kind:
-    description: The kind of server. A kind that contradicts the running process is refused.
+    description: The kind of server. A kind that contradicts the running process is refused. Required, except to
+      start, stop, restart or reload an existing unit of a database node.
     type: str
     choices: [manager, database]
-    required: true
   state:
     description:
-      - V(started) starts the service if it is stopped, and waits until the server answers.
+      - V(started) starts the service if it is stopped, and waits until the server answers. Without O(executable), it
+        also waits until the node has caught up, if its cluster has a leader within O(cluster.wait).
       - V(stopped) stops the service and all its processes. V(restarted) stops and starts it.
       - V(reloaded) lets a running node from 20.6.1 on read its certificates and its log level again, without a restart.
         It fails unless the log of the node confirms it, and the node serves the certificate that is in its file.
@@ -72,23 +80,23 @@ options:
     default: auto
   enabled:
     description: Whether the service starts with the host. Only for systemd and Windows, where the default for an
-      installed service is V(true).
+      installed service is V(true). Without O(executable), the default is to leave that as it is.
     type: bool
   executable:
     description:
       - The absolute path of the program. The Python of this module runs a program that ends in V(.pyz).
-      - Required to start or install.
+      - Required to install a service, and to start a manager, a plain process or a service on Windows.
     type: path
   config:
     description:
       - The configuration file, passed to the program with C(--config).
-      - Required to start or install. Set it for a stop too. With it, the module finds nodes that still run although
+      - Required with O(executable). Set it for a stop too. With it, the module finds nodes that still run although
         their manager, or a wrapper such as C(run-node.sh), has exited.
     type: path
   version:
-    description: The version of the server, such as V(3.4.0) or V(26.1.2). It determines the known options.
+    description: The version of the server, such as V(3.4.0) or V(26.1.2). It determines the known options. By default,
+      the module asks the program of a node on Linux, and otherwise assumes V(3.4.0).
     type: str
-    default: 3.4.0
   arguments:
     description:
       - Additional command-line arguments, after C(--config). They contain C(--node-executable) of the built-in manager.
@@ -154,7 +162,9 @@ options:
         before are in sync again, and the cluster was stable for O(cluster.calm). RV(watched) contains the events in
         this time.
       - From 20.6 on, another node is made the leader before the service of the leader is stopped (switchover). With
-        certificates this needs the variable C(eventstore_admin_password).
+        certificates, the controller does this with the variable C(eventstore_admin_password). If the nodes accept no
+        password, or the task has no O(executable), a Linux host does it with its node's certificate, whose key never
+        leaves the host.
       - The task fails before an election that would make a persistent subscription on C($all) skip events, unless the
         variable C(allow_skipped_events) names the group.
       - The switchover and the check of subscriptions need to know which endpoint is on the host of the task. If neither
@@ -167,17 +177,17 @@ options:
         O(cluster.data) has to say which nodes of the host have data.
       - A node is not started next to nodes with another database, or with data from before or after a restore,
         because one side would delete its events to join the other.
-      - Without O(cluster), a running node of a cluster with several nodes is not stopped. A stopped service, or a node
-        with C(ClusterSize) 1, does not need it.
+      - With O(executable) but without O(cluster), a running node of a cluster with several nodes is not stopped. A
+        stopped service, or a node with C(ClusterSize) 1, does not need it.
     type: dict
     suboptions:
       name:
-        description: The cluster's name, for messages and for O(cluster.override).
+        description: The cluster's name, for messages and for O(cluster.override). By default O(name).
         type: str
-        required: true
       endpoints:
         description:
-          - Endpoints to query, as in M(eventstore.cluster.es_gossip_facts). Required without O(cluster.override).
+          - Endpoints to query, as in M(eventstore.cluster.es_gossip_facts). Required with O(executable), unless
+            O(cluster.override) is set.
         type: list
         elements: raw
       cluster_size:
@@ -350,6 +360,48 @@ options:
     type: bool
     default: false
     version_added: 2.0.0
+  step:
+    description: Internal. Changes nothing, but finds the cluster, or makes the checks of the task.
+    type: str
+    choices: [discover, rehearse]
+    version_added: 2.8.0
+  as_node:
+    description: Internal. Lets the host make the switchover and check the subscriptions with its node's certificate.
+    type: dict
+    version_added: 2.8.0
+    suboptions:
+      host:
+        description: The name of this host in the inventory.
+        type: str
+        required: true
+      leaving:
+        description: The hosts of a forced stop that must not become leader.
+        type: list
+        elements: str
+        default: []
+      batch:
+        description: The hosts that a forced stop takes down at the same time.
+        type: list
+        elements: str
+        default: []
+      may_skip:
+        description: The subscription groups that may skip events.
+        type: list
+        elements: str
+        default: []
+      unfiltered:
+        description: The groups on C($all) that have no filter.
+        type: list
+        elements: str
+        default: []
+      is_exempt:
+        description: Whether a forced stop goes on in spite of a backlog.
+        type: bool
+        default: false
+      is_decided:
+        description: Whether the subscriptions were checked already for all hosts of a forced stop.
+        type: bool
+        default: false
   upgrade:
     description:
       - Makes the restart an upgrade to O(version). Between the stop and the start, the staged file of each of
@@ -408,6 +460,9 @@ seealso:
 """
 
 EXAMPLES = r"""
+- name: Restart the node of the vendor's package, one host at a time
+  eventstore.cluster.es_service: {name: kurrentdb, state: restarted}
+
 - name: Start a manager, which starts its nodes
   eventstore.cluster.es_service:
     name: es-cluster1

@@ -64,9 +64,9 @@ def test_another_node_leads_before_the_leader_is_stopped(site: Site) -> None:
     assert "which can be stopped now" in said
 
 
-def test_without_a_password_the_cost_is_told(site: Site) -> None:
-    site.change(eventstore_turn={})  # the canary needs the password too
+def test_without_a_password_the_node_uses_its_certificate(site: Site) -> None:
+    site.change(eventstore_turn={})  # the canary needs the password
     said, gap_s = roll(site)
-    assert gap_s >= STOPPING_S
-    assert "clients may be unable to write for up to 10 s" in said
+    assert gap_s < STOPPING_S / 2, said
+    assert "is stopped without a switchover" not in said
     assert "whether clients could write was not measured" in said

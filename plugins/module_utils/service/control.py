@@ -37,7 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.node_fi
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import permission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node, permission
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
@@ -59,7 +59,7 @@ class Control:
     """One service on Linux; it implements ``order.Service``.
 
     ``cluster``: the servers that permit a stop. ``enabled``: whether the service starts with the machine; None leaves
-    that as it is.
+    that as it is. ``is_rehearsal``: check mode is used right before the real run, so no file may be missing.
     """
 
     def __init__(
@@ -70,7 +70,9 @@ class Control:
         check_mode: bool = False,
         enabled: bool | None = None,
         start_empty: bool = False,
+        is_rehearsal: bool = False,
     ) -> None:
+        self._may_lack_files = check_mode and not is_rehearsal
         self.running = running
         self._definition = running.definition
         self._provider = running.provider
@@ -122,18 +124,20 @@ class Control:
 
     def find_obstacles(self, occasion: Occasion) -> list[str]:
         # In check mode an earlier task may bring the certificates, but not before the stop for an operation.
-        has_files = not self._check_mode or occasion is Occasion.HOLD
+        has_files = not self._may_lack_files or occasion is Occasion.HOLD
         stops = occasion is not Occasion.START
-        return obstacles.find(self.running, stops=stops, check_mode=self._check_mode, has_files=has_files)
+        return obstacles.find(self.running, stops=stops, check_mode=self._may_lack_files, has_files=has_files)
 
     def prepare(self, result: Outcome, *, present: bool | None) -> None:  # noqa: ARG002 -- as in order.Service
         """Check that the unit can be made. ``begin`` and ``settle`` write it, when nothing can refuse the task."""
-        if present and self._provider.unit and not self._check_mode:  # there an earlier task has not written its file
+        if present and self._provider.unit and not self._may_lack_files:
             obstacles.refuse_unwritable(self.running)
             self._provider.install(Outcome(), present=True, enabled=self._enabled, check_mode=True)
 
     def permit(self, result: Outcome, stop: Stop) -> t.ContextManager[permission.Permission]:
         result.warnings += self._warn_of_scavenges(self.running.pids())
+        if self._cluster:
+            result.handed_over = as_node.prepare(self._cluster, stop, is_check=self._check_mode)
         # It may take its whole timeout to stop, and again to start.
         hold_s = 2 * self._definition.timeout_s + KILL_TIMEOUT_S
         return permission.permit(self._cluster, stop, hold_s=hold_s, check_mode=self._check_mode)

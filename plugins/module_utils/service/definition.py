@@ -24,7 +24,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 
 # What systemd takes as a unit's name without escaping, and every file system as a file's.
-_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*")
+_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.@-]*")
 _ACCOUNT = re.compile(r"[^\s:/%\"'\\-][^\s:/%\"'\\]*")
 _VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 
@@ -48,12 +48,13 @@ class Definition:
     timeout_s: float = 60.0
     traits: server_traits.Traits = field(default_factory=server_traits.Traits)
     reset_connections: bool = False  # of its clients, when it is stopped
+    is_foreign: bool = False  # someone else wrote the unit, and may set options in any way
     keeps_unit: bool = False  # the installed unit is not written again
 
     def __post_init__(self) -> None:
         if not _NAME.fullmatch(self.name):
             raise ServiceError(
-                f"expected letters, digits, '_', '.' and '-', got {self.name!r}",
+                f"expected letters, digits, '_', '.', '@' and '-', got {self.name!r}",
                 where="name",
                 hint="A service's name is also the name of files",
             )

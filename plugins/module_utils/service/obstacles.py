@@ -91,7 +91,7 @@ def _check_other_processes(running: ServiceProcesses, own: t.Container[int]) -> 
 
 def _check_other_options(running: ServiceProcesses) -> list[str]:
     """Report options that a node from 20.6 on would read from other files than its own."""
-    if not running.definition.is_dotnet:
+    if not running.definition.is_dotnet or running.definition.is_foreign:
         return []
     from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
 

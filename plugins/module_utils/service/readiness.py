@@ -170,8 +170,8 @@ def ask(contact: Contact) -> dict[str, t.Any]:
     """
     # The server that answers is known by its process, and nothing secret is asked, so its certificate is not checked.
     access = None if contact.certificate is None else sweep.Access(tls.build_unverified_context())
-    path, (host, port) = "/gossip" if contact.kind == "manager" else "/info", contact.endpoint
-    asked = Endpoint({"0.0.0.0": "127.0.0.1", "::": "::1"}.get(host, host), port)  # what listens on all, on loopback
+    path = "/gossip" if contact.kind == "manager" else "/info"
+    asked = choose_local_address(contact.endpoint)
     url = f"http{'s' if access else ''}://{asked}{path}"
     with sweep.Sweeper(access) as sweeper:
         (result,) = sweeper.sweep([sweep.Request(asked, path)], timeout_s=ANSWER_TIMEOUT_S)
@@ -181,6 +181,11 @@ def ask(contact: Contact) -> dict[str, t.Any]:
     if contact.is_modern and facts["state"] in _COMES_OR_GOES:
         raise GossipError(f"the node is {facts['state']}", where=url)
     return {**facts, "certificate": tls.compute_thumbprint(result.certificate)} if result.certificate else facts
+
+
+def choose_local_address(listener: Endpoint) -> Endpoint:
+    """Return the address at which this host reaches a listener: loopback if it listens on all addresses."""
+    return Endpoint({"0.0.0.0": "127.0.0.1", "::": "::1"}.get(listener.host, listener.host), listener.port)
 
 
 def _parse_facts(contact: Contact, url: str, body: bytes) -> dict[str, t.Any]:

@@ -10,6 +10,17 @@ from dataclasses import dataclass, field
 # States in which the service is installed, and those for which running nodes are stopped.
 PRESENT = ("started", "restarted", "installed")
 STOPS = ("stopped", "restarted", "absent")
+# The steps that the controller asks for before a stop. Neither changes anything.
+DISCOVER, REHEARSE = "discover", "rehearse"
+
+
+def may_be_installed(arguments: t.Mapping[str, t.Any]) -> bool:
+    """Tell whether the arguments of a task leave it to the installed unit to say what the service is."""
+    defines = any(arguments.get(option) for option in ("executable", "wrapper", "replaces", "upgrade", "start_empty"))
+    state = arguments.get("state") or "started"
+    if defines or arguments.get("kind") == "manager" or state in ("installed", "absent"):
+        return False
+    return not (state == "stopped" and arguments.get("kind") and arguments.get("cluster"))
 
 
 class Steps(t.NamedTuple):
@@ -37,7 +48,8 @@ def choose_steps(state: str, *, is_up: bool, runs: bool) -> Steps:
 class Outcome:
     """The result of a task. ``before`` and ``after`` make its diff; ``answer`` is what the service answered.
 
-    ``reload_needed``: how it differs from its files where a reload is enough.
+    ``reload_needed``: how it differs from its files where a reload is enough. ``handed_over``: the report of
+    ``stopping/as_node.py``.
     """
 
     changed: bool = False
@@ -47,6 +59,7 @@ class Outcome:
     warnings: list[str] = field(default_factory=list)
     seen: dict[str, t.Any] = field(default_factory=dict)
     reload_needed: list[str] = field(default_factory=list)
+    handed_over: dict[str, t.Any] = field(default_factory=dict)
 
     def change(self, what: str, before: str, after: str) -> None:
         """Note that ``what`` changes; empty where there is nothing before, or after."""

@@ -26,19 +26,35 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import kept, obstacles, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    kept,
+    obstacles,
+    packaged,
+    process_tree,
+    systemd,
+    unit_name,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition, Provider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import PRESENT, STOPS, Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import (
+    DISCOVER,
+    PRESENT,
+    REHEARSE,
+    STOPS,
+    Outcome,
+    may_be_installed,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Upgrade
 
+DEFAULT_VERSION = "3.4.0"
+
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
-    "kind": {"type": "str", "choices": ["manager", "database"], "required": True},
+    "kind": {"type": "str", "choices": ["manager", "database"]},
     "state": {
         "type": "str",
         "choices": ["started", "stopped", "restarted", "reloaded", "installed", "absent"],
@@ -49,7 +65,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "executable": {"type": "path"},
     "wrapper": {"type": "path"},
     "config": {"type": "path"},
-    "version": {"type": "str", "default": "3.4.0"},
+    "version": {"type": "str"},
     "arguments": {"type": "list", "elements": "str", "default": []},
     "environment": {"type": "dict", "default": {}},
     "user": {"type": "str"},
@@ -65,6 +81,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
         "type": "dict",
         "options": {
             **query.CLUSTER["options"],
+            "name": {"type": "str"},
             "endpoints": {"type": "list", "elements": "raw"},
             "whole": {"type": "bool", "default": False},
             "settle": {"type": "float", "default": 1.0},
@@ -93,6 +110,19 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
             },
         },
     },
+    "step": {"type": "str", "choices": [DISCOVER, REHEARSE]},
+    "as_node": {
+        "type": "dict",
+        "options": {
+            "host": {"type": "str", "required": True},
+            "leaving": {"type": "list", "elements": "str", "default": []},
+            "batch": {"type": "list", "elements": "str", "default": []},
+            "may_skip": {"type": "list", "elements": "str", "default": []},
+            "unfiltered": {"type": "list", "elements": "str", "default": []},
+            "is_exempt": {"type": "bool", "default": False},
+            "is_decided": {"type": "bool", "default": False},
+        },
+    },
     "upgrade": {
         "type": "dict",
         "options": {
@@ -104,13 +134,13 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
         },
     },
 }
-RULES: dict[str, t.Any] = {
-    "required_if": [("state", state, ("executable", "config")) for state in (*PRESENT, "reloaded")]
-}
+# What the other states require depends on the host; see complete_definition.
+RULES: dict[str, t.Any] = {"required_if": [("state", "installed", ("kind", "executable", "config"))]}
 
 
 # A reload takes options that the next start would refuse (measured), so they are checked before it, too.
 NEED_CONFIG = ("started", "restarted", "reloaded")
+_ONLY_UNITS = "Only an existing systemd unit of a database node is started or stopped by its name alone"
 
 
 def _make_definition(params: t.Mapping[str, t.Any]) -> Definition:
@@ -175,7 +205,7 @@ def _read_effective(
     try:
         text = file_text.read_if_exists(current(Path(path)))
         if text is None:
-            if state in NEED_CONFIG and not module.check_mode:
+            if state in NEED_CONFIG and (not module.check_mode or params.get("step") == REHEARSE):
                 missing = "the configuration file is missing"
                 raise ConfigError(missing, where=path, hint="Nothing was started", remedies=[DEPLOY])
             return None
@@ -252,9 +282,22 @@ def make_peers(params: t.Mapping[str, t.Any], *more: t.Any) -> Peers | None:
     given = params["cluster"]
     if given is None or params["state"] not in (*STOPS, "started"):
         return None
+    defaults = {key: option.get("default") for key, option in ARGUMENTS["cluster"]["options"].items()}
+    given = {**defaults, **given}
     owner = given["owner"] or f"{accounts.get_user_name(os.geteuid())}@{socket.gethostname()}:{os.getpid()}"
     stall = max(given["stall"], params["timeout"])
-    return Peers({**given, "owner": owner, "stall": stall}, *more)
+    name = given["name"] or params["name"]
+    return Peers({**given, "name": name, "owner": owner, "stall": stall, "as_node": params.get("as_node")}, *more)
+
+
+def complete_definition(params: dict[str, t.Any], reason: str = "") -> None:
+    """Raise ServiceError if a task that defines its service lacks options. ``reason``: why it has to define it."""
+    needed = ["kind", "executable", "config"] if params["state"] in (*PRESENT, "reloaded") else ["kind"]
+    missing = [option for option in needed if not params[option]]
+    if missing:
+        hint = f"{reason or 'Nothing was changed'}. Add {'them' if missing[1:] else 'it'} to the task"
+        raise ServiceError(f"missing required arguments: {', '.join(missing)}", where=params["name"], hint=hint)
+    params["version"] = params["version"] or DEFAULT_VERSION
 
 
 def _make_upgrade(module: DiscreetModule, given: t.Mapping[str, t.Any], **control: t.Any) -> Upgrade:
@@ -273,6 +316,58 @@ def _make_upgrade(module: DiscreetModule, given: t.Mapping[str, t.Any], **contro
 
 def run(module: DiscreetModule) -> dict[str, t.Any]:
     params = module.params
+    has_units = systemd.runs(params["provider"])
+    if has_units:
+        params["name"] = unit_name.strip_suffix(params["name"])
+    if params["step"] == REHEARSE:
+        module.check_mode = True
+    if params["state"] == "restarted" or params["replaces"]:
+        # A controller that goes away takes its connection along, and must not leave a restart half done.
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    if has_units and _is_for_installed_unit(params):
+        return _run_as_installed(module)
+    is_server = os.path.basename(params["executable"] or "") in process_tree.DEFAULT_FILES
+    if is_server and not params["version"]:
+        params["version"] = packaged.ask_version(params["executable"], params["user"])
+    complete_definition(params, "" if params["executable"] else _ONLY_UNITS)
+    if params["step"] == DISCOVER:
+        return {"changed": False}
+    stops_node = params["kind"] == "database" and params["state"] in STOPS and not params["replaces"]
+    if has_units and stops_node and (params["config"] or params["state"] == "stopped"):
+        unit_name.refuse_wrong(params["name"], params["config"])
+    return _run_as_defined(module)
+
+
+def _is_for_installed_unit(params: t.Mapping[str, t.Any]) -> bool:
+    """Tell whether the task works with a unit as it is. With ``kind``, a stop has always accepted any service."""
+    if not may_be_installed(params):
+        return False
+    if params["kind"] and params["state"] == "stopped":
+        unit = f"{params['name']}.service"
+        return any(systemd.unit_of(pid) == unit for pid in packaged.nodes())
+    return True
+
+
+def _run_as_installed(module: DiscreetModule) -> dict[str, t.Any]:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+        installed_task,  # the playbooks never need it
+    )
+
+    params = module.params
+    task = installed_task.Task(module)
+    if params["step"] == DISCOVER:
+        return {"changed": False, **task.describe()}
+    control = task.make_control(
+        lambda completed: make_peers(completed, signal.alarm),
+        check_mode=module.check_mode,
+        enabled=params["enabled"],
+        is_rehearsal=params["step"] == REHEARSE,
+    )
+    return _report(module, control.running, control.bring_to(params["state"]))
+
+
+def _run_as_defined(module: DiscreetModule) -> dict[str, t.Any]:
+    params = module.params
     state, config, enabled = params["state"], params["config"], params["enabled"]
     if config and state in PRESENT and journal.read_unfinished(config):
         module.warn(
@@ -286,10 +381,8 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
         "check_mode": module.check_mode,
         "enabled": enabled,
         "start_empty": params["start_empty"],
+        "is_rehearsal": params["step"] == REHEARSE,
     }
-    if state == "restarted" or params["replaces"]:
-        # A controller that goes away takes its connection along, and must not leave a restart half done.
-        signal.signal(signal.SIGHUP, signal.SIG_IGN)
     if params["replaces"]:
         is_node = params["kind"] == "database" and state in ("started", "stopped") and config and params["executable"]
         if not is_node or not systemd.runs(params["provider"]):
@@ -305,12 +398,12 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
     else:
         control = _make_control(module, **given)
         running, result = control.running, control.bring_to(state)
-    for warning in result.warnings:
-        module.warn(warning)
     return _report(module, running, result)
 
 
 def _report(module: AnsibleModule, running: ServiceProcesses, result: Outcome) -> dict[str, t.Any]:
+    for warning in result.warnings:
+        module.warn(warning)
     provider = running.provider
     active, pid, pids = provider.is_active(), provider.pid(), running.pids()
     compares = active and pid and module.params["state"] in (*PRESENT, "reloaded")
@@ -336,6 +429,8 @@ def _report(module: AnsibleModule, running: ServiceProcesses, result: Outcome) -
         outcome["unit"] = provider.unit
     if result.seen:
         outcome["seen"] = result.seen
+    if result.handed_over:
+        outcome["handed_over"] = result.handed_over
     if module._diff:
         outcome["diff"] = {"before": result.before, "after": result.after}
     return outcome

@@ -42,15 +42,15 @@ def lock_stops(cluster: t.Mapping[str, t.Any], owner: str, *, shared: bool) -> t
 def _name_locks(cluster: t.Mapping[str, t.Any]) -> list[str]:
     """Name a cluster's locks: one for each endpoint, so that runs with one endpoint in common meet there.
 
-    The name alone would not do, because many clusters are called cluster1. Nor would the whole list of endpoints, which
-    changes while a cluster grows. Without endpoints, as with override alone, the name is used.
+    The name would not do: many clusters are called cluster1, and a handler names its cluster after the service. Nor
+    would the whole list of endpoints, which changes while a cluster grows. Without endpoints, the name is used.
     """
     try:
         targets = query.read_endpoints(cluster.get("endpoints") or [], names=True)
     except (EventStoreError, ValueError, TypeError):
         targets = []  # the module says what is wrong
     name = re.sub(r"[^A-Za-z0-9_.-]", "_", str(cluster.get("name")))
-    return sorted({f"{name}-{re.sub('[^0-9A-Fa-f.]', '_', str(target.address))}" for target in targets}) or [name]
+    return sorted({re.sub(r"[^A-Za-z0-9.-]", "_", str(target.address)) for target in targets}) or [name]
 
 
 @contextlib.contextmanager
@@ -72,6 +72,23 @@ def _lock(path: Path, cluster: t.Mapping[str, t.Any], shared: bool) -> t.Iterato
             show(f"waiting for another stop in {cluster.get('name')}: {owner} ({path})")
             fcntl.flock(stream, kind)
         yield stream
+
+
+@contextlib.contextmanager
+def join_queue() -> t.Iterator[t.Callable[[], None]]:
+    """Count this task among those of the run that are about to stop a node.
+
+    Yield a function that waits until all others have ended, except for those that have called it too.
+    """
+    path = Path(constants.DEFAULT_LOCAL_TMP) / "eventstore-stops.lock"  # type: ignore[attr-defined]
+    with path.open("a") as stream:
+
+        def let_others_pass() -> None:
+            for operation in (fcntl.LOCK_UN, fcntl.LOCK_EX, fcntl.LOCK_UN):
+                fcntl.flock(stream, operation)
+
+        fcntl.flock(stream, fcntl.LOCK_SH)
+        yield let_others_pass
 
 
 class ExclusiveAction(HostAction):

@@ -2,7 +2,8 @@
 # Private to this collection: may change in any release.
 """Makes the switchover before the leader's stop, and the canary that measures the pause of writes.
 
-Both run on the controller, so that no module needs the password of the operator.
+Both run on the controller, so that no module needs the password of the operator. Without a password that the nodes
+accept, the host makes the switchover (``service/stopping/as_node.py``).
 """
 
 from __future__ import annotations
@@ -22,11 +23,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover, preparation
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import OPTIONS
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
+
+if t.TYPE_CHECKING:
+    import ssl
+
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
 
 WAIT_S = 15.0  # the default of the option wait in cluster
 _SKIPPED = "es_service can make neither a switchover nor the check that no subscription skips events, because {}"
@@ -34,7 +41,10 @@ NO_ENDPOINTS = _SKIPPED.format("the task has no cluster.endpoints. From 20.6 on,
 
 
 class Operator(preparation.Caller):
-    """The user of the database who asks for a switchover and writes the canary, from the inventory's variables."""
+    """The user of the database who asks for a switchover and writes the canary, from the inventory's variables.
+
+    ``rehearse`` is called before a switchover. It raises if the stop would be refused, and says if there is one.
+    """
 
     def __init__(self, task_vars: t.Mapping[str, t.Any], templar: t.Any) -> None:
         def value(name: str) -> t.Any:
@@ -46,6 +56,29 @@ class Operator(preparation.Caller):
         self.has_canary = bool((value("eventstore_turn") or {}).get("canary"))
         self.may_skip = _list_groups(value(backlogs.OVERRIDE))
         self.unfiltered = _list_groups(value(backlogs.UNFILTERED))
+        self.rehearse: t.Callable[[], bool] = lambda: True
+
+    def is_accepted(self, cluster: t.Mapping[str, t.Any]) -> bool:
+        """Tell whether the controller can prepare a stop: the nodes need no user, or do not refuse this one."""
+        if not cluster.get("tls"):
+            return True
+        try:
+            trust = query.build_sweeper(cluster["tls"]).tls
+            targets = nodes.list_database_nodes(cluster["endpoints"])
+        except (EventStoreError, ValueError, TypeError, KeyError):
+            return True  # the module says what is wrong
+        return self.is_known_to(targets, trust)
+
+    def is_known_to(self, targets: t.Sequence[Target], trust: ssl.SSLContext | None) -> bool:
+        """Tell whether these nodes show their gossip to everyone, and accept the password. Silence counts as yes."""
+        if not self.password:
+            return False
+        admin = Admin(trust, self.user, self.password)
+        for path, as_user in ((OPTIONS, True), ("/gossip", False)):
+            statuses = {answer.status for answer in admin.get(targets, path, as_user=as_user, timeout_s=nodes.SWEEP_S)}
+            if 401 in statuses and 200 not in statuses:
+                return False
+        return True
 
     def show(self, line: str) -> None:
         """Show the result of a check that a run repeats, unless it is the same as before."""
@@ -68,12 +101,14 @@ class Batch(t.NamedTuple):
     play: str = ""
 
 
-def _decide_once(subject: str, host: str, batch: Batch, protect: t.Callable[[], list[str] | None]) -> list[str]:
+def decide_once(
+    cluster: t.Mapping[str, t.Any], host: str, batch: Batch, protect: preparation.Protect, *, check: bool
+) -> list[str]:
     """Give all hosts of a batch the same verdict, so that a borderline backlog stops either all of them or none.
 
     ``protect`` returns None if there was nothing to decide. A service that asks a second time gets a new verdict.
     """
-    asker = [host, batch.service]
+    subject, asker = f"backlogs {batch.play} {cluster.get('name')} {check}", [host, batch.service]
     with notes.lock_note(subject):
         note = notes.read(subject)
         if not note or host not in note["hosts"] or asker in note["askers"]:
@@ -134,7 +169,9 @@ def hand_over(
     is_exempt = preparation.is_exempt(str(cluster.get("hold")), removes=removes)
     stop = preparation.PlannedStop(host, leaving, batch.hosts, is_forced, is_exempt, wait_s, whole, check)
     turn = stop.await_turn(look)
-    decide = functools.partial(_decide_once, f"backlogs {batch.play} {cluster.get('name')} {check}", host, batch)
+    if turn.successors and not (turn.refusal or check or operator.rehearse()):
+        return HandedOver()
+    decide = functools.partial(decide_once, cluster, host, batch, check=check)
     handed = preparation.prepare(stop, turn, look, trust, operator, decide)
     if handed.moved:
         show(f"{host}: {handed.moved}")

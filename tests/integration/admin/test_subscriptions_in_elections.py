@@ -14,8 +14,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.c
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Name
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import Look
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.replay import Replay
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node, handover
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import switchover
 from tests.doubles.certificates import authority
 from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, build, until
@@ -78,6 +81,33 @@ def test_the_leader_stays_while_a_group_would_skip_events(nodes: ModernNodes) ->
 
     assert "will skip events" in prepare_stop(nodes.leader(), allow_skipped_events="other, billing")
     assert group(nodes, "$all/billing")["skipped"] == 50
+
+
+def prepare_as_node(nodes: ModernNodes, number: int, *, is_known: bool = True, **given: object) -> dict[str, t.Any]:
+    """Do what the module does before it stops this node, with its certificate or without one."""
+    settings = {"host": "here", "leaving": [], "batch": [], "may_skip": [], "unfiltered": [], **given}
+    cluster = {"name": "c", "endpoints": [f"{ip}:2113" for ip in IPS], "cluster_size": 3, "wait": 2.0}
+    cluster["as_node"] = {**settings, "is_exempt": False, "is_decided": False}
+    peers, files = Peers({**cluster, "tls": {"ca": authority().certificate_pem.decode()}}), nodes.files(number)
+    if is_known:
+        peers.introduce((str(files["CertificateFile"]), str(files["CertificatePrivateKeyFile"]), ""))
+    return as_node.prepare(peers, Stop("db", (frozenset({Endpoint(nodes.ips[number], 2113)}),), 3), is_check=False)
+
+
+def test_the_certificate_of_a_node_serves_in_place_of_the_password(nodes: ModernNodes) -> None:
+    leader = nodes.leader()
+    group(nodes, "$all/audit", filtered=True, waiting=50)
+    with pytest.raises(EventStoreError, match="allow_skipped_events=audit"):
+        prepare_as_node(nodes, leader)
+    without = prepare_as_node(nodes, leader, is_known=False)
+    assert "is stopped without a switchover" in without["cost"]
+    assert "were not checked" in without["warnings"][0]
+    assert without["needs_password"]
+    assert nodes.leader() == leader
+
+    assert prepare_as_node(nodes, leader, may_skip=["audit"])["moved"]
+    assert nodes.leader() != leader
+    assert group(nodes, "$all/audit", waiting=0)["skipped"] == 50
 
 
 def test_a_group_without_a_filter_may_keep_its_backlog(nodes: ModernNodes) -> None:

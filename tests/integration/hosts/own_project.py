@@ -103,7 +103,7 @@ def with_the_modules() -> None:
     command = ("deploy_on_linux.yml", "-e", f"archive={archive} checksum={checksum}")
     play(*command)
     assert set(changed(play(*command)).values()) == {0}
-    start, restart, _modern, _reload, stop = EXAMPLES["es_service"]
+    _installed, start, restart, _modern, _reload, stop = EXAMPLES["es_service"]
     query, on_followers, can_lose, steady, _over_tls, watch = EXAMPLES["es_gossip_facts"]
 
     before = list_starts("es-cluster1")

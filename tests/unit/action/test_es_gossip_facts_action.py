@@ -57,8 +57,12 @@ def test_the_cluster_of_a_plan_takes_the_place_of_its_parts(run):
     assert result["ansible_facts"]["es_gossip"]["cluster_size"] == 5
     with pytest.raises(AnsibleActionFail, match=r"mutually exclusive: cluster\|endpoints"):
         run({"cluster": {"name": "orders", "endpoints": ENDPOINTS}, "endpoints": ENDPOINTS})
-    with pytest.raises(AnsibleActionFail, match="one of the following is required: cluster, endpoints"):
-        run({"cluster_size": 3})
+
+
+@pytest.mark.parametrize(("args", "windows"), [({"from": "controller"}, False), ({}, True)])
+def test_only_a_linux_host_can_do_without_endpoints(run, args, windows):
+    with pytest.raises(AnsibleActionFail, match="One of the options endpoints and cluster is required"):
+        run(args, windows=windows)
 
 
 def test_from_target_runs_the_module(run):
@@ -92,7 +96,7 @@ def test_bad_endpoints_fail_in_plain_words(run):
 @pytest.mark.parametrize(
     ("args", "expected"),
     [
-        ({}, "one of the following is required: cluster, endpoints"),
+        ({"util": "quorum"}, "util"),
         ({"endpoints": ENDPOINTS, "util": "quorum"}, "util"),
         (
             {"endpoints": ENDPOINTS, "until": "quorate"},
@@ -105,3 +109,29 @@ def test_arguments_are_held_against_the_module_s_own_specification(run, args, ex
     with pytest.raises(AnsibleError) as error:
         run(args)
     assert expected in str(error.value)
+
+
+def test_without_endpoints_the_host_lists_them_and_then_asks_them(monkeypatch):
+    sent = []
+
+    def run_module(action, **_how):
+        sent.append(dict(action._task.args))
+        return {
+            "endpoints": [
+                {"address": "10.0.0.1:2113", "host": "node1"},
+                {"address": "b:2113", "internal": "10.0.0.2:2113"},
+            ]
+        }
+
+    monkeypatch.setattr(es_gossip_facts.ActionModule, "run_module", run_module)
+    task = MagicMock(action="eventstore.cluster.es_gossip_facts", async_val=0, args={}, delegate_to=None)
+    connection = MagicMock(transport="ssh", _shell=sh.ShellModule())
+    action = es_gossip_facts.ActionModule(task, connection, MagicMock(), MagicMock(), MagicMock(), MagicMock())
+    action._load_name = task.action
+    action.run(
+        task_vars={"inventory_hostname": "node1", "hostvars": {"node1": {}, "node2": {"ansible_host": "10.0.0.2"}}}
+    )
+    listing, asking = sent
+    assert listing == {"local": {"host": "node1"}}
+    assert [endpoint["host"] for endpoint in asking["endpoints"]] == ["node1", "node2"]
+    assert task.args == {}

@@ -17,10 +17,14 @@ from ansible_collections.eventstore.cluster.plugins.action import es_service
 from ansible_collections.eventstore.cluster.plugins.action.es_service import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import reload, replacement, service
 from tests.doubles import certificates
+
+REPORT = {"warnings": [], "cost": "", "elections": 0, "moved": "", "lines": [], "needs_password": False}
 
 
 @pytest.fixture
@@ -32,7 +36,7 @@ def sent(tmp_path):
             action="eventstore.cluster.es_service",
             async_val=0,
             check_mode=False,
-            args={"cluster": cluster, "state": state},
+            args={"cluster": cluster, "state": state, "executable": "/opt/node"},
         )
         task.get_search_path.return_value = [str(tmp_path)]
         connection = MagicMock(transport="ssh")
@@ -86,7 +90,9 @@ def test_what_the_play_knows_of_the_data_of_each_node_goes_to_the_machine(sent):
         ({}, {"override": "c"}, False),
     ],
 )
-def test_check_mode_warns_that_a_switchover_needs_the_password(variables, cluster, warns, tmp_path, monkeypatch):
+def test_check_mode_warns_that_a_switchover_needs_the_password_if_the_certificate_is_refused(
+    variables, cluster, warns, tmp_path, monkeypatch
+):
     monkeypatch.setattr(query, "ask", lambda *_asked, **_how: [])  # no node answers
     (tmp_path / "ca.crt").write_bytes(certificates.authority().certificate_pem)
     trust = {"ca": str(tmp_path / "ca.crt")}
@@ -96,7 +102,9 @@ def test_check_mode_warns_that_a_switchover_needs_the_password(variables, cluste
     connection = MagicMock(transport="ssh", _shell=sh.ShellModule())
     templar = MagicMock(template=lambda value: value)
     action = ActionModule(task, connection, MagicMock(), DataLoader(), templar, MagicMock())
-    action._execute_module = MagicMock(return_value={"changed": True})
+    action._execute_module = MagicMock(
+        return_value={"changed": True, "handed_over": {**REPORT, "needs_password": True}}
+    )
     result = action.run(task_vars={"inventory_hostname": "node1", "hostvars": {}, **variables})
     assert ("Without eventstore_admin_password" in "".join(result.get("warnings", []))) == warns
 
@@ -122,7 +130,9 @@ class Turn:
         self.done, self.shown, self.holds, self.answer, self.handed = [], [], {}, {"changed": True}, HandedOver()
         self.variables = {"inventory_hostname": "es1", "ansible_play_batch": ["es1"]}
         self.variables |= dict.fromkeys(("ansible_play_hosts", "ansible_play_hosts_all"), ("es1", "es2"))
+        self.steps: dict[str, dict[str, t.Any]] = {}
         patch = monkeypatch.setattr
+        patch(es_service, "join_queue", lambda: contextlib.nullcontext(lambda: self.done.append("others first")))
         patch(es_service, "lock_stops", lambda *_given, shared: self._during("shared lock" if shared else "lock"))
         patch(es_service, "make_pulse", lambda *_given: self._during("canary"))
         patch(es_service, "show_progress", lambda *_given: self._during("progress"))
@@ -139,17 +149,23 @@ class Turn:
 
     def _hand_over(self, *given: t.Any, check: bool, removes: bool) -> HandedOver:
         _cluster, _host, self.operator, leaving, _batch = given
+        if "rehearse" in self.steps and not self.operator.rehearse():
+            return HandedOver()
         self.done.append(" ".join(["check" if check else "switchover", *leaving, *["for good"] * removes]))
         return self.handed
 
     def make(self, state: str, *, check: bool = False, async_s: int = 0, **more: object) -> ActionModule:
-        def run_module(**_how: object) -> dict[str, t.Any]:
+        def run_module(step: dict[str, t.Any] | None = None, **_how: object) -> dict[str, t.Any]:
+            if step:
+                self.done.append(step["step"])
+                return dict(self.steps[step["step"]])
+            self.arguments = dict(arguments)
             self.done.append("module")
             self.sent = arguments["cluster"]
             return dict(self.answer)
 
         self.done.clear()
-        arguments = {"name": "es", "state": state, "cluster": {"name": "c"}, **more}
+        arguments = {"name": "es", "state": state, "executable": "/opt/node", "cluster": {"name": "c"}, **more}
         task = SimpleNamespace(args=arguments, check_mode=check, async_val=async_s, delegate_to=None, get_path=str)
         action = ActionModule(task, None, None, None, SimpleNamespace(template=lambda value: value), None)
         action.variables, action.run_module = self.variables, run_module
@@ -168,7 +184,7 @@ def turn(monkeypatch: pytest.MonkeyPatch) -> Turn:
     ("state", "more", "steps"),
     [
         ("started", {}, "module"),
-        ("stopped", {"cluster": None}, "module"),
+        ("stopped", {"cluster": None, "kind": "manager"}, "module"),
         ("stopped", {"check": True}, "module, check"),
         ("absent", {}, "lock, switchover for good, module, unlock"),
         ("started", {"replaces": "eventstore"}, "lock, canary, switchover, progress, module, unlock"),
@@ -264,3 +280,85 @@ def test_on_windows_a_stop_takes_the_lock_and_asks_the_cluster_too(turn: Turn, m
     assert turn.done == ["lock", "switchover", "validation", "unlock"]
     assert run("started", replaces="other") == {"replacement": ("started", "ann:es1")}
     assert run("reloaded") == {"reloaded": True}
+
+
+# -- a refused task moves no leader ------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("rehearsal", "steps"),
+    [
+        ({"changed": True}, "rehearse, switchover, module"),
+        ({"failed": True, "codes": ["not-settled"]}, "rehearse, switchover, module"),
+        ({"changed": False}, "rehearse, module"),
+        ({"failed": True, "msg": "missing required arguments: config"}, "rehearse"),
+        ({"failed": True, "codes": ["cannot-start"]}, "rehearse"),
+        ({"failed": True, "codes": ["not-a-member", "no-majority"]}, "rehearse"),
+    ],
+)
+def test_the_leader_moves_only_for_a_stop_that_nothing_lasting_prevents(
+    turn: Turn, rehearsal: dict[str, t.Any], steps: str
+) -> None:
+    turn.steps["rehearse"] = rehearsal
+    result = turn.run("stopped")
+    assert ", ".join(turn.done[1:]).removesuffix(", unlock") == steps
+    assert result == (turn.answer if "module" in steps else rehearsal)
+
+
+# -- with the name of the unit alone -----------------------------------------------------------------------------------
+
+FOUND = {"version": "26.0.3", "is_leader": False, "needs_password": False}
+FOUND |= {"cluster": {"name": "es", "endpoints": ["10.0.0.1:2113", "10.0.0.2:2113"], "cluster_size": 3}}
+
+
+@pytest.mark.parametrize(
+    ("found", "steps"),
+    [
+        ({}, "discover, lock, module, unlock"),
+        ({"is_leader": True}, "discover, others first, lock, module, unlock"),
+        ({"needs_password": True}, "discover, lock, switchover, module, unlock"),
+        ({"failed": True}, "discover"),
+    ],
+)
+def test_the_host_finds_the_cluster_and_prepares_its_own_stop(turn: Turn, found: dict[str, object], steps: str) -> None:
+    turn.steps["discover"] = {**FOUND, **found}
+    turn.run("stopped", executable=None, cluster=None)
+    assert ", ".join(turn.done) == steps
+
+
+def test_given_options_win_over_those_that_were_found(turn: Turn) -> None:
+    turn.steps["discover"] = FOUND
+    turn.variables["allow_skipped_events"] = "audit"
+    action = turn.make("restarted", executable=None, kind="database", cluster={"cluster_size": 5, "wait": 60})
+    written = dict(action._task.args)
+    action.run_on_posix()
+    assert turn.sent == {**FOUND["cluster"], "cluster_size": 5, "wait": 60, "owner": "ann:es1"}
+    assert turn.arguments["version"] == "26.0.3"
+    assert turn.arguments["as_node"]["may_skip"] == ["audit"]
+    assert action._task.args == written, "a retry would take the CAs for a path"
+
+
+def test_without_a_usable_password_any_stop_is_prepared_by_the_host(
+    turn: Turn, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(es_service.Operator, "is_accepted", lambda *_asked: False)
+    turn.answer = {"changed": True, "handed_over": {**REPORT, "moved": "es2 leads", "warnings": ["a backlog"]}}
+    assert turn.run("stopped") == {"changed": True, "warnings": ["a backlog"]}
+    assert (turn.done, turn.shown) == (["lock", "module", "unlock"], ["es1: es2 leads"])
+    turn.answer["handed_over"] = {**REPORT, "cost": "no switchover"}
+    assert turn.run("stopped")["warnings"] == ["no switchover"]
+
+
+def test_a_backlog_that_one_host_finds_refuses_the_forced_stop_of_all(
+    turn: Turn, monkeypatch: pytest.MonkeyPatch, tmp_path
+) -> None:
+    monkeypatch.setattr(notes, "open_run_state", lambda: RunState(str(tmp_path)))
+    monkeypatch.setattr(es_service.Operator, "is_accepted", lambda *_asked: False)
+    turn.variables["ansible_play_batch"] = ["es1", "es2"]
+    turn.steps["rehearse"] = {"failed": True, "msg": "audit would skip events", "codes": ["subscription-would-skip"]}
+    for host in ("es1", "es2"):
+        turn.variables["inventory_hostname"] = host
+        with pytest.raises(ServiceError, match="audit would skip events"):
+            turn.run("stopped", cluster={"name": "c", "override": "c"})
+        assert "module" not in turn.done
+        turn.steps["rehearse"] = {"changed": True, "handed_over": REPORT}

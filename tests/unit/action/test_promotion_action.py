@@ -374,7 +374,7 @@ def test_a_planned_move_stops_no_nodes_together_and_begins_no_history(promotion:
     result = promotion.deploy(HEALTHY).run(check=True)
     expect(result, changed=True, stops=[], returning=[], new=[], fork={}, unconfirmed=[], runs_hooks=True)
     assert result["steps"][1]["stops"] == ["es1"]
-    assert "without a switchover" in result["warnings"][0]
+    assert result["warnings"] == [], "without a password, the leader uses its certificate"
     assert (promotion.shown[0].split()[0], promotion.shown[-1]) == ("host", "7. make es6 a voter")
     assert promotion.asked == [[*FIRST, *SECOND]]
 

@@ -79,7 +79,7 @@ def require_reached(cluster: view.ClusterView) -> None:
 def make_command_sender(
     cluster: view.ClusterView, trust: ssl.SSLContext | None, user: str, password: str
 ) -> t.Callable[[view.ServerView, str], None]:
-    """Return a function that sends an empty POST to a node as this user.
+    """Return a function that sends an empty POST to a node as this user; without one, as the certificate in ``trust``.
 
     Raise GossipError if the leader does not know the user. The function raises it if a node refuses the request.
     """
@@ -90,7 +90,7 @@ def make_command_sender(
         return node.target
 
     first = target(t.cast("view.ServerView", cluster.master))
-    admin = Admin.of([first], trust, user, password)
+    admin = Admin.of([first], trust, user, password) if user else Admin(trust)
     if admin.user:
         admin.require_password(first)
     return lambda node, path: admin.change(target(node), Change("POST", path, None, ""))

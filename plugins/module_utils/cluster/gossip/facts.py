@@ -40,7 +40,9 @@ ARGUMENT_SPEC: dict[str, dict[str, t.Any]] = {
     "fail": {"type": "bool", "default": True},
     "try_default_password": {"type": "bool", "no_log": False, "default": False},
     "from": {"type": "str", "choices": ["controller", "target"], "default": "controller"},
+    "local": {"type": "dict", "options": {"host": {"type": "str", "required": True}}},
 }
+RULES: dict[str, t.Any] = {"mutually_exclusive": query.RULES["mutually_exclusive"]}
 
 # The arguments that a task leaves out, for callers that are no task.
 DEFAULTS = {name: option.get("default") for name, option in ARGUMENT_SPEC.items()}
@@ -88,13 +90,13 @@ def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) ->
 
     ``tell`` gets the cluster whenever the wait is extended for a node that makes progress. ``params`` may have
     ``options``: name of an endpoint -> ``Target.options``; ``lost``: machines that are not waited for; and
-    ``replicas``: their number in the inventory.
+    ``replicas``: their number in the inventory; ``access``: credentials in the place of ``tls`` and ``user``.
     """
     options = params.get("options") or {}
     listed = query.read_endpoints(params["endpoints"], names=True)
     targets = [replace(target, options=options.get(target.name, "")) for target in listed]
     _refuse_numbers(params)
-    access = read_access(params)
+    access = params.get("access") or read_access(params)
     with sweep.Sweeper(access) as sweeper:
         facts = _gather(params, targets, sweeper, tell)
     if params["try_default_password"] and facts["master"]:

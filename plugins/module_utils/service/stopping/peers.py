@@ -40,6 +40,7 @@ class Peers:
 
     ``alarm``: signal.alarm, in a process that may be killed if it is paused before a stop; the caller then sets it
     to 0. ``data``: what the play has seen of each node's data. ``starting``: the hosts that it starts now.
+    ``as_node``: the option of that name. ``node_tls``: trusts the CAs like ``tls``, and shows the node's certificate.
     """
 
     def __init__(self, given: t.Mapping[str, t.Any], alarm: t.Callable[[int], object] = lambda _seconds: None) -> None:
@@ -60,9 +61,10 @@ class Peers:
         self.hold_limit: str = given.get("hold_limit") or ""
         self.hold_owner: str = given.get("hold_owner") or ""
         self.release_hold = bool(given.get("release_hold"))
+        self.as_node: t.Mapping[str, t.Any] | None = given.get("as_node")
         self._sweeper = query.build_sweeper(given.get("tls"))
         self.tls = self._sweeper.tls
-        self._as_node = query.build_sweeper(given.get("tls")).tls
+        self.node_tls = query.build_sweeper(given.get("tls")).tls
         self._sizes: dict[str, int | None] = {}  # with which each process runs
         times: dict[str, float] = {option: given.get(option, 0.0) for option in ("settle", "wait", "stall", "calm")}
         self.settle_s, self.wait_s, self.stall_s, self.calm_s = times.values()
@@ -71,13 +73,21 @@ class Peers:
     def introduce(self, identity: Identity) -> None:
         """Ask the nodes with the certificate of one, for what they tell only each other."""
         self._sizes.clear()
-        if self._as_node:
+        if self.node_tls:
             with contextlib.suppress(OSError, ValueError, ConfigError):  # one that cannot be loaded: nothing is known
-                loading.load_identity(self._as_node, *identity)
+                loading.load_identity(self.node_tls, *identity)
 
     def sweep(self, size: int | None = None) -> view.ClusterView:
-        """Ask all servers once. ``size``: the ClusterSize to count by, else the one that is given."""
-        return view.ClusterView(query.ask(self.targets, SWEEP_TIMEOUT_S, self._sweeper), size or self.size or None)
+        """Ask all servers once. ``size``: the ClusterSize to count by, else the one that is given.
+
+        The node's certificate is shown only where gossip needs it, because a node may refuse a new one.
+        """
+        views = query.ask(self.targets, SWEEP_TIMEOUT_S, self._sweeper)
+        is_protected = any(each.answer.status == 401 for each in views)
+        if is_protected and self._sweeper.tls is not self.node_tls:
+            self._sweeper = Sweeper(Access(self.node_tls))
+            views = query.ask(self.targets, SWEEP_TIMEOUT_S, self._sweeper)
+        return view.ClusterView(views, size or self.size or None)
 
     def sizes(self, cluster: view.ClusterView) -> conditions.ByNode:
         """Ask each node for its ClusterSize: a node counts by its own, and gossip does not show it.
@@ -87,7 +97,7 @@ class Peers:
         nodes = [(node, node.own.instance_id, node.target) for node in cluster.nodes if node.own and node.target]
         new = [(instance, target) for _node, instance, target in nodes if instance not in self._sizes]
         if new and cluster.is_modern:
-            with Sweeper(Access(self._as_node)) as sweeper:
+            with Sweeper(Access(self.node_tls)) as sweeper:
                 requests = [Request(target.address, OPTIONS, target.server_name) for _instance, target in new]
                 answers = sweeper.sweep(requests, timeout_s=SWEEP_TIMEOUT_S)
             self._sizes.update(
@@ -124,10 +134,15 @@ def _refuse_bad_values(given: t.Mapping[str, t.Any], times: t.Mapping[str, float
             raise ServiceError(f"{option} is {typed!r}, but the cluster is {name!r}", where="cluster", hint=hint)
 
 
+def parse_options(body: bytes) -> dict[str, str]:
+    """Map the name of each option in an answer of ``GET /info/options``, in lower case, to its value."""
+    with contextlib.suppress(FormatError, TypeError, KeyError, AttributeError):
+        return {option["name"].lower(): str(option.get("value") or "") for option in parse_json(body)}
+    return {}
+
+
 def parse_cluster_size(body: bytes) -> int | None:
     """Return the ClusterSize in an answer of ``GET /info/options``."""
-    with contextlib.suppress(FormatError, ValueError, TypeError, KeyError, AttributeError):
-        return next(
-            (int(option["value"]) for option in parse_json(body) if option["name"].lower() == "clustersize"), None
-        )
+    with contextlib.suppress(ValueError):
+        return int(parse_options(body).get("clustersize", ""))
     return None

@@ -244,9 +244,11 @@ def test_a_restarted_node_comes_back_if_its_unit_cannot_be_written(host: Host, f
 def test_the_cluster_is_asked_for_the_time_of_a_stop_a_kill_and_a_start(host: Host) -> None:
     host.patch(control.permission, "permit", lambda *asked, **how: (*asked, how))
     host.patch(data, "is_scavenged", lambda *_node: True)
+    host.patch(control.as_node, "prepare", lambda *asked, is_check: {"prepared": (*asked, is_check)})
     asked = host.make(cluster="orders").permit(host.result, "the stop")
     assert asked == ("orders", "the stop", {"hold_s": 18, "check_mode": False})
     assert "is being scavenged" in host.result.warnings[0]
+    assert host.result.handed_over == {"prepared": ("orders", "the stop", False)}
 
 
 # -- the stop ----------------------------------------------------------------------------------------------------------

@@ -76,12 +76,13 @@ def service(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Task:
 
 
 def test_contradictory_arguments_are_refused_before_anything_is_done(service: Task) -> None:
-    unfit = [{"kind": "manager"}, {"state": "absent"}, {"config": None}, {"executable": None}, {"provider": "process"}]
+    unfit = [{"kind": "manager"}, {"state": "absent"}, {"state": "stopped", "config": None}, {"provider": "process"}]
     for arguments, where in [
         ({"provider": "windows"}, "provider windows"),
         ({"wrapper": "winsw.exe"}, "wrapper"),
         ({"provider": "process", "enabled": False}, "enabled"),
         ({"upgrade": UPGRADE}, "upgrade"),
+        ({"replaces": "eventstore", "executable": None}, "es"),
         *(({"replaces": "eventstore", **more}, "replaces") for more in unfit),
     ]:
         with pytest.raises(EventStoreError, match=f"^{where}: "):
@@ -176,3 +177,45 @@ def test_the_result_has_only_what_applies(service: Task) -> None:
     assert [process["listening"] for process in plain["processes"]] == [[], ["a:2113"]]
     service.result.seen = {"calm": 2}
     assert service.run(diff=True).keys() - plain.keys() == {"unit", "seen", "diff"}
+
+
+@pytest.mark.parametrize(
+    ("arguments", "missing"),
+    [
+        ({"kind": None}, "kind"),
+        ({"config": None}, "config"),
+        ({"kind": "manager", "executable": None}, "executable"),
+        ({"provider": "process", "kind": None, "executable": None, "config": None}, "kind, executable, config"),
+        ({"state": "absent", "kind": None, "executable": None}, "kind"),
+    ],
+)
+def test_a_task_that_must_define_its_service_names_what_it_lacks(
+    service: Task, arguments: dict[str, t.Any], missing: str
+) -> None:
+    with pytest.raises(EventStoreError, match=f"missing required arguments: {missing}\\."):
+        service.run(**arguments)
+    assert service.given is None
+
+
+def test_the_program_is_asked_for_an_omitted_version(service: Task, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(task.packaged, "ask_version", lambda _program, _user: "24.10.14")
+    service.config.write_text("")
+    for program, version in (("/usr/bin/eventstored", "24.10.14"), ("/opt/run-node.sh", "3.4.0")):
+        service.run(state="installed", executable=program, version=None)
+        assert service.running.options.version == version
+
+
+def test_a_rehearsal_changes_nothing_and_lets_no_file_be_missing(service: Task) -> None:
+    service.run(state="restarted", step="rehearse")
+    assert (service.given["check_mode"], service.given["is_rehearsal"]) == (True, True)
+    service.config.unlink()
+    with pytest.raises(EventStoreError, match="the configuration file is missing"):
+        service.run(state="restarted", step="rehearse")
+
+
+def test_a_stop_checks_the_name_without_its_suffix(service: Task, monkeypatch: pytest.MonkeyPatch) -> None:
+    checked = []
+    monkeypatch.setattr(task.unit_name, "refuse_wrong", lambda *given: checked.append(given))
+    service.run(name="kurrentdb.service", state="restarted")
+    assert checked == [("kurrentdb", str(service.config))]
+    assert service.running.definition.name == "kurrentdb"

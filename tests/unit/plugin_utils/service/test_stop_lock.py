@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import fcntl
+import threading
 import typing as t
 from pathlib import Path
 from types import SimpleNamespace
@@ -73,3 +74,23 @@ def test_nothing_is_stopped_without_the_lock(lock: Path) -> None:
 def test_endpoints_with_host_names_have_their_own_locks(lock: Path) -> None:
     with stop_lock.lock_stops({**CLUSTER, "endpoints": ["es1:2113", "es2:2113"]}, "ann", shared=False):
         assert list(map(keeps_all_waiting, lock.parent.iterdir())) == [True, True]
+
+
+def test_the_leader_waits_until_the_other_hosts_of_the_run_have_ended(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(stop_lock, "constants", SimpleNamespace(DEFAULT_LOCAL_TMP=tmp_path))
+
+    def lead() -> None:
+        with stop_lock.join_queue() as let_others_pass:
+            let_others_pass()
+
+    leaders = [threading.Thread(target=lead) for _cluster in range(2)]
+    with stop_lock.join_queue():
+        for leader in leaders:
+            leader.start()
+            leader.join(0.2)
+            assert leader.is_alive()
+    for leader in leaders:
+        leader.join(30)
+        assert not leader.is_alive()

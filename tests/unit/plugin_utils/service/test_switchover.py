@@ -34,6 +34,7 @@ class Cluster:
         self.view, self.successors, self.refusal, self.failure = ALL_UP, [], "", None
         self.verdicts: list[str | ServiceError] = ["first", "second", "third"]
         self.asked: dict[str, object] = {}
+        self.rehearse = lambda: True
 
     def look(self, _endpoints: object, size: int | None, _trust: object) -> t.Callable[[], ClusterView]:
         self.asked["size"] = size
@@ -152,6 +153,33 @@ def test_the_cost_of_a_refused_switchover_is_told_once_the_leader_is_stopped(clu
     assert (done.after({"failed": True}), done.after({"changed": True})) == ([], [done.cost])
     cluster.view = LEADER_GONE
     assert "no password" in done.after({"failed": True})[0]
+
+
+def test_the_leader_stays_if_the_rehearsal_finds_nothing_to_stop(cluster: Cluster) -> None:
+    cluster.successors, cluster.rehearse = ["n2"], lambda: False
+    assert cluster.stop(1) == HandedOver()
+
+
+@pytest.mark.parametrize(
+    ("password", "options", "gossip", "is_known"),
+    [
+        ("word", [200, 0], [200, 0], True),
+        ("word", [0, 0], [0, 0], True),
+        ("word", [401, 0], [200, 0], False),
+        ("word", [200, 200], [401, 401], False),
+        ("", [200, 200], [200, 200], False),
+    ],
+)
+def test_a_password_is_usable_unless_the_nodes_refuse_it_or_close_their_gossip(
+    monkeypatch: pytest.MonkeyPatch, password: str, options: list[int], gossip: list[int], is_known: bool
+) -> None:
+    def get(_admin: object, _targets: object, path: str, **_how: object) -> list[SimpleNamespace]:
+        return [SimpleNamespace(status=status) for status in (gossip if path == "/gossip" else options)]
+
+    monkeypatch.setattr(switchover.Admin, "get", get)
+    operator = make_operator(eventstore_admin_password=password)
+    assert operator.is_known_to([], None) == is_known
+    assert operator.is_accepted({"endpoints": ["10.0.0.1:2113"]}), "without TLS, the nodes have no users"
 
 
 def make_operator(**variables: object) -> Operator:

@@ -43,7 +43,7 @@ ONE, TWO, THREE = ({"address": f"10.0.0.{number}:2113", "kind": "database"} for 
         pytest.param(given("c", ONE), given("c", "10.0.0.1:2113"), True, id="written otherwise"),
         pytest.param(given("c", ONE), given("c", TWO), False, id="everybody calls it like this"),
         pytest.param(given("c", ONE), given("c", "10.0.0.1:2123"), False, id="another port"),
-        pytest.param(given("c", ONE), given("d", ONE), False, id="another name"),
+        pytest.param(given("c", ONE), given("d", ONE), True, id="a handler has another name for it"),
         pytest.param(given("c"), {"name": "c"}, True, id="without endpoints the name"),
         pytest.param(given("a/../b"), given("a/../b", "x"), True, id="what the module will refuse"),
     ],

@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Fills in the options of es_gossip_facts from the database node on this host."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import discovery, installed
+
+
+def complete(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """Return the options with the endpoints, the size and the CAs of the node's cluster; those that are given win."""
+    unit = installed.find_only_node()
+    with contextlib.suppress(OSError):
+        os.chdir(unit.start.directory)  # the node resolves the relative paths of its options there
+    _version, found = installed.examine(unit)
+    if not found.endpoints:
+        problem = "the database node of this host does not answer, and its configuration names no other node"
+        raise ServiceError(problem, hint="Set the option endpoints or cluster")
+    completed = {
+        **params,
+        "endpoints": params["endpoints"] or found.list_endpoints((params["local"] or {}).get("host", "")),
+        "cluster_size": params["cluster_size"] or found.size or None,
+        "tls": params["tls"] or ({"ca": found.ca} if found.ca else None),
+    }
+    access = facts.read_access(completed)
+    identity = found.answers.identity if found.answers else None
+    if access and access.context and identity and not params["try_default_password"]:
+        loading.load_identity(access.context, *identity)  # gossip may be closed to anonymous requests
+    return {**completed, "access": access}
+
+
+def add_addresses(endpoints: t.Sequence[t.Mapping[str, str]]) -> list[dict[str, str]]:
+    """Give each endpoint its IP address as ``internal``, because the controller may be unable to resolve its name."""
+    parsed = [Endpoint.parse(entry["address"], names=True) for entry in endpoints]
+    resolved = names.resolve_hosts({address.host for address in parsed}, discovery.TIMEOUT_S)
+    completed = []
+    for entry, address in zip(endpoints, parsed):
+        ip = resolved[address.host]
+        completed.append({**entry, "internal": str(Endpoint(ip, address.port) if isinstance(ip, str) else address)})
+    return completed
