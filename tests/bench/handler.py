@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the two-line handler costs, beside the same restart with every option spelt out.
+
+``python tests/bench/handler.py``; exit 1 over a bar. Three nodes with TLS run on hosts with systemd, and the two forms
+take turns. Where machines cannot be made it says why and measures nothing.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import statistics
+import subprocess
+import sys
+import time
+import typing as t
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
+
+from tests.integration.hosts.existing_cluster import Cluster
+
+VERSION, ROUNDS, BAR = "26.0.3", 3, 1.25
+
+
+def main() -> int:
+    if sys.argv[1:] == ["inside"]:
+        return inside()
+    status = subprocess.call([ROOT / "tests/doubles/hosts/box", sys.executable, __file__, "inside"])
+    return 0 if status == 77 else status
+
+
+def inside() -> int:
+    cluster = Cluster(VERSION)
+    cluster.start()
+    endpoints = [{"host": host, "address": node} for host, node in zip(cluster.hosts, cluster.nodes)]
+    spelt_out = cluster.make_task(
+        "restarted",
+        kind="database",
+        version=VERSION,
+        executable="/usr/bin/kurrentd",
+        config=cluster.shape.config,
+        user=cluster.shape.user,
+        cluster={"name": "orders", "cluster_size": 3, "endpoints": endpoints, "tls": {"ca": "ca.crt"}},
+    )
+    spelt_out["vars"] = {"eventstore_admin_password": "changeit"}
+    forms = {"handler": cluster.make_task("restarted"), "spelt out": spelt_out}
+    runs: dict[str, list[tuple[float, int]]] = {name: [] for name in forms}
+    for _round in range(ROUNDS):
+        for name, task in forms.items():
+            runs[name].append(measure(cluster, task))
+    medians = {}
+    for name, measured in runs.items():
+        medians[name] = statistics.median(seconds for seconds, _elections in measured)
+        print(f"{name:10} {medians[name]:5.1f} s  elections {[elections for _seconds, elections in measured]}")
+    ratio = medians["handler"] / medians["spelt out"]
+    print(f"{ratio:.2f} x (bar {BAR:g} x, and one election)")
+    return int(ratio > BAR or any(elections != 1 for _seconds, elections in runs["handler"]))
+
+
+def measure(cluster: Cluster, task: dict[str, t.Any]) -> tuple[float, int]:
+    epoch, began = cluster.read_epoch(), time.monotonic()
+    with contextlib.redirect_stdout(io.StringIO()):
+        cluster.play(task)
+    return time.monotonic() - began, cluster.read_epoch() - epoch
+
+
+if __name__ == "__main__":
+    sys.exit(main())
