@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Asks on the controller itself, without a connection to the host; the module runs only where the host must ask."""
+"""Asks on the controller itself, without a connection to the host; the module runs for ``from: target`` only."""
 
 from __future__ import annotations
 
 import contextlib
 import time
+import typing as t
 
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
@@ -12,7 +13,6 @@ from ansible.utils.display import Display
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.facts import (
     ARGUMENT_SPEC,
-    RULES,
     ConditionNotMet,
     build_not_met_result,
     gather,
@@ -55,43 +55,41 @@ class ActionModule(HostAction):
         if not given.get("endpoints"):
             return
         asked_from = self.target if arguments.get("from") == "target" else ""
-        found = endpoint_hosts.complete(given["endpoints"], self.variables, asked_from=asked_from, keeps_labels=True)
-        given["endpoints"] = found.endpoints
+        given["endpoints"] = self._complete(given["endpoints"], asked_from=asked_from)
+
+    def _complete(self, endpoints: t.Any, *, asked_from: str) -> t.Any:
+        found = endpoint_hosts.complete(endpoints, self.variables, asked_from=asked_from, keeps_labels=True)
         if found.unclear:
             Display().warning(
                 f"Do not compare the key host in es_gossip with inventory_hostname, because {'; '.join(found.unclear)}."
                 f" {endpoint_hosts.ADVICE}"
             )
+        return found.endpoints
 
     def _ask_from_node(self) -> Result:
         """Let the host list the endpoints of its node's cluster, name their hosts, and let it query them."""
-        self.validate_argument_spec(ARGUMENT_SPEC, **RULES)
+        params = self.read_arguments(ARGUMENT_SPEC)
         if self.is_on_windows or self._task.args.get("from") == "controller":
             raise TaskFailure(
                 "One of the options endpoints and cluster is required. Only a Linux host can find the cluster from "
                 "its node, and it also sends the queries then."
             )
-        written = self._task.args
-        self._task.args = {**written, "local": {"host": self.target}}
-        try:
-            self.retire_dead_connection()
-            listed = super().act()
-            if listed.get("failed"):
-                return listed
-            self._task.args["endpoints"] = listed["endpoints"]
-            self._name_hosts()
-            for entry in self._task.args["endpoints"]:
-                entry.pop("internal", None)  # it has served to find the host
-            return super().act()
-        finally:
-            self._task.args = written  # a retry of the task finds the cluster again
+        self.retire_dead_connection()
+        secret = {"gossip_password": params.pop("password")}
+        listed = self.run_step("es_servers", {"gossip": {**params, "host": self.target}, **secret})
+        if listed.get("failed"):
+            return listed
+        endpoints = self._complete(listed["endpoints"], asked_from=self.target)
+        for entry in endpoints:
+            del entry["internal"]  # it has served to find the host
+        return self.run_step("es_servers", {"gossip": {**params, "endpoints": endpoints}, **secret})
 
     def act(self) -> Result:
         if self._task.args.get("endpoints") is None and self._task.args.get("cluster") is None:
             return self._ask_from_node()
         if not is_ours(self._task):  # the plan names every host
             self._name_hosts()
-        params = query.expand_cluster_option(self.validate_argument_spec(ARGUMENT_SPEC, **RULES)[1])
+        params = query.expand_cluster_option(self.validate_argument_spec(ARGUMENT_SPEC, **query.RULES)[1])
         if params["from"] != "controller":
             self.retire_dead_connection()
             return super().act()

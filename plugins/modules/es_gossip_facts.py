@@ -140,15 +140,6 @@ options:
     choices: [controller, target]
     default: controller
   cluster: {version_added: 2.1.0}
-  local:
-    description: Internal. Set by the action plugin to find the cluster from the node on this host.
-    type: dict
-    version_added: 2.8.0
-    suboptions:
-      host:
-        description: The name of this host in the inventory.
-        type: str
-        required: true
 extends_documentation_fragment:
   - eventstore.cluster.nodes.cluster
   - eventstore.cluster.attributes
@@ -355,39 +346,22 @@ ansible_facts:
               where: ""
 """
 
-import typing as t
-
 from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.facts import (
     ARGUMENT_SPEC,
-    RULES,
     ConditionNotMet,
     build_not_met_result,
     gather,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import require_yaml
-
-
-def run(module: AnsibleModule) -> dict[str, t.Any]:
-    params = query.expand_cluster_option(module.params)
-    if params["local"] or params["endpoints"] is None:
-        require_yaml(module)
-        from ansible_collections.eventstore.cluster.plugins.module_utils.service import local_cluster
-
-        lists_only = params["local"] and params["endpoints"] is None
-        params = local_cluster.complete(params)
-        if lists_only:
-            return {"endpoints": local_cluster.add_addresses(params["endpoints"])}
-    return {"ansible_facts": {"es_gossip": gather(params)}}
 
 
 def main() -> None:
-    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True, **RULES)
+    module = AnsibleModule(argument_spec=ARGUMENT_SPEC, supports_check_mode=True, **query.RULES)
     try:
-        module.exit_json(changed=False, **run(module))
+        module.exit_json(changed=False, ansible_facts={"es_gossip": gather(query.expand_cluster_option(module.params))})
     except ConditionNotMet as error:
         result = build_not_met_result(error, module.params["fail"])
         if result.pop("failed", False):

@@ -55,6 +55,15 @@ options:
     type: bool
     default: false
     version_added: 2.5.0
+  gossip:
+    description: The options of a task of M(eventstore.cluster.es_gossip_facts) without endpoints, whose work the
+      module then does.
+    type: dict
+    version_added: 2.8.0
+  gossip_password:
+    description: The password of that task.
+    type: str
+    version_added: 2.8.0
 """
 
 EXAMPLES = r"""
@@ -199,9 +208,11 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     )
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.reading import read_record
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import follow_configs
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import local_cluster, lost_log
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
 
+    if params.get("gossip"):
+        return local_cluster.run({**params["gossip"], "password": params["gossip_password"]})
     nodes = params["nodes"]
     if nodes is None:
         return find_servers(params)
@@ -239,8 +250,10 @@ def main() -> None:
             "replicas": {"type": "dict"},
             "unmanaged": {"type": "dict"},
             "jobs": {"type": "bool", "default": False},
+            "gossip": {"type": "dict"},
+            "gossip_password": {"type": "str", "no_log": True},
         },
-        required_one_of=[("ip", "nodes", "unmanaged")],
+        required_one_of=[("ip", "nodes", "unmanaged", "gossip")],
         supports_check_mode=True,
     )
     require_yaml(module)

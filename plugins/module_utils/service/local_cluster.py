@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Fills in the options of es_gossip_facts from the database node on this host."""
+"""The work of es_gossip_facts for a task without endpoints, which finds them from the database node on this host."""
 
 from __future__ import annotations
 
@@ -16,7 +16,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.certific
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import discovery, installed
 
 
-def complete(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
+    """List the endpoints; once the controller has named their hosts and given them back, return the task's result."""
+    completed = _complete(params)
+    if params["endpoints"] is None:
+        return {"changed": False, "endpoints": _add_addresses(completed["endpoints"])}
+    try:
+        return {"changed": False, "ansible_facts": {"es_gossip": facts.gather(completed)}}
+    except facts.ConditionNotMet as error:
+        return facts.build_not_met_result(error, params["fail"])
+
+
+def _complete(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Return the options with the endpoints, the size and the CAs of the node's cluster; those that are given win."""
     unit = installed.find_only_node()
     with contextlib.suppress(OSError):
@@ -27,7 +38,7 @@ def complete(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         raise ServiceError(problem, hint="Set the option endpoints or cluster")
     completed = {
         **params,
-        "endpoints": params["endpoints"] or found.list_endpoints((params["local"] or {}).get("host", "")),
+        "endpoints": params["endpoints"] or found.list_endpoints(params["host"]),
         "cluster_size": params["cluster_size"] or found.size or None,
         "tls": params["tls"] or ({"ca": found.ca} if found.ca else None),
     }
@@ -38,7 +49,7 @@ def complete(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     return {**completed, "access": access}
 
 
-def add_addresses(endpoints: t.Sequence[t.Mapping[str, str]]) -> list[dict[str, str]]:
+def _add_addresses(endpoints: t.Sequence[t.Mapping[str, str]]) -> list[dict[str, str]]:
     """Give each endpoint its IP address as ``internal``, because the controller may be unable to resolve its name."""
     parsed = [Endpoint.parse(entry["address"], names=True) for entry in endpoints]
     resolved = names.resolve_hosts({address.host for address in parsed}, discovery.TIMEOUT_S)

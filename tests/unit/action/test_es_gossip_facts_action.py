@@ -114,16 +114,12 @@ def test_arguments_are_held_against_the_module_s_own_specification(run, args, ex
 def test_without_endpoints_the_host_lists_them_and_then_asks_them(monkeypatch):
     sent = []
 
-    def run_module(action, **_how):
-        sent.append(dict(action._task.args))
-        return {
-            "endpoints": [
-                {"address": "10.0.0.1:2113", "host": "node1"},
-                {"address": "b:2113", "internal": "10.0.0.2:2113"},
-            ]
-        }
+    def run_step(_action, _name, arguments):
+        sent.append(arguments["gossip"])
+        own = {"address": "a:2113", "internal": "10.0.0.1:2113", "host": "node1"}
+        return {"endpoints": [own, {"address": "b:2113", "internal": "10.0.0.2:2113"}]}
 
-    monkeypatch.setattr(es_gossip_facts.ActionModule, "run_module", run_module)
+    monkeypatch.setattr(es_gossip_facts.ActionModule, "run_step", run_step)
     task = MagicMock(action="eventstore.cluster.es_gossip_facts", async_val=0, args={}, delegate_to=None)
     connection = MagicMock(transport="ssh", _shell=sh.ShellModule())
     action = es_gossip_facts.ActionModule(task, connection, MagicMock(), MagicMock(), MagicMock(), MagicMock())
@@ -132,6 +128,5 @@ def test_without_endpoints_the_host_lists_them_and_then_asks_them(monkeypatch):
         task_vars={"inventory_hostname": "node1", "hostvars": {"node1": {}, "node2": {"ansible_host": "10.0.0.2"}}}
     )
     listing, asking = sent
-    assert listing == {"local": {"host": "node1"}}
-    assert [endpoint["host"] for endpoint in asking["endpoints"]] == ["node1", "node2"]
-    assert task.args == {}
+    assert (listing["host"], listing["endpoints"]) == ("node1", None)
+    assert asking["endpoints"] == [{"address": "a:2113", "host": "node1"}, {"address": "b:2113", "host": "node2"}]

@@ -320,7 +320,6 @@ class Promotion:
         monkeypatch.setattr(es_promotion, "Look", lambda endpoints, *_more: lambda: self._sweep(endpoints))
         monkeypatch.setattr(es_promotion, "report", lambda _cluster: {"members": []})
         monkeypatch.setattr(es_promotion, "find_hold_owner", lambda host: f"holder of {host}")
-        monkeypatch.setattr(es_promotion, "Operator", lambda *_variables: SimpleNamespace(password=""))
 
     def _sweep(self, endpoints: t.Any) -> ClusterView:
         self.asked.append([endpoint["host"] for endpoint in endpoints])

@@ -17,6 +17,10 @@ SAME = {
     "role preflight/main: eventstore_executable defaults to 'eventstored'",
     # A task that omits it still writes the whole file.
     "modules es_config: exclusive defaults to True",
+    # The module asks the program, and assumes 3.4.0 only if that tells nothing.
+    "modules es_service: version defaults to '3.4.0'",
+    # It needs less.
+    "modules es_service: needs kind name",
     # They take together and nodes in its place.
     "modules es_preflight: needs plan",
     "modules es_servers: needs ip",

@@ -40,9 +40,7 @@ ARGUMENT_SPEC: dict[str, dict[str, t.Any]] = {
     "fail": {"type": "bool", "default": True},
     "try_default_password": {"type": "bool", "no_log": False, "default": False},
     "from": {"type": "str", "choices": ["controller", "target"], "default": "controller"},
-    "local": {"type": "dict", "options": {"host": {"type": "str", "required": True}}},
 }
-RULES: dict[str, t.Any] = {"mutually_exclusive": query.RULES["mutually_exclusive"]}
 
 # The arguments that a task leaves out, for callers that are no task.
 DEFAULTS = {name: option.get("default") for name, option in ARGUMENT_SPEC.items()}
