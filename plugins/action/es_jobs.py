@@ -64,8 +64,7 @@ class ActionModule(ControllerAction):
             *self._find_failed_jobs(infos, scheduled),
         ]
         ages, faults = self._judge_backups(infos, scheduled, protection, variable)
-        expected = [host for host in infos if units.BACKUP in scheduled[host] and self._has_heartbeat(host)]
-        heartbeat = backups.summarize_heartbeat(infos, expected)
+        heartbeat = backups.summarize_heartbeat(infos, list(filter(self._has_heartbeat, infos)))
         ages += heartbeat
         asked = {host: scheduled[host] for host in unread if scheduled[host] or not params["registered"]}
         served_problems, served_faults = self._judge_metrics(asked)
@@ -194,6 +193,8 @@ class ActionModule(ControllerAction):
 
     def _has_heartbeat(self, host: str) -> bool:
         """Tell whether the inventory gives a host a heartbeat. The command can need a vault that this run lacks."""
+        if units.BACKUP not in self._find_jobs(host):
+            return False
         try:
             return not is_off(self.variables["hostvars"][host].get(settings.SOURCES["heartbeat"]))
         except AnsibleError:
