@@ -81,6 +81,7 @@ class Control:
         self._enabled = enabled
         self._start_empty = start_empty
         self._main: int | None = None
+        self._restarts = False
         self._starts: dict[tuple[str, ...], set[tuple[int, int | None]]] = {}
         known = readiness.get_tls_identity(running.effective) if cluster and running.effective else None
         if cluster and known:
@@ -113,14 +114,23 @@ class Control:
 
     def look(self, state: str) -> states.Steps:
         active, self._main = self._provider.is_active(), self._provider.pid()
-        pids = self.running.pids()
+        pids, self._restarts = self.running.pids(), state == "restarted"
         self._refuse_contradictions(self._main, pids)
         if state != "installed":
             lost_log.refuse(pids, self.name)
         return states.choose_steps(state, is_up=self._main is not None, runs=active or bool(pids))
 
     def find_running_nodes(self) -> Stop:
-        return self.running.nodes()
+        stop, effective = self.running.nodes(), self.running.effective
+        has_no_endpoints = self._cluster and self._cluster.override and not self._cluster.targets
+        if stop.cluster_size or not (self._restarts and has_no_endpoints and effective):
+            return stop
+        if self._definition.kind == "manager" or effective.value("ClusterSize") > 1:
+            return stop
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service import discovery  # rarely used
+
+        # Its file may have lost the ClusterSize, and only the node itself can be asked.
+        return replace(stop, cluster_size=discovery.discover(self.running.pids(), [effective]).size)
 
     def find_obstacles(self, occasion: Occasion) -> list[str]:
         # In check mode an earlier task may bring the certificates, but not before the stop for an operation.

@@ -13,12 +13,19 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import control, data, diagnosis, lost_log
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    control,
+    data,
+    diagnosis,
+    discovery,
+    lost_log,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.readiness import Readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome, Steps
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
 from tests.doubles.waited_time import WaitedTime
 
@@ -218,6 +225,20 @@ def test_no_unit_is_installed_whose_node_could_not_write(host: Host) -> None:
     with expect("refused"):
         host.make().prepare(host.result, present=True)
     assert host.done == []
+
+
+@pytest.mark.parametrize(
+    ("state", "planned", "size"), [("restarted", 1, 3), ("restarted", 3, None), ("stopped", 1, None)]
+)
+def test_without_endpoints_a_node_that_would_be_alone_is_asked_for_its_size(
+    host: Host, state: str, planned: int, size: int | None
+) -> None:
+    host.patch(discovery, "discover", lambda *_node: SimpleNamespace(size=3))
+    cluster = SimpleNamespace(override="orders", targets=[])
+    options = SimpleNamespace(value={"ClusterSize": planned}.get)
+    service = host.make({"effective": options, "nodes": lambda: Stop("es", ())}, cluster=cluster)
+    service.look(state)
+    assert service.find_running_nodes().cluster_size == size
 
 
 def test_a_refused_restart_has_written_no_unit(host: Host) -> None:
