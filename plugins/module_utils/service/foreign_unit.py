@@ -103,14 +103,24 @@ def list_drop_ins(unit: str) -> list[Path]:
 
 def read_lines(paths: t.Iterable[Path]) -> dict[str, list[str]]:
     """Read the values of each directive from a unit and its drop-ins: systemd shows none for a masked unit."""
+    return parse_lines(map(read_text, paths))
+
+
+def read_text(path: Path) -> str:
+    """Read a file of a unit; empty if that fails."""
+    with contextlib.suppress(OSError):
+        return path.read_text("utf-8", "replace")
+    return ""
+
+
+def parse_lines(texts: t.Iterable[str]) -> dict[str, list[str]]:
+    """Return the values of each directive in the texts of a unit and its drop-ins."""
     found: dict[str, list[str]] = {}
-    for path in paths:
-        with contextlib.suppress(OSError):
-            text = re.sub(r"(?m)^[ \t]*[#;].*\n?", "", path.read_text("utf-8", "replace"))
-            for line in text.replace("\\\n", " ").splitlines():
-                name, equals, value = line.partition("=")
-                if equals:
-                    found.setdefault(name.strip(), []).append(value.strip())
+    for text in texts:
+        for line in re.sub(r"(?m)^[ \t]*[#;].*\n?", "", text).replace("\\\n", " ").splitlines():
+            name, equals, value = line.partition("=")
+            if equals:
+                found.setdefault(name.strip(), []).append(value.strip())
     return found
 
 
@@ -137,9 +147,7 @@ def read_settings(unit: str, fragment: str, pid: int | None) -> list[str]:
 
 
 def _is_ours(path: Path) -> bool:
-    with contextlib.suppress(OSError):
-        return path.read_text("utf-8", "replace").startswith(systemd.OURS)
-    return False
+    return read_text(path).startswith(systemd.OURS)
 
 
 def _strip_arguments(command: str) -> str:

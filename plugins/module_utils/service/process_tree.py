@@ -239,10 +239,13 @@ def find_config_file(pid: int) -> str | None:
 
 
 def _find_default_file(pid: int) -> str | None:
+    return choose_default_file(procfs.command_line(pid), procfs.environment(pid))
+
+
+def choose_default_file(command: t.Sequence[str], environment: t.Mapping[str, str]) -> str | None:
     """Return the file that a node reads if its command line chooses none."""
-    environment = procfs.environment(pid)
     chosen = next(filter(None, (environment.get(f"{prefix}CONFIG") for prefix in _LAST.prefixes)), None)
-    names = map(os.path.basename, procfs.command_line(pid)[:2])
+    names = map(os.path.basename, command[:2])
     places = next(filter(None, map(DEFAULT_FILES.get, names)), DEFAULT_FILES[_LAST.executable])
     return chosen or next(filter(os.path.isfile, places), None)
 

@@ -47,7 +47,7 @@ class ServiceProcesses:
         self.effective = effective
         self.options = options
         self.previous = previous
-        self._current = current
+        self.current = current
         self.node_commands = self._read_watchdog()
 
     # -- processes -------------------------------------------------------------------------------------------------
@@ -204,7 +204,7 @@ class ServiceProcesses:
         if not path or not executable:
             return []
         try:
-            entries = watchdog.parse(file_text.read(self._current(Path(path))), where=path)
+            entries = watchdog.parse(file_text.read(self.current(Path(path))), where=path)
         except (OSError, EventStoreError):
             return []  # the manager itself says what is wrong with it
         return [[str(executable), *entry.arguments] for entry in entries]
@@ -214,7 +214,7 @@ class ServiceProcesses:
         if self.definition.kind == "database":
             return [data.make_place(self.effective, self.config)] if self.effective else []
         found = (
-            data.read_place(command[1:], self.definition.environment, self._current) for command in self.node_commands
+            data.read_place(command[1:], self.definition.environment, self.current) for command in self.node_commands
         )
         return [place for place in found if place]
 

@@ -270,11 +270,16 @@ def _make_kept(module: DiscreetModule, params: t.Mapping[str, t.Any]) -> Service
 
 def _make_control(module: DiscreetModule, **given: t.Any) -> Control:
     params = module.params
-    if params["upgrade"]:
-        return _make_upgrade(module, params["upgrade"], **given)
     if kept.keeps_anything(params):
         return Control(_make_kept(module, params), **given)
-    return Control(_make_running(module, params), **given)
+    upgrade = params["upgrade"]
+    control = _make_upgrade(module, upgrade, **given) if upgrade else Control(_make_running(module, params), **given)
+    if params["redefine"] is None and params["state"] in PRESENT and control.running.provider.unit:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service import redefinition  # rarely used
+
+        for warning in redefinition.check(control.running, start_empty=params["start_empty"]):
+            module.warn(warning)
+    return control
 
 
 def make_peers(params: t.Mapping[str, t.Any], *more: t.Any) -> Peers | None:

@@ -105,6 +105,7 @@ def properties(unit: str, state: dict) -> dict[str, str]:
         "ExecMainStatus": os.environ.get("FAKE_SYSTEMD_STATUS", "0"),
         "NeedDaemonReload": "yes" if loaded and on_disk and on_disk["written"] > loaded["written"] else "no",
         "FragmentPath": loaded["fragment"] if loaded else "",
+        "DropInPaths": " ".join(map(str, sorted((WORLD / "etc" / f"{unit}.d").glob("*.conf")))),
         "UnitFileState": "masked" if masked else switched if on_disk else "",
     }
 

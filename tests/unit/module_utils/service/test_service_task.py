@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     daemon,
+    redefinition,
     replacement,
     systemd,
     task,
@@ -42,6 +43,7 @@ class Task:
         patch(task, "procfs", SimpleNamespace(listening=lambda _pids: [(8, "a:2113")], read_masked_command=str))
         patch(upgrade, "Upgrade", self._make_control)
         patch(replacement, "replace_service", lambda *a, **given: (self._make_control(*a, **given).running, Outcome()))
+        patch(redefinition, "check", lambda *_given, **_more: [])
         patch(signal, "signal", self.signals.__setitem__)
 
     def _make_provider(self, unit: str | None) -> SimpleNamespace:
