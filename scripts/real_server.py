@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster on the vendor's server: restarted, backed up, restored, and upgraded with a pause while clients write.
+"""A cluster on the vendor's server: restarted, backed up, restored, and upgraded while clients write.
 
     .venv/bin/python scripts/real_server.py eventstoredb-ee_24.10.14_amd64.deb kurrentdb_26.1.0_amd64.deb
     sudo .venv/bin/python scripts/real_server.py --packaged OLD.deb NEW.deb
 
 Both are packages or archives from 20.6 on, the older one first. The first command deploys the cluster in the lab; make
 clean removes what it leaves. With --packaged, the older package is installed on three machines with systemd
-(tests/doubles/hosts), and its nodes are adopted and taken over.
+(tests/doubles/hosts), and its nodes are adopted, restarted by a handler, and taken over. The upgrade pauses, goes back
+to the older version, pauses again, and finishes.
 
 It ends at the first step that fails. No acknowledged event may be lost, and no two nodes may be down at once.
 """
@@ -116,24 +117,30 @@ class Run:
         if re.search(r"^(?!localhost)\S+ +: ok=.* changed=[1-9]", self.play("site.yml"), re.MULTILINE):
             sys.exit("This run of site.yml must not change anything.")
 
-    def require_upgraded(self, version: str, expected: int) -> None:
-        """End the program unless that many nodes say that they run this version."""
+    def ask_versions(self) -> list[str]:
+        """Return the version that each node says it runs, without the number of its build."""
         tls, versions = trusting(self.folder / self.certificates), []
         for node in self.nodes:
             with urllib.request.urlopen(f"https://{node}/info", context=tls, timeout=CATCH_UP_S) as answer:
-                versions.append(json.load(answer)["esVersion"])
-        if sum(each.startswith(version) for each in versions) != expected:
+                versions.append(".".join(re.findall(r"\d+", json.load(answer)["esVersion"])[:3]))
+        return versions
+
+    def change_version(self, version: str, expected: int, **options: object) -> None:
+        """Run rolling_upgrade, and end the program unless that many nodes then run this version."""
+        self.watched(functools.partial(self.play, "playbooks/rolling_upgrade.yml", **options))
+        versions = self.ask_versions()
+        if versions.count(version) != expected:
             sys.exit(f"Expected {expected} nodes with {version}, but they run {', '.join(versions)}.")
+        self.play("playbooks/status.yml", eventstore_version=version)
 
     def upgrade(self, newer: dict[str, t.Any]) -> None:
-        """Upgrade all nodes but one, and then the last."""
+        """Upgrade all nodes but one, and go back. Then upgrade them again, and at last the remaining one."""
+        old, new, count = self.ask_versions()[0], newer["eventstore_version"], len(self.nodes)
         self.variables.update(newer)
-        version = newer["eventstore_version"]
-        for pause, upgraded in ((True, len(self.nodes) - 1), (False, len(self.nodes))):
-            options = {"upgrade_accept": version, "upgrade_pause": pause}
-            self.watched(functools.partial(self.play, "playbooks/rolling_upgrade.yml", **options))
-            self.require_upgraded(version, upgraded)
-            self.play("playbooks/status.yml")
+        self.change_version(new, count - 1, upgrade_accept=new, upgrade_pause=True)
+        self.change_version(old, count, eventstore_version=old, upgrade_abandon=new)
+        self.change_version(new, count - 1, upgrade_accept=new, upgrade_pause=True)
+        self.change_version(new, count, upgrade_accept=new, upgrade_pause=False)
 
     def all_steps(self, newer: dict[str, t.Any]) -> None:
         """``newer``: the variables of the version to upgrade to."""
@@ -232,9 +239,33 @@ class Packaged(OnMachines):
         package.check_installed(shape(self.version), [str(HOSTS / "machine"), "exec", first])
         self.inventory = "hosts.yml"
         self.play("playbooks/adopt.yml", adopt_inventory=str(self.folder / "orders.yml"))
+        self.inventory = "packaged.yml"
+        self.restart_by_handler(traits.unit.removesuffix(".service"))
         self.inventory = "orders.yml"
         self.watched(lambda: self.play("playbooks/take_over.yml"))
         self.unchanged()
+
+    def restart_by_handler(self, unit: str) -> None:
+        """Restart the package's service as an operator's own play does, without a password. Its unit must stay."""
+        task = {"name": "Change an option", "ansible.builtin.debug": {}, "changed_when": True, "notify": "Restart"}
+        handler = {"name": "Restart", "eventstore.cluster.es_service": {"name": unit, "state": "restarted"}}
+        playbook = self.folder / "restart.yml"
+        play = {"hosts": "packaged", "gather_facts": False, "tasks": [task], "handlers": [handler]}
+        playbook.write_text(yaml.safe_dump([play]), encoding="utf-8")
+        units, pids = self._ask_systemd("cat", unit), self._ask_systemd("show", "--property=MainPID", unit)
+        self.watched(lambda: self.play(str(playbook), eventstore_admin_password=None))
+        if self._ask_systemd("cat", unit) != units:
+            sys.exit(f"The handler has changed the unit {unit}.")
+        for host, pid in self._ask_systemd("show", "--property=MainPID", unit).items():
+            if pid == pids[host]:
+                sys.exit(f"The handler has not restarted {unit} on {host}.")
+
+    def _ask_systemd(self, *arguments: str) -> dict[str, str]:
+        answers = {}
+        for host in self.hosts:
+            command = [str(HOSTS / "machine"), "exec", host, "systemctl", *arguments]
+            answers[host] = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+        return answers
 
 
 def in_box(**variables: str) -> int:
