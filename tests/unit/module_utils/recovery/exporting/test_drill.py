@@ -235,9 +235,9 @@ def test_a_strict_umask_does_not_lock_the_node_out_and_a_forgotten_drill_has_no_
         (200, 200, None),  # expired, truncated or scavenged
         (404, 200, None),  # soft delete
         (410, 404, None),  # hard delete
-        (200, 404, trial_start.Faulty),
-        (404, 404, trial_start.Faulty),
-        (500, 200, trial_start.Faulty),
+        (200, 404, drill_node.WrongIndex),
+        (404, 404, drill_node.WrongIndex),
+        (500, 200, drill_node.WrongIndex),
         (408, 404, ServiceError),
         (404, 503, ServiceError),
     ],
