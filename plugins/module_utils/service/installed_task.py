@@ -110,7 +110,7 @@ class Task:
 
     def _define(self) -> Definition:
         unit, traits = self.unit, server_traits.traits(self.version)
-        is_foreign = not systemd.read_installed_command(unit.name)
+        own = systemd.read_installed(unit.name)
         environment = unit.start.environment
         is_known_account = unit.user and "%" not in f"{unit.user}{unit.group}" and not unit.has_more_groups
         return Definition(
@@ -120,11 +120,12 @@ class Task:
             environment={name: value for name, value in environment.items() if name.startswith(traits.prefixes)},
             user=unit.user if is_known_account else None,
             group=unit.group if is_known_account else None,
-            run_dir=FOREIGN_RUN_DIR if is_foreign else Path(self._params["run_dir"]),
+            run_dir=Path(self._params["run_dir"]) if own else FOREIGN_RUN_DIR,
+            writable=tuple(own.writable) if own else (),
             timeout_s=self._params["timeout"],
             traits=traits,
             reset_connections=self._params["reset_connections"],
-            is_foreign=is_foreign,
+            is_foreign=own is None,
             keeps_unit=True,
         )
 
