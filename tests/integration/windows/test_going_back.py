@@ -14,7 +14,7 @@ from tests.integration.windows.test_registration import DATA, NEW, OLD, PROGRAMS
 
 @pytest.fixture
 def node(tmp_path: pathlib.Path) -> t.Iterator[Node]:
-    made = Node(tmp_path, "127.0.182.41")
+    made = Node(tmp_path, "127.0.186.41")
     yield made
     services.end_all(made.machine)
 

@@ -142,8 +142,8 @@ def test_only_the_operator_permits_a_loss() -> None:
 
 def test_restore_gets_each_option_that_a_hold_repeats() -> None:
     variables = load(ROOT / "playbooks/vars/restore.yml")
-    passed = re.findall(r"\w+", str(list(variables["__restore_request"].values())))
-    assert set(variables["services_hold_arguments"]) - set(passed) == {"lost"}  # which is in the plan
+    passed = re.findall(r"\w+", str([*variables["__restore_request"].values(), *variables["__restore_host"].values()]))
+    assert set(variables["services_hold_arguments"]) - set(passed) == {"lost", "eventstore_version"}  # in the plan
 
 
 def test_an_upgrade_keeps_the_configuration_of_the_nodes() -> None:

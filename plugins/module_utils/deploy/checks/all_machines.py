@@ -142,7 +142,7 @@ def advise_to_stop_first(problem: ProblemFacts, gossip: Facts, plan: Plan) -> Pr
     version = str(max(running, default=plan["version"]))
     stop = Playbook("stop", {"eventstore_version": version, "stop_cluster": plan["cluster_name"]})
     remedy = Remedy("A restore changes the version only of stopped nodes. To stop them, and to restore", stop, Again())
-    return Problem(problem["code"], problem["text"], "Nothing was changed", remedies=[remedy])
+    return Problem(versions.OTHER_VERSION, problem["text"], "Nothing was changed", remedies=[remedy])
 
 
 def _collect_problems(looks: t.Mapping[str, Facts], *, is_upgrade: bool) -> Problems:

@@ -22,13 +22,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
-    report_half_done_upgrade,
-)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.in_use import advise_to_stop_all
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import list_planned_servers
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import encryption, report, way_back
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import (
+    encryption,
+    report,
+    routes,
+    way_back,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.matrix import STOP_ALL
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.status import (
     is_full_stop_interrupted,
@@ -198,7 +200,7 @@ def _check_single_change(
 ) -> t.Iterator[Reason]:
     """Refuse several hops in one run, and a change of TLS together with the version."""
     hop = hops[0]
-    half_done = report_half_done_upgrade(gossip, plan, looks) if len(hops) > 1 else None
+    half_done = _find_way_out(gossip, plan, looks) if len(hops) > 1 else None
     if half_done:
         yield Reason(
             f"the upgrade from {hop['from']} to {hop['to']} has not finished, so none to {plan['version']} can begin",
@@ -217,6 +219,16 @@ def _check_single_change(
             "Take one step after the other",
             [Remedy("To change TLS first", Playbook("full_stop_upgrade", {"eventstore_version": hop["from"]}))],
         )
+
+
+def _find_way_out(gossip: ClusterFacts, plan: Plan, looks: t.Mapping[str, Facts]) -> routes.WayOut | None:
+    """Return how to end a half-done upgrade; None if the nodes run, or last ran, only one version."""
+    versions = {member["name"]: member["es_version"] for member in gossip.get("members", ())}
+    for host in list_stopped_machines(looks):
+        for service, version in looks[host].get("last_versions", {}).items():
+            versions[f"{host}/{service}"] = version
+    leader = gossip.get("master")
+    return routes.advise_on_half_done_upgrade(versions, plan["version"], leader["name"] if leader else "", plan)
 
 
 def _check_pause(plan: Plan, looks: t.Mapping[str, Facts], hop: Facts, asked: Asked) -> t.Iterator[Reason]:

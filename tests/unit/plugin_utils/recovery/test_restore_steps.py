@@ -40,7 +40,8 @@ class Cluster:
         machine |= {"timeout": 1, "leaving": False, **dict.fromkeys(("user", "group", "run_dir"))}
         cluster: t.Any = {"hosts": dict.fromkeys(HOSTS, machine), "cluster": {}, "provider": "systemd", "version": "1"}
         cluster |= {"cluster_name": "orders", "dns": None, "quorum_size": 1}
-        options = {"cluster": {"hold_arguments": {}, "override": "typed"}, "start_empty": False, "checks": {}}
+        options: Result = {"cluster": {"hold_arguments": {}, "override": "typed"}, "start_empty": False}
+        options["checks"] = {"playbook": "restore"}
         variables: Result = {"ansible_facts": {}, "hostvars": {host: {} for host in HOSTS}}
         action: t.Any = types.SimpleNamespace(variables=variables, run_step=self._run_step, resolve=lambda it: it)
         self.machine, self.variables = machine, variables
