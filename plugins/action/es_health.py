@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.p
     WATCH_S,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query, rules_quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
@@ -69,8 +70,7 @@ class ActionModule(ControllerAction):
         enable = params["enable"] if gossip["has_quorum"] and not self._task.check_mode else []
         after_start = not params["support"] and bool(self.variables.get(REGISTERED, {}).get("changed"))
         watch = Watch(self._read_watch_time(), params["support"], self._list_earlier_consumers(), after_start)
-        has_warned = not params["support"] and "preflight_together" in self.variables  # es_preflight, of the licence
-        licensed = [] if has_warned else licences.select_nodes(plan["endpoints"], gossip)
+        licensed = self._select_licensed(gossip, is_status=params["support"])
         health = check_health(nodes, leader, admin, plan, enable, versions, watch=watch, licensed=licensed)
         health.needs_user &= context is not None
         health.problems += _find_machine_problems(
@@ -95,6 +95,12 @@ class ActionModule(ControllerAction):
             "ansible_facts": {"es_gossip": gossip},
             **self._check_upgrade(),
         }
+
+    def _select_licensed(self, gossip: t.Any, *, is_status: bool) -> list[Target]:
+        """Return the nodes whose licence is checked; none if es_preflight has done so earlier in the playbook."""
+        if "preflight_together" in self.variables and not is_status:
+            return []
+        return licences.select_nodes(self.plan["endpoints"], gossip)
 
     def _check_upgrade(self) -> Result:
         """Check the backlogs once in the dry run of an upgrade, which skips the stops that would check them."""
