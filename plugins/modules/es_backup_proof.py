@@ -156,7 +156,7 @@ def _verify_repository(params: t.Mapping[str, t.Any], *, check: bool) -> dict[st
     if params.get("drill"):
         setup = drill.Setup(Path(params["drill"], params["cluster"]), _find_software(params), data, params["timeout"])
         is_single = str(params["options"].get("ClusterSize", 1)) == "1"
-        setup = setup._replace(index=params["options"].get("Index"), is_single=is_single)
+        setup = setup._replace(index_dir=params["options"].get("Index"), is_single=is_single)
     if check:
         repository = node_upload.open_stored(params["repository"], params["cluster"])
         if setup:

@@ -78,14 +78,14 @@ _INDEX_SHARE = 0.07  # of the log, as in the vendor's example of sizing
 class Setup(t.NamedTuple):
     """The ``directory`` of a cluster's drills, the server, and the ``data`` of the node, whose account runs it.
 
-    ``index``: the node's option of that name. ``is_single``: the cluster has no quorum without any one node.
+    ``index_dir``: the node's option Index. ``is_single``: the cluster has no quorum without any one node.
     """
 
     directory: Path
     software: trial_start.Software
     data: str
     timeout_s: float = 900
-    index: str | None = None
+    index_dir: str | None = None
     is_single: bool = False
 
 
@@ -241,7 +241,7 @@ def _test_copy(reader: StoredReader, copy: StoredCopy, setup: Setup, state: _Sta
 
 def _advise_new_index(cluster: str, host: str, setup: Setup) -> Remedy:
     """Return the commands that let the node of a host rebuild its index, and then back it up."""
-    index = Path(setup.index or os.path.join(setup.data, "index"))
+    index = Path(setup.index_dir or os.path.join(setup.data, "index"))
     # The directory itself stays, because it can be a mount point. The server gives such a name to a rejected index.
     aside = shlex.quote(str(index.parent / time.strftime("index-backup-%Y-%m-%d_%H-%M-%S", time.gmtime())))
     move = Shell(host, f"mkdir {aside} && mv {shlex.quote(str(index))}/* {aside}")

@@ -138,7 +138,7 @@ def plan_drill(settings: JobSettings, gossip: ClusterFacts) -> drill.Setup | Non
     )
     directory = Path(settings["drill_dir"], settings["cluster"]["name"])
     setup = drill.Setup(directory, find_running(software, node["data"]), node["data"])
-    return setup._replace(index=node.get("index"), is_single=settings["cluster"].get("cluster_size") == 1)
+    return setup._replace(index_dir=node.get("index"), is_single=settings["cluster"].get("cluster_size") == 1)
 
 
 def find_running(software: trial_start.Software, data: str) -> trial_start.Software:

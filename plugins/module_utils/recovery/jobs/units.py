@@ -57,7 +57,7 @@ def order_uploader(services: t.Iterable[str], data: t.Iterable[str], repository:
     """
     nodes = [f"{service}.service" for service in services]
     # Not RequiresMountsFor=, with which an unmount would stop the service, and its timer would mount the disk again.
-    mounts = set()
+    mounts = set[str]()
     for directory in map(PurePosixPath, filter(None, (*data, repository))):
         mounts.update(_name_mount_unit(path) for path in (directory, *directory.parents) if path.name)
     after, before = sorted(mounts), []

@@ -184,7 +184,7 @@ def test_the_remedy_for_a_wrong_index_moves_it_away(site: Site, monkeypatch, is_
     monkeypatch.setattr(drill_node, "require_served", lambda node, it: drill_node.require_indexed(node, it.recent))
     monkeypatch.setattr(trial_start, "require_working_server", mock.Mock())
     with pytest.raises(CorruptionError) as failed:
-        verify(site, set_up(site)._replace(index=str(index), is_single=is_single))
+        verify(site, set_up(site)._replace(index_dir=str(index), is_single=is_single))
     stop, move, *others = failed.value.remedies[0].commands
     assert stop == Playbook("stop", {"stop_cluster": "orders"} if is_single else {}, ["es1"])
     assert others == [Playbook("start", limit=["es1"]), Playbook("backup", limit=["es1"]), Playbook("backup_verify")]
@@ -199,4 +199,4 @@ def test_the_timer_knows_the_index_and_the_size_of_the_cluster() -> None:
     with mock.patch.object(repository_proof.source_node, "choose", return_value={"host": "es1"}):
         setup = repository_proof.plan_drill(settings, mock.Mock())
     assert setup
-    assert (setup.index, setup.is_single) == ("/index", True)
+    assert (setup.index_dir, setup.is_single) == ("/index", True)
