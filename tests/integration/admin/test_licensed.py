@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.licence_warnings import warn_of_licences
 from tests.integration.lab.modern_nodes import ADMIN, OPS, ModernNodes, build, until
 
-IP = "127.0.240.21"
+IP = "127.0.238.21"
 ENDPOINTS = [{"address": f"{IP}:2113", "name": "n1/database"}]
 NODE = Target(Endpoint(IP, 2113), "n1/database")
 Start = t.Callable[..., ModernNodes]
