@@ -40,6 +40,7 @@ class Answers:
 
     ``options``: those of its start, by their names in lower case; empty if it tells them only to a user.
     ``identity``: a certificate that it accepts as that of a node.
+    ``lets_gossip_hang``: as a single node does up to 5.x.
     """
 
     address: Endpoint
@@ -125,7 +126,8 @@ def _ask_node(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Answe
             break
     gossip = _get(answers.address, "/gossip", context)
     answers.gossip = _parse_gossip(gossip)
-    answers.lets_gossip_hang = gossip.error == sweep.TIMEOUT or gossip.status == 408
+    is_legacy = server_traits.is_supported(answers.version) and server_traits.traits(answers.version).managers
+    answers.lets_gossip_hang = is_legacy and (gossip.error == sweep.TIMEOUT or gossip.status == 408)
     return answers
 
 

@@ -112,3 +112,10 @@ def test_a_node_of_5_0_is_counted_by_its_gossip_if_its_file_was_emptied(network:
     network.answers["10.0.0.1:2113/gossip"] = FROZEN
     single = discover("StatsPeriodSec: 60\n", "5.0.11")
     assert (single.size, list_addresses(single)) == (1, ALL[:1])
+    assert single.answers.lets_gossip_hang
+
+
+def test_a_later_node_that_is_slow_to_answer_is_not_taken_for_a_single_one(network: Network) -> None:
+    network.run_node()
+    network.answers["10.0.0.1:2113/gossip"] = network.answers["10.0.0.1:2113/info/options"] = FROZEN
+    assert not discover("Insecure: true\n").answers.lets_gossip_hang
