@@ -17,8 +17,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.p
     WATCH_S,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query, rules_quorum
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     ConfigError,
