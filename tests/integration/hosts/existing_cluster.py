@@ -105,8 +105,9 @@ class Cluster:
         return list(self.hosts)[self.list_states().index("leader")]
 
     def read_epoch(self) -> int:
-        wait_for(lambda: self.ask(self.nodes[0], "/gossip"), 60)  # admin exists a moment after the first election
-        return max(member["epochNumber"] for member in self.ask(self.nodes[0], "/gossip")["members"])
+        leader = f"{self.hosts[self.find_leader()]}:2113"
+        wait_for(lambda: self.ask(leader, "/gossip"), 60)  # admin exists a moment after the first election
+        return max(member["epochNumber"] for member in self.ask(leader, "/gossip")["members"])
 
     def list_starts(self) -> set[str]:
         return set(self.on_all(f"systemctl show --value --property InvocationID {self.name}"))
