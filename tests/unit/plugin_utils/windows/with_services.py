@@ -194,6 +194,9 @@ class Admission:
         self._events = events
         self.notes, self.obstacles, self.unfit = list[str](), list[str](), list[str]()
 
+    def ask_size(self, stop: object, **_how: object) -> object:
+        return stop
+
     def decide(self, _occasion: object, obstacles: list[str], _size: int) -> list[str]:
         self.obstacles = obstacles
         return []
