@@ -15,8 +15,8 @@ import typing as t
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
     data,
@@ -57,7 +57,7 @@ def check(running: ServiceProcesses, *, start_empty: bool) -> list[str]:
     drop_ins = sorted({*foreign_unit.list_drop_ins(unit), own} - {Path(fragment)}, key=lambda path: path.name)
     texts = {path: foreign_unit.read_text(path) for path in (Path(fragment), *drop_ins)}
     installed = systemd.read_installed_command(definition.name)
-    old = _read_launch(running, texts, installed, {}, Path)
+    old = _read_launch(running.previous or running, texts, installed, {}, Path)
     planned = {**texts, own: systemd.unit(definition, None, is_drop_in=is_drop_in)}
     new = _read_launch(running, planned, definition.argv, definition.environment, running.current)
 
@@ -91,7 +91,7 @@ def _read_launch(
     command = start.command or command
     arguments, environment = process_tree.skip_program(command), {**start.environment, **variables}
     config = os.path.join(start.directory, _find_config(command, environment) or running.config)
-    effective = process_tree.read_effective(arguments, str(current(Path(config))), environment, definition.kind)
+    effective = _read_options(running, command, str(current(Path(config))), environment)
     server = ServiceProcesses(
         replace(definition, environment=environment if definition.kind == "manager" else {}),
         running.provider,
@@ -104,6 +104,19 @@ def _read_launch(
     flags = [word.partition("=")[0] for word in arguments if word.startswith("-")]
     user, group = (["", *lines.get(name, ())][-1] or None for name in ("User", "Group"))
     return Launch(user, group, flags, environment, effective, nodes)
+
+
+def _read_options(
+    running: ServiceProcesses, command: t.Sequence[str], config: str, environment: t.Mapping[str, str]
+) -> layers.Effective | None:
+    """Return the options as the task's version reads them, because defaults differ; else as any version does."""
+    arguments = process_tree.skip_program(command)
+    options = running.effective.options if running.effective else running.options
+    with contextlib.suppress(OSError, EventStoreError):
+        text = file_text.read(config)
+        return layers.effective(options, file=text, file_name=config, environment=environment, arguments=arguments)
+    program = command[0] if command else ""
+    return process_tree.read_effective(arguments, config, environment, running.definition.kind, program=program)
 
 
 def _find_config(command: t.Sequence[str], environment: t.Mapping[str, str]) -> str | None:

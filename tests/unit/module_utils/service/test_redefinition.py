@@ -142,3 +142,15 @@ def test_a_deployment_may_drop_a_variable_without_a_word(host: Host) -> None:
     host.run(**{**BARE, "environment": {"EVENTSTORE_NODE_PORT": "2114"}})
     assert host.run(**BARE, redefine=["all"])["changed"]
     assert host.warnings == []
+
+
+@pytest.mark.parametrize("executable", ["/usr/bin/eventstored", "/usr/local/bin/start-node"])
+def test_the_default_directory_is_that_of_the_tasks_version(
+    host: Host, monkeypatch: pytest.MonkeyPatch, executable: str
+) -> None:
+    host.config.write_text("NodeIp: 127.0.0.1\nInsecure: true\n")
+    install_package(host)
+    compared = []
+    monkeypatch.setattr(data, "find_losses", lambda node, _was, used: compared.append((node.db, *used)))
+    host.run(**BARE, executable=executable)
+    assert compared == [("/var/lib/eventstore", "/var/lib/eventstore")]
