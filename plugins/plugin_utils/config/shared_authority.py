@@ -160,8 +160,8 @@ def _format_setting(cluster: _Cluster, name: str) -> str:
 def _advise_others(cluster: _Cluster, path: str, others: t.Sequence[str]) -> Problem:
     """Advise the cluster for which the CA was created. It keeps the CA, so that its clients need no change."""
     hint = (
-        f"Give {others[0]} a CA of its own, with {_format_setting(cluster, others[0])} in its inventory. For the "
-        "steps, first run the playbook certificates for that cluster"
+        f"Give {others[0]} a CA of its own, with {_format_setting(cluster, others[0])} in its inventory. If its "
+        "nodes are already deployed, follow the steps in the manual's section 'Separating clusters that share a CA'"
     )
     return Problem(checks.SHARED_AUTHORITY, _describe_danger(cluster, others), hint, path)
 
