@@ -7,13 +7,14 @@ import re
 import shutil
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_cut, stored_task
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups
 from tests.doubles.logs import NOON, SECOND
@@ -204,7 +205,8 @@ def preview_rehearsal(bucket: Bucket, cluster: Cluster) -> str:
     with pytest.raises((EventStoreError, Failed)) as refusal:
         cluster.plan(backup="latest")
     (name,) = re.findall(r"log of spare .*?backup_name=([\w-]+)", str(refusal.value))
-    with pytest.raises(TaskFailure, match="stop_cluster") as preview:
+    uncut = mock.patch.object(stored_cut, "cut_named_log", return_value=None)  # as for a time inside its backup
+    with uncut, pytest.raises(TaskFailure, match="stop_cluster") as preview:
         cluster.plan(backup=name, confirmed="", **build_options("12:08:00", bucket))
     assert cluster.open_store("es1").find(name)
     return str(preview.value)
