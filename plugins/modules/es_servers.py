@@ -179,7 +179,7 @@ def read_notes(nodes: list[t.Any]) -> dict[str, t.Any]:
 
 
 def find_servers(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
-    """Find the servers with an address, or the unmanaged node."""
+    """Find the servers with an address, the unmanaged node, or the cluster of this host's node."""
     # Imported here, after compile_once.
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import attach
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.find_servers import (
@@ -187,7 +187,10 @@ def find_servers(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         report_stopped_services,
         search_servers,
     )
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import local_cluster
 
+    if params.get("gossip"):
+        return local_cluster.run({**params["gossip"], "password": params["gossip_password"]})
     if given := params.get("unmanaged"):
         seen = attach.inspect(given, registers=given["registers"])
         return {"changed": False, **seen, "noted": read_notes([{"options": {"Db": given["data"]}}])}
@@ -208,11 +211,9 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     )
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.reading import read_record
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import follow_configs
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service import local_cluster, lost_log
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
 
-    if params.get("gossip"):
-        return local_cluster.run({**params["gossip"], "password": params["gossip_password"]})
     nodes = params["nodes"]
     if nodes is None:
         return find_servers(params)

@@ -97,7 +97,7 @@ def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Found:
     member = gossip.own if gossip else _find_own_member(listed.values(), options)
     if answers and not gossip and size <= 1:  # up to 5.x, a single node opens no port for gossip
         own: Endpoint | None = readiness.choose_local_address(answers.address)
-        found = set()
+        found: set[Endpoint] = set()
     else:
         own, found = _choose_addresses(listed, member, seeds, options)
     if own:

@@ -21,6 +21,7 @@ SAME = {
     "modules es_service: version defaults to '3.4.0'",
     # It needs less.
     "modules es_service: needs kind name",
+    "modules es_service: cluster. needs name",
     # They take together and nodes in its place.
     "modules es_preflight: needs plan",
     "modules es_servers: needs ip",
