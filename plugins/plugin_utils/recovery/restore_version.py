@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.keeping import apply_to_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_config_entries
 
 if t.TYPE_CHECKING:
@@ -44,6 +45,7 @@ def _changes_version(action: Action, run: RestoreRun, checks: Result) -> bool:
 
 
 def _write_files(action: Action, run: RestoreRun, *, check: bool) -> Result:
-    files = build_config_entries(run.cluster["hosts"][run.host])
+    fence = action.variables["preflight_look"].get("deployed", {}).get("fence")  # the inventory need not have its name
+    files = build_config_entries(apply_to_machine(run.cluster["hosts"][run.host], fence))
     given = {"version": run.cluster["version"], "files": files, "backup": True, "exclusive": True}
     return action.run_step("es_config", given, check=check)

@@ -109,3 +109,12 @@ def test_a_later_log_of_the_repository_is_restored_in_its_version() -> None:
 
     other = other_logs.OtherLog(name="log", until="noon", event="", has_all=True, is_given_up=False, version=NEW)
     assert list_versions(other_logs.format_line(other, build, "events", OLD)) == BACK_UP
+
+
+def test_the_new_configuration_keeps_the_fence_of_a_promotion() -> None:
+    given = {"eventstore_int_ip": "10.0.0.1", "eventstore_version": OLD, "eventstore_certificates": "certificates"}
+    look = {"last_versions": {"es": NEW}, "deployed": {"fence": {"name": "site-b"}}}
+    action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=lambda _name, given, **_how: given)
+    run: t.Any = SimpleNamespace(cluster=plan({"es1": given}), host="es1", request=SimpleNamespace(clone_of=""))
+    (written,) = restore_version.configure(action, run, {"last_version": OLD})
+    assert written["files"][0]["options"].get("CertificateReservedNodeCommonName") == "site-b"
