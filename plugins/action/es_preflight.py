@@ -36,6 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import follow_configs
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import in_use
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.machine_problems import (
     find_machine_problems,
 )
@@ -110,6 +111,8 @@ class ActionModule(HostAction):
 
     def _require_stop(self, problems: list[ProblemFacts], gossip: Result, warnings: list[str]) -> list[ProblemFacts]:
         """Tell a restore to another version to stop the nodes first. Its dry run must be possible before that."""
+        if set(self.plan["hosts"]).difference(self.variables["ansible_play_hosts_all"], list_lost(self.plan)):
+            return problems  # with --limit, a restore needs the quorum of the other nodes
         others = [problem for problem in problems if problem["code"] != OTHER_VERSION]
         running = [problem for problem in problems if problem["code"] == OTHER_VERSION]
         if self._task.check_mode:

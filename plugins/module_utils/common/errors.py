@@ -90,16 +90,22 @@ class Again:
     variables: t.Mapping[str, str] = field(default_factory=dict, hash=False)
     without_limit: bool = False
     without: str = ""  # a variable to leave out
+    check: bool = False
 
     def facts(self) -> CommandFacts:
         facts: CommandFacts = {"again": True, "variables": dict(self.variables), "without_limit": self.without_limit}
+        if self.check:
+            facts["check"] = True
         return {**facts, "without": self.without} if self.without else facts
 
     def __str__(self) -> str:
         left_out = "--limit" if self.without_limit else self.without
         changes = [f"without `{left_out}`"] if left_out else []
-        if self.variables:
-            changes.append(f"with `{shlex.join(list_arguments(self.variables))}`")
+        added = list_arguments(self.variables)
+        if self.check:
+            added.append("--check")
+        if added:
+            changes.append(f"with `{shlex.join(added)}`")
         return f"the same command {' and '.join(changes) or 'again'}"
 
 
@@ -188,10 +194,11 @@ def read_remedy(facts: t.Mapping[str, t.Any]) -> Remedy:
 
 def _read_command(facts: t.Mapping[str, t.Any]) -> Playbook | Again | Shell:
     variables = {str(name): str(value) for name, value in (facts.get("variables") or {}).items()}
+    check = bool(facts.get("check"))
     if facts.get("again"):
-        return Again(variables, bool(facts.get("without_limit")), str(facts.get("without", "")))
+        return Again(variables, bool(facts.get("without_limit")), str(facts.get("without", "")), check)
     if facts.get("playbook"):
-        return Playbook(facts["playbook"], variables, list(facts.get("limit") or ()), bool(facts.get("check")))
+        return Playbook(facts["playbook"], variables, list(facts.get("limit") or ()), check)
     return Shell(facts.get("machine") or "", facts["shell"])
 
 

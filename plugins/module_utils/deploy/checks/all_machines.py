@@ -141,7 +141,8 @@ def advise_to_stop_first(problem: ProblemFacts, gossip: Facts, plan: Plan) -> Pr
     running = filter(None, (versions.parse_release(member["es_version"]) for member in gossip["members"]))
     version = str(max(running, default=plan["version"]))
     stop = Playbook("stop", {"eventstore_version": version, "stop_cluster": plan["cluster_name"]})
-    remedy = Remedy("A restore changes the version only of stopped nodes. To stop them, and to restore", stop, Again())
+    purpose = "A restore changes the version only of stopped nodes. To make a dry run, stop them, and restore"
+    remedy = Remedy(purpose, Again(check=True), stop, Again())
     return Problem(versions.OTHER_VERSION, problem["text"], "Nothing was changed", remedies=[remedy])
 
 

@@ -10,15 +10,16 @@ from types import SimpleNamespace
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_preflight
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, read_remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import undo
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import other_logs
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import parse_command_line
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import restore_version
-from tests.advice import read_advice
+from tests.advice import Command, read_advice
 from tests.unit.module_utils.recovery.restore.choice.test_undo import EARLIER, FIRST, Cluster
 from tests.unit.plugin_utils.recovery import test_restore_steps
 
@@ -73,7 +74,8 @@ def test_only_the_dry_run_passes_while_the_other_version_runs() -> None:
     gossip = {"members": [{"name": "es1/database", "es_version": NEW}]}
     other = {"code": "log-deleted"}
     problems, warnings = [*all_machines.check_running_versions(gossip, PLAN), other], list[str]()
-    action: t.Any = SimpleNamespace(plan=PLAN, _task=SimpleNamespace(check_mode=True))
+    variables = {"ansible_play_hosts_all": ["es1"]}
+    action: t.Any = SimpleNamespace(plan=PLAN, _task=SimpleNamespace(check_mode=True), variables=variables)
     require_stop: t.Any = es_preflight.ActionModule._require_stop
     assert require_stop(action, problems, gossip, warnings) == [other]
     assert "The real run needs all nodes to be stopped" in warnings[0]
@@ -81,6 +83,30 @@ def test_only_the_dry_run_passes_while_the_other_version_runs() -> None:
     refusal, kept = require_stop(action, problems, gossip, warnings)
     assert (refusal["code"], kept) == ("other-version", other)
     assert f"cluster.stop -e eventstore_version={NEW} -e stop_cluster=cluster1`, then the same" in refusal["hint"]
+    typed = ["eventstore.cluster.restore", "-e", "backup_name=B"]
+    assert [(each.playbook, each.arguments[-1]) for each in read_commands(refusal["hint"], typed)] == [
+        ("restore", "--check"),
+        ("stop", "stop_cluster=cluster1"),
+        ("restore", "backup_name=B"),
+    ]
+    assert str(read_remedy(refusal["remedies"][0])) in refusal["hint"]
+
+
+def read_commands(text: str, typed: list[str]) -> t.Sequence[Command]:
+    (advice,) = read_advice(parse_command_line(typed).complete(text))
+    return advice.commands
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize("lost", [[], ["es2"]])
+def test_a_restore_with_a_limit_is_not_told_to_stop_the_nodes_that_it_needs(check_mode: bool, lost: list[str]) -> None:
+    gossip = {"members": [{"name": "es1/database", "es_version": NEW}]}
+    problems = all_machines.check_running_versions(gossip, PLAN)
+    planned = {**PLAN, "hosts": {"es1": {}, "es2": {}}, "lost": lost}
+    variables = {"ansible_play_hosts_all": ["es1"]}
+    action: t.Any = SimpleNamespace(plan=planned, _task=SimpleNamespace(check_mode=check_mode), variables=variables)
+    is_unchanged = es_preflight.ActionModule._require_stop(action, problems, gossip, []) == problems
+    assert is_unchanged is not bool(lost)
 
 
 def list_versions(text: str) -> list[tuple[str, str, bool]]:
