@@ -32,6 +32,9 @@ _SUBSTITUTION = re.compile(r"\$\([^()\n]*\)|`[^`\n]*`")
 _SEPARATORS = frozenset(";&|")
 # Words of a script after which the command proper begins.
 _BEFORE_A_COMMAND = ("then", "else", "do", "{", "export", "env", "nohup")
+# Programs that run the command among their arguments.
+_LAUNCHERS = ("chrt", "ionice", "nice", "numactl", "prlimit", "runuser", "setpriv", "setsid", "stdbuf", "taskset")
+_ALL_EXPORT = re.compile(r"([-+])(?:[a-z]*a[a-z]*|o allexport)(?: |$)")
 
 
 @dataclass
@@ -40,6 +43,7 @@ class Start:
 
     ``files``: the files of variables. ``scripts``: the scripts that were read. A word or value that only a shell could
     work out keeps its ``$``, and ``computed`` names the variables with such a value.
+    ``exported``: the variables that a shell passes on. ``exports_all``: ``set -a`` is in effect.
     """
 
     command: list[str] = field(default_factory=list)
@@ -48,6 +52,8 @@ class Start:
     files: list[Path] = field(default_factory=list)
     scripts: list[Path] = field(default_factory=list)
     computed: set[str] = field(default_factory=set)
+    exported: set[str] = field(default_factory=set)
+    exports_all: bool = False
 
 
 def read(lines: Lines, unit: str = "") -> Start:
@@ -70,7 +76,10 @@ def read(lines: Lines, unit: str = "") -> Start:
         start.directory = value.removeprefix("-")
     commands = list_values("ExecStart")
     if commands and "oneshot" not in lines.get("Type", ()):
+        start.exported.update(start.environment)
         _follow_command(start, _split(commands[-1].lstrip("@-:+!")))
+        start.environment = {name: value for name, value in start.environment.items() if name in start.exported}
+        start.computed &= start.exported
     return start
 
 
@@ -95,7 +104,9 @@ def _follow_command(start: Start, written: t.Sequence[str]) -> None:
     words = _expand_words(written, start.environment)
     for position, word in enumerate(words):
         if _is_program(word):
-            start.environment.update(each.partition("=")[::2] for each in words[:position] if _ASSIGNMENT.match(each))
+            assigned = dict(each.partition("=")[::2] for each in words[:position] if _ASSIGNMENT.match(each))
+            start.environment.update(assigned)
+            start.exported.update(assigned)
             start.command = [resolve_program(start, word), *words[position + 1 :]]
             return
     if words and _SHELL.fullmatch(os.path.basename(words[0])):
@@ -119,15 +130,23 @@ def _follow_script(start: Start, name: str, arguments: t.Sequence[str]) -> None:
 
 def _follow_text(start: Start, text: str, arguments: t.Sequence[str]) -> None:
     """Follow the commands of a shell up to the first that starts a node."""
+    positional = {str(number): argument for number, argument in enumerate(arguments, 1)}
     for words in _list_commands(text):
         if start.command:
             return
+        before = []
         while words and (words[0] in _BEFORE_A_COMMAND or _ASSIGNMENT.match(words[0])):
-            _assign(start, words.pop(0))
+            before.append(words.pop(0))
+            _assign(start, before[-1], positional)
+        if words or start.exports_all or "export" in before:
+            start.exported.update(word.partition("=")[0] for word in before if "=" in word)
+        variables = {**start.environment, **positional}
         expanded: list[str] = []
         for word in words:
-            expanded += arguments if word in ("$@", "$*", "${@}") else _expand_words([word], start.environment)
-        if expanded:
+            expanded += arguments if word in ("$@", "$*", "${@}") else _expand_words([word], variables)
+        if "export" in before:
+            start.exported.update(start.environment if any(map(is_computed, expanded)) else expanded)
+        elif expanded:
             _follow_shell_command(start, expanded)
 
 
@@ -140,14 +159,17 @@ def _follow_shell_command(start: Start, words: t.Sequence[str]) -> None:
         _follow_script(start, rest[0], ())
     elif first == "exec":
         _follow_command(start, rest)
-    elif _is_program(first):  # as an argument, it is only looked for or stopped
-        _follow_command(start, words)
+    elif first == "set":
+        for sign in _ALL_EXPORT.findall(" ".join(rest)):
+            start.exports_all = sign == "-"
+    elif _is_program(first) or (os.path.basename(first) in _LAUNCHERS and any(map(_is_program, rest))):
+        _follow_command(start, words)  # any other command only looks for the program, or stops it
 
 
-def _assign(start: Start, word: str) -> None:
+def _assign(start: Start, word: str, positional: t.Mapping[str, str]) -> None:
     assignment = _ASSIGNMENT.match(word)
     if assignment:
-        name, value = assignment[1], _expand(assignment[2], start.environment)
+        name, value = assignment[1], _expand(assignment[2], {**start.environment, **positional})
         start.environment[name] = value
         start.computed.discard(name)
         if is_computed(value):

@@ -53,4 +53,28 @@ def test_a_script_is_followed_through_its_variables_and_the_files_that_it_source
     start = unit_start.read({"ExecStart": [f"{tmp_path}/run-node.sh --config /a.conf"]})
     assert start.command == [f"{tmp_path}/eventstored", "--log", "/l", "--config", "/a.conf"]
     assert start.environment["EVENTSTORE_DB"] == "/srv/db"
-    assert start.computed == {"EVENTSTORE_NODE_IP", "HERE", "LD_LIBRARY_PATH"}
+    assert start.computed == {"EVENTSTORE_NODE_IP", "LD_LIBRARY_PATH"}
+
+
+@pytest.mark.parametrize(
+    ("text", "environment"),
+    [
+        ("EVENTSTORE_HOME=/usr/bin\nexec $EVENTSTORE_HOME/eventstored", {}),
+        ("A=1\nB=2\nexport A\nC=3 /usr/bin/eventstored", {"A": "1", "C": "3"}),
+        ("A=1\nset -ea\nB=2\nset +a\nC=3\n/usr/bin/eventstored", {"B": "2"}),
+        ("set -o allexport\nA=1\nB=2\nexec env C=3 /usr/bin/eventstored", {"A": "1", "B": "2", "C": "3"}),
+        ("A=1\nexport $(cut -d= -f1 /etc/default/es)\n/usr/bin/eventstored", {"A": "1"}),
+        ("export A\nA=1\nOLD=new\n/usr/bin/eventstored", {"A": "1", "OLD": "new"}),
+    ],
+)
+def test_the_node_gets_only_exported_variables(tmp_path: Path, text: str, environment: dict[str, str]) -> None:
+    (tmp_path / "start").write_text(text)
+    start = unit_start.read({"ExecStart": [f"{tmp_path}/start"], "Environment": ["OLD=old"]})
+    assert (start.command, start.environment) == ([PROGRAM], {"OLD": "old", **environment})
+
+
+@pytest.mark.parametrize("launcher", ["", "numactl --interleave=all", "/usr/bin/nice -n 5", "runuser -u es --"])
+def test_a_script_is_followed_through_its_arguments_and_a_launcher(tmp_path: Path, launcher: str) -> None:
+    (tmp_path / "start").write_text(f'NAME=$1\n{launcher} {PROGRAM} --config "/etc/$NAME.conf" --log "${{2}}"\n')
+    start = unit_start.read({"ExecStart": [f"{tmp_path}/start %i /l"]}, "es@orders.service")
+    assert start.command == [PROGRAM, "--config", "/etc/orders.conf", "--log", "/l"]
