@@ -193,9 +193,10 @@ def _rebuild_indexes(nodes: t.Mapping[str, Result], plan: Plan) -> t.Iterator[Re
     for host, machine in plan["hosts"].items():
         for node in machine["nodes"]:
             if began.get(f"{host}/{node['name']}", newest) < newest:
-                pattern = f"{node['options']['Db']}/kurrent.ddb"
+                # The file and its write-ahead log, but not kurrent.ddb~, which can have the only copy of the schemas.
+                stem, rest = f"{node['options']['Db']}/kurrent.dd", "*[a-z]"
                 is_windows = machine["platform"] == "windows"
-                delete = f'Remove-Item "{pattern}*"' if is_windows else f"rm -f {shlex.quote(pattern)}*"
+                delete = f'Remove-Item "{stem}{rest}"' if is_windows else f"rm -f {shlex.quote(stem)}{rest}"
                 yield Remedy(
                     f"If {host} has missed the restore, its secondary indexes are wrong. To rebuild them afterwards",
                     Playbook("stop", limit=[host]),

@@ -53,8 +53,8 @@ def test_only_the_node_that_missed_a_restore_is_to_rebuild_its_secondary_indexes
     for host, history in zip("abc", ["b@20261218T140500Z"] * 2 + ["original"]):
         node = {"name": "database", "database": "one", "log_end": 5000, "history": history}
         looks[host] = {"status_services": {"nodes": [node]}}
-    assert "stop --limit c`, then on c `rm -f '/my db/kurrent.ddb'*`, then" in advise("26.0.3")
-    assert [advise(version).count("kurrent.ddb") for version in ("26.0.3", "24.10.14")] == [1, 0]
+    assert "stop --limit c`, then on c `rm -f '/my db/kurrent.dd'*[a-z]`, then" in advise("26.0.3")
+    assert [advise(version).count("kurrent.dd") for version in ("26.0.3", "24.10.14")] == [1, 0]
 
 
 def test_an_unfinished_restore_is_the_one_message_also_while_the_nodes_run():
