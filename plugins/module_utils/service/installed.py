@@ -175,7 +175,7 @@ def _read_text(config: str) -> str | None:
 
 def examine(unit: Unit, version: str | None = None, config: str | None = None) -> tuple[str, discovery.Found]:
     """Return the version of the next start, which is empty if nothing tells it, and the node's cluster."""
-    version = version or packaged.ask_version(unit.program, unit.user)
+    version = version or packaged.ask_version(unit.program, unit.user, unit.start.environment)
     found = discover(unit, version or guess_version(unit.program), config or "")
     if not version and found.answers:
         version = found.answers.version

@@ -51,7 +51,6 @@ class Task:
         self.unit = installed.apply_options(installed.find(self._params["name"]), self._params)
         with contextlib.suppress(OSError):
             os.chdir(self.unit.start.directory)  # the node resolves the relative paths of its options there
-        module.hide(secret.collect_task_secrets({"environment": self.unit.start.environment}))
         self._told_version, self.found = installed.examine(self.unit, self._params["version"], self._params["config"])
         self.version = self._told_version or installed.guess_version(self.unit.program)
 
@@ -81,6 +80,8 @@ class Task:
 
     def make_control(self, make_peers: MakePeers, **given: t.Any) -> InstalledControl:
         """Raise ConfigError or ServiceError if the node is to run, and its next start cannot be read or is invalid."""
+        # Not before ``describe``: a password that is a part of a host's name would be masked in the endpoints.
+        self._module.hide(secret.collect_task_secrets({"environment": self.unit.start.environment}))
         config, effective = self._read_next_start()
         running = InstalledNode(
             self._define(),
@@ -165,6 +166,8 @@ class Task:
 
     def _accept_unknown(self, config: str) -> list[str]:
         """Return the unknown names in the file that may be options. The running node lists those of its version."""
+        if server_traits.traits(self.version).managers:  # up to 5.x, the options of all releases are known
+            return []
         answers = self.found.answers
         unknown = installed.list_unknown_options(config, self.version)
         if answers and answers.options and answers.version == self.version:

@@ -40,6 +40,7 @@ _EXECUTABLES = {traits.unit: traits.executable for traits in map(server_traits.t
 # A drop-in that keeps a unit from being started, where it cannot be masked.
 BARRED = "es_taken_over.conf"
 _HIDDEN = ("/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system")  # below a mask in /etc
+_OF_RUNTIME = re.compile("DOTNET_(ROOT.*|SYSTEM_GLOBALIZATION_.+|BUNDLE_.+|ROLL_FORWARD)|LD_LIBRARY_PATH|MONO_PATH")
 
 
 @dataclass(frozen=True)
@@ -182,10 +183,11 @@ def describe_service(unit: str, pid: int | None = None) -> Service | None:
     )
 
 
-def ask_version(program: str, user: str | None = None) -> str:
+def ask_version(program: str, user: str | None = None, variables: t.Mapping[str, object] | None = None) -> str:
     """Return the version that a program prints; empty if it prints none.
 
     ``user``: the account that runs it. An account that owns the program must not get its code run as root.
+    ``variables``: those of its service, of which it gets the ones that its runtime may need to start at all.
     """
     account: dict[str, t.Any] = {}
     if user and os.geteuid() == 0:
@@ -194,6 +196,7 @@ def ask_version(program: str, user: str | None = None) -> str:
             groups = os.getgrouplist(entry.pw_name, entry.pw_gid)
             account = {"user": entry.pw_uid, "group": entry.pw_gid, "extra_groups": groups}
     environment = {"PATH": os.defpath, "HOME": "/nonexistent"}
+    environment |= {name: str(value) for name, value in (variables or {}).items() if _OF_RUNTIME.fullmatch(name)}
     output = programs.said(program, "--version", fails=True, environment=environment, **account)
     found = re.search(r"version (\d+\.\d+\.\d+)", output)
     return found[1] if found else ""

@@ -333,7 +333,7 @@ def run(module: DiscreetModule) -> dict[str, t.Any]:
         return _run_as_installed(module)
     is_server = os.path.basename(params["executable"] or "") in process_tree.DEFAULT_FILES
     if is_server and not params["version"]:
-        params["version"] = packaged.ask_version(params["executable"], params["user"])
+        params["version"] = packaged.ask_version(params["executable"], params["user"], params["environment"])
     complete_definition(params, "" if params["executable"] else _ONLY_UNITS)
     if params["step"] == DISCOVER:
         return {"changed": False}

@@ -200,7 +200,7 @@ def test_a_task_that_must_define_its_service_names_what_it_lacks(
 
 
 def test_the_program_is_asked_for_an_omitted_version(service: Task, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(task.packaged, "ask_version", lambda _program, _user: "24.10.14")
+    monkeypatch.setattr(task.packaged, "ask_version", lambda *_given: "24.10.14")
     service.config.write_text("")
     for program, version in (("/usr/bin/eventstored", "24.10.14"), ("/opt/run-node.sh", "3.4.0")):
         service.run(state="installed", executable=program, version=None)

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What a task without ``executable`` makes of a unit and of the answers of its node. No process runs."""
+
+from __future__ import annotations
+
+import typing as t
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
+    discovery,
+    installed,
+    installed_task,
+    task,
+    unit_start,
+)
+
+
+class Host:
+    """A host whose node runs, but does not tell its options. Its program is a script that prints the version."""
+
+    def __init__(self, directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.program, self.config = directory / "eventstored", directory / "node.conf"
+        self.start = unit_start.Start([str(self.program), "--config", str(self.config)], directory=str(directory))
+        self.hidden: list[str] = []
+        self._patch = monkeypatch.setattr
+        self.config.write_text("")
+        monkeypatch.chdir(directory)
+        self._patch(installed, "find", lambda name: installed.Unit(name, None, self.start))
+        self._patch(installed_task.unit_name, "refuse_wrong", lambda *_given: None)
+
+    def make_task(self, running: str, script: str = "") -> installed_task.Task:
+        self.program.write_text(f"#!/bin/sh\n{script}\n")
+        self.program.chmod(0o755)
+        answers = discovery.Answers(Endpoint("10.0.0.1", 2113), False, running)
+        self._patch(installed, "discover", lambda *_given: discovery.Found(answers, [], None, None, "", 0, 3))
+        params: dict[str, t.Any] = {name: option.get("default") for name, option in task.ARGUMENTS.items()}
+        params |= {"name": "eventstore", "state": "restarted"}
+        module: t.Any = SimpleNamespace(params=params, hide=self.hidden.extend, warn=print)
+        return installed_task.Task(module)
+
+
+@pytest.fixture
+def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
+    return Host(tmp_path, monkeypatch)
+
+
+def test_a_misspelt_option_is_refused_on_5_0(host: Host) -> None:
+    host.config.write_text("StatsPeriodSek: 5\n")
+    with pytest.raises(ConfigError, match="StatsPeriodSek"):
+        host.make_task("5.0.11").make_control(lambda _params: None)
+
+
+def test_the_program_tells_its_version_with_the_variables_that_its_runtime_needs(host: Host) -> None:
+    host.start.environment = {"DOTNET_SYSTEM_GLOBALIZATION_INVARIANT": "1", "EVENTSTORE_TYPO": "1"}
+    script = '[ "$DOTNET_SYSTEM_GLOBALIZATION_INVARIANT$EVENTSTORE_TYPO" = 1 ] && echo EventStoreDB version 24.10.14'
+    assert host.make_task("24.10.4", script).version == "24.10.14"
+
+
+def test_a_password_is_not_masked_in_the_addresses_that_the_controller_sends_back(host: Host) -> None:
+    host.start.environment = {"EVENTSTORE_DEFAULT_ADMIN_PASSWORD": "eventstore"}
+    made = host.make_task("24.10.14")
+    made.describe()
+    assert host.hidden == []
+    with pytest.raises(ConfigError, match="CertificateFile"):
+        made.make_control(lambda _params: None)
+    assert host.hidden == ["eventstore"]
