@@ -335,7 +335,8 @@ class Product:
         for host, own in run.play.hostvars.items():
             template = playbooks.load("vars/restore.yml")["__restore_request"]
             own["__restore_request"] = playbooks.render(template, run.play.collect_variables(host))
-            own["__restore_host"] = {"cluster": {"hold_arguments": {}}, "start_empty": False, "checks": {}}
+            checks = {"playbook": "restore"}
+            own["__restore_host"] = {"cluster": {"hold_arguments": {}}, "start_empty": False, "checks": checks}
         run.play.run(playbooks.load("restore.yml")[-1]["tasks"], run.play.hosts)
 
     def repair(self, services: Services, options: Values, node: Node) -> None:
