@@ -846,7 +846,7 @@ codes:
     remedy: >-
       Run playbook `start` while all nodes run. It corrects the record, and restarts nothing. From 25.1 on, a node that
       missed a restore also has wrong secondary indexes. Stop it, delete `kurrent.ddb*`, which also holds its schema
-      registry, and start it.
+      registry, and start it. Keep files whose names end in `~`.
   hold-lost:
     severity: [start]
     meaning: >-

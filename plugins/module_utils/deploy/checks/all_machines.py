@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import sizes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import encryption
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import (
     advise_on_other_version,
@@ -76,7 +77,9 @@ def check_all_machines(
     if other_version or last_version == plan["version"]:
         found = [problem for problem in found if problem["code"] != versions.OTHER_VERSION]
     if only_version:
-        found = [problem for problem in found if problem["code"] in BEFORE_A_START]
+        # Another version may need a library that the last one did not.
+        counted = (*BEFORE_A_START, "no-runtime") if last_version == plan["version"] else BEFORE_A_START
+        found = [problem for problem in found if problem["code"] in counted]
     if not other_version:
         found += check_running_versions(gossip, plan)
         found += (problem.facts() for problem in encryption.check_tls_change(plan, looks))
@@ -140,7 +143,8 @@ def advise_to_stop_first(problem: ProblemFacts, gossip: Facts, plan: Plan) -> Pr
     """Replace the advice for nodes that still run when a restore is to give them the planned version."""
     running = filter(None, (versions.parse_release(member["es_version"]) for member in gossip["members"]))
     version = str(max(running, default=plan["version"]))
-    stop = Playbook("stop", {"eventstore_version": version, "stop_cluster": plan["cluster_name"]})
+    without_lost = [f"!{host}" for host in list_lost(plan)]
+    stop = Playbook("stop", {"eventstore_version": version, "stop_cluster": plan["cluster_name"]}, without_lost)
     purpose = "A restore changes the version only of stopped nodes. To make a dry run, stop them, and restore"
     remedy = Remedy(purpose, Again(check=True), stop, Again())
     return Problem(versions.OTHER_VERSION, problem["text"], "Nothing was changed", remedies=[remedy])

@@ -210,7 +210,8 @@ def list_restore_commands(restore: Playbook, running: str, wanted: str) -> list[
     The dry run comes first, so that the cluster does not stop for a restore that would be refused.
     """
     typed = {"eventstore_version": wanted, "preflight_last_version": wanted, **restore.variables}
-    stop = Playbook("stop", {"eventstore_version": running, "stop_cluster": typed["stop_cluster"]})
+    without_lost = [f"!{host}" for host in typed.get(LOST, "").split(",") if host]
+    stop = Playbook("stop", {"eventstore_version": running, "stop_cluster": typed["stop_cluster"]}, without_lost)
     return [Playbook("restore", typed, check=True), stop, Playbook("restore", typed)]
 
 

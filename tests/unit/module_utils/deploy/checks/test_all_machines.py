@@ -8,8 +8,10 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems import FilterModule
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.routes import list_restore_commands
 
 es_machine_problems = FilterModule().filters()["es_machine_problems"]
 PLAN = plan(
@@ -143,3 +145,15 @@ def test_a_node_of_unknown_version_is_not_listed_in_a_half_done_upgrade() -> Non
     problem = all_machines.report_half_done_upgrade({"members": []}, PLAN, {"node1": {"deployed": {"nodes": nodes}}})
     assert problem
     assert "node1/c" not in problem.text
+
+
+def test_a_restore_to_another_version_needs_the_libraries_of_that_version() -> None:
+    look = {"problems": [{**TAKEN, "code": "no-runtime"}]}
+    assert codes(node1=look, only_version=True) == []
+    assert codes(node1=look, only_version=True, last_version=PLAN["version"]) == ["no-runtime"]
+
+
+def test_the_stop_before_a_restore_leaves_out_the_lost_hosts() -> None:
+    restore = Playbook("restore", {"stop_cluster": "orders", "lost": "es2,es3"})
+    _dry_run, stop, _restore = list_restore_commands(restore, "26.1.2", "26.0.4")
+    assert str(stop).endswith(" --limit '!es2,!es3'`")
