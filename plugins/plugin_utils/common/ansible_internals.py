@@ -324,6 +324,14 @@ class TaskLoader:
         paths = (self._loader.path_dwim_relative(each, "tasks", include.names[0]) for each in directories)
         return next(filter(os.path.isfile, paths), "")
 
+    def find_hidden_file(self, include: Include) -> str:
+        """Return the file beside an include that Ansible passes over for one of the calling role; empty if none."""
+        role, caller = include.task._role, self._root._role
+        if not role or not caller or role._role_path != caller._role_path:
+            return ""
+        beside = os.path.join(os.path.dirname(include.task.get_path().rpartition(":")[0]), include.names[0])
+        return beside if os.path.isfile(beside) and not os.path.samefile(beside, self.find_file(include)) else ""
+
     def _find_includes(self, tasks: t.Iterable[t.Any], *, is_certain: bool) -> t.Iterator[Include]:
         for task in tasks:
             if isinstance(task, Block):

@@ -132,6 +132,11 @@ class _Trial:
         if not include.is_role and not path:  # an earlier task may write it
             yield _Fault(f"it includes {include.names[0]}, which was not found", is_certain=False)
             return
+        hidden = self._loader.find_hidden_file(include) if path else ""
+        if hidden:  # also with a condition, because the role's remove.yml would remove the node
+            text = f"include_tasks would run {os.path.normpath(path)} in place of {os.path.normpath(hidden)}"
+            yield _Fault(f"{text}. Rename your file, or use import_tasks", is_certain=True)
+            return
         key = (path or include.names, is_certain)
         if key in self._seen:
             return

@@ -17,6 +17,8 @@ UNKNOWN = "- example.balancer.member: {state: enabled}"
 FILES = {
     "hooks/good.yml": "- debug: {}",
     "hooks/bad.yml": UNKNOWN,
+    "hooks/remove.yml": "- debug: {}",
+    "roles/services/tasks/remove.yml": "- debug: {}",
     "hooks/parts/outer.yml": "- include_tasks: inner.yml",
     "hooks/parts/inner.yml": UNKNOWN,
     "roles/balancer/tasks/main.yml": "- include_tasks: more.yml",
@@ -42,9 +44,12 @@ REFUSED = [
     ("- include_tasks: parts/outer.yml", "example.balancer.member"),
     ("- import_tasks: parts/outer.yml", "example.balancer.member"),
     ("- {include_tasks: bad.yml, when: x}\n- include_tasks: bad.yml", "example.balancer.member"),
+    ("- include_tasks: remove.yml", "roles/services/tasks/remove.yml"),
+    ("- {include_tasks: ./remove.yml, when: has_balancer}", "roles/services/tasks/remove.yml"),
 ]
 PASSED = [
     [""],
+    ["- import_tasks: remove.yml"],
     ["- import_tasks: good.yml\n- include_tasks: good.yml"],
     ["- import_tasks: '{{ kind }}.yml'"],
     ["- include_tasks: '{{ registered.stdout }}'\n- include_role: {name: '{{ chosen }}'}"],
