@@ -24,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
     systemd,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import provide_run_dir
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import Comeback
@@ -86,6 +87,15 @@ class InstalledNode(ServiceProcesses):
             size = found.size
         nodes = (frozenset().union(found.own_addresses, *stop.nodes),) if stop.nodes else ()
         return replace(stop, nodes=nodes, cluster_size=size or None)
+
+    def find_with_same_files(self) -> list[int]:
+        """Leave out the nodes of other units: they can share a file, and differ in their variables or arguments."""
+        found = []
+        for pid in super().find_with_same_files():
+            unit = procfs.unit(pid)
+            if unit in ("", f"{self.definition.name}.service") or foreign_unit.explain_sharing(unit, pid):
+                found.append(pid)
+        return found
 
     def _list_files(self, pid: int) -> list[Path]:
         return [Path(self.config)] if self.config and pid == self.provider.pid() else []
@@ -190,6 +200,11 @@ class InstalledControl(Control):
 
         comeback = Comeback(own, (), look, watch, stall_s=peers.stall_s, calm_s=peers.calm_s)
         comeback.wait(peers.name, self._check_exits, self.measure_work)
+
+    def _reload(self, result: Outcome, pid: int | None) -> None:
+        if not self._check_mode:  # for the record of the reload; a start by anyone else has not made it
+            provide_run_dir(self._definition)
+        super()._reload(result, pid)
 
     def _let_in(self, result: Outcome, *, runs: bool = False) -> t.Any:
         return contextlib.nullcontext(False) if self._definition.is_foreign else super()._let_in(result, runs=runs)

@@ -39,7 +39,10 @@ def refuse_wrong(name: str, config: str | None) -> None:
         others = {pid: other for pid, other in others.items() if process_tree.find_config_file(pid) == wanted}
     elif _can_start(unit):
         return
+    template, at, _instance = name.partition("@")
     for pid, other in others.items():
+        if at and other.startswith(f"{template}@"):  # each instance is a node, even if they share a file
+            continue
         # What cron or a login has started is an orphan, which the task stops under its guard.
         if not foreign_unit.explain_sharing(other, pid):
             raise ServiceError(
