@@ -9,7 +9,7 @@
     name: eventstore.cluster.services
     tasks_from: check_hooks.yml
   vars:
-    services_has_turn: "{{ inventory_hostname in __upgrade_status.upgrading }}"
+    services_has_turn: "{{ inventory_hostname in __upgrade_status.upgrading | difference(__upgrade_status.stopped) }}" # back.yml runs no hooks
 
 - name: Install the new version next to the old one
   ansible.builtin.import_tasks: stage.yml

@@ -104,6 +104,10 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
     ("scaling/convert_seed", "es_backup"): ([SOURCE], [TARGET]),
     ("scaling/convert_seed", "es_restore state=None"): ([TARGET], [SOURCE]),
     ("scale", "es_service =absent"): ([{"scaling_step": {"left": ["a"]}}], [{"scaling_step": {"left": ["b"]}}]),
+    ("upgrade/prepare", "es_hooks", "services_has_turn"): (
+        [{"__upgrade_status": {"upgrading": ["a", "b"], "stopped": ["b"]}}],
+        [{"__upgrade_status": {"upgrading": [host], "stopped": ["a"]}} for host in "ab"],
+    ),
     ("scavenge", "es_scavenge", "serial", "| string == '1'"): ([{}], [{"scavenge_stop": "true"}]),
     ("stop", "es_service", "cluster", ".override"): ([{"stop_cluster": "prod"}], [{}]),
     ("scaling/convert_isolate", "es_promotion state=aside"): ([SOURCE], [TARGET]),
