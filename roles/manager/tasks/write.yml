@@ -5,5 +5,5 @@
     name: eventstore.cluster.services
     tasks_from: of_kind
   vars:
-    services_entry: files
+    services_entry: write
     services_suffix: "{{ manager_suffix }}"

@@ -7,3 +7,8 @@
 
 - name: Write the configuration of this host
   ansible.builtin.import_tasks: files.yml
+
+- name: Let a later start in this run deploy the services that belong to these files
+  ansible.builtin.set_fact:
+    services_is_written: true
+  when: services_suffix == ''

@@ -11,6 +11,7 @@ __services_old: "{{ services_unmoved | default([]) | selectattr('to', 'in', __se
 __services_writable: "{{ __services_old + __services_one.writable | reject('in', __services_new) | list }}"
 # With preflight_last_version, the operator has said that the data belong to the planned version.
 __services_redefine: "{{ services_redefine | default([]) + (['directories'] if services_writable else [])
+  + (['all'] if services_is_written | default(false) else [])
   + (['version'] if preflight_last_version | default('') | string == preflight_plan.version else []) }}"
 # The option cluster of es_service; empty values are those that the operator did not give.
 __services_cluster: "{{ preflight_plan.cluster | combine(__services_policy) }}"

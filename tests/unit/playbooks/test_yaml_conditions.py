@@ -109,6 +109,11 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
         [{"__upgrade_status": {"upgrading": [host], "stopped": ["a"]}} for host in "ab"],
     ),
     ("scavenge", "es_scavenge", "serial", "| string == '1'"): ([{}], [{"scavenge_stop": "true"}]),
+    ("services/write", "set_fact services_is_written"): ([{}], [{"services_suffix": ".26.0.4"}]),
+    ("services/state", "es_service", "redefine", " is contains('all')"): (
+        [{"services_is_written": True, "preflight_plan": {"version": "26.0.4"}}],
+        [{"preflight_plan": {"version": "26.0.4"}}],
+    ),
     ("stop", "es_service", "cluster", ".override"): ([{"stop_cluster": "prod"}], [{}]),
     ("scaling/convert_isolate", "es_promotion state=aside"): ([SOURCE], [TARGET]),
     ("clean_logs", "fail clean_logs_days"): ([{"clean_logs_days": days} for days in ("", "12h", 0.5)], [{}]),
