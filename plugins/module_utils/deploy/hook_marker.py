@@ -57,7 +57,8 @@ def encode(marker: Marker) -> bytes:
 
 def read(path: str) -> Marker | None:
     """Return the marker; None if there is none."""
-    return atomic.read_text(path, decode)
+    text = atomic.read_text(path, lambda content: content.decode(errors="replace"))
+    return None if text is None else decode(text.encode())
 
 
 def write(path: str, marker: Marker) -> None:
