@@ -94,6 +94,7 @@ class ActionModule(ControllerAction):
             "is_away": is_away,
             **({"is_stored": True} if is_stored else {}),
             "searches_all_logs": searches_all_logs,
+            **({"has_rival": True} if params["until"] and _has_rival(name, params, places, nodes) else {}),
             "problems": [problem.facts()] if problem else [],
         }
 
@@ -164,16 +165,22 @@ def _list_unfinished(nodes: Result) -> list[str]:
 def _may_search_all_logs(name: str, params: Result, places: lookup.Places, nodes: Result) -> bool:
     """Tell whether a point in a log of the repository may come from any other log, such as that of the nodes.
 
-    If logs compete, the name chooses one. So it does if a claim has given up the named log, or that of the nodes.
-    But an interrupted restore that has not downloaded it goes on as it began, which offsite.py finds out.
+    If the log has a rival, the name chooses it. But an interrupted restore that has not downloaded it goes on as it
+    began, which offsite.py finds out.
     """
-    log = LogName.parse(name)
-    if not (places.stored and log and places.is_stored(name) and places.must_receive(name)):
+    if not (LogName.parse(name) and places.is_stored(name) and places.must_receive(name)):
         return False
-    if name == resumption.find_unfinished_backup(nodes, params["until"]):
-        return True
+    is_resumed = name == resumption.find_unfinished_backup(nodes, params["until"])
+    return is_resumed or not _has_rival(name, params, places, nodes)
+
+
+def _has_rival(name: str, params: Result, places: lookup.Places, nodes: Result) -> bool:
+    """Tell whether logs compete, or a claim has given up the named log or that of the nodes."""
+    log = LogName.parse(name)
+    if not (places.stored and log):
+        return False
     doubt = places.stored.doubt
-    return not (doubt and doubt.code == CONTESTED) and not _involves_given_up_log(log, params["stored"], nodes)
+    return bool(doubt and doubt.code == CONTESTED) or _involves_given_up_log(log, params["stored"], nodes)
 
 
 def _involves_given_up_log(log: LogName, listed: Result, nodes: Result) -> bool:

@@ -113,7 +113,7 @@ def require_no_longer_backup(surveys: t.Mapping[str, Survey], point: Point | Non
 def check_same_log(
     surveys: t.Mapping[str, Survey], history: str, kept: CutFacts, *, is_in_doubt: bool
 ) -> Problem | None:
-    """Return a problem if the rest of an interrupted restore to a time would not get the events that it began with.
+    """Return a problem if the rest of an interrupted restore to a point would not get the events it began with.
 
     Without a restored node to compare with, only a log that ``is_in_doubt`` is judged, by the end in the name.
     """

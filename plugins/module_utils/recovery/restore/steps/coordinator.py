@@ -216,7 +216,7 @@ class RestoreCoordinator:
                 planner.require_fit_version(
                     target.source, run.surveys.values(), run.plan.history, run.cluster["version"]
                 )
-            if source and run.plan.is_resumed and point and point.is_time:
+            if source and run.plan.is_resumed and point and not point.aside:
                 history, doubt = run.plan.history, target.may_lack_events
                 if problem := target_choice.check_same_log(run.surveys, history, source["kept"], is_in_doubt=doubt):
                     raise ServiceError.of(problem)

@@ -105,10 +105,11 @@ class Offsite:
     def _cut_named_log(self, found: Result) -> FoundPoint | None:
         """Find the point in the segments of the log that backup_name names; None if it has to be found elsewhere.
 
-        An interrupted restore may have begun with that log or with any other. The end in its name tells which.
+        If that log has a rival, an interrupted restore has begun with it, or in an earlier release with any log. The
+        end in the name of the restore tells which.
         """
         plan, name, may_take_any = self._run.plan, found["name"], found.get("searches_all_logs")
-        if not LogName.parse(name) or (may_take_any and not plan.is_resumed):
+        if not found.get("has_rival") or (may_take_any and not plan.is_resumed):
             return None
         cut = AroundPoint.parse(self._read_repository("find_stored_point", until=self._request.until, backup=name)).at
         if may_take_any and cut.end != RestoreName.parse(plan.history).fork:

@@ -118,6 +118,69 @@ def test_an_interrupted_restore_that_has_lost_its_staged_files_keeps_to_the_name
     assert [spell(cluster.read_streams(host)) for host in HOSTS] == ["a t"] * len(HOSTS)
 
 
+def restore_twice(bucket: Bucket, cluster: Cluster) -> tuple[str, str]:
+    """Give the repository the log a x y, and the hosts its successor a c d. Return its name, and where x and c end."""
+    first = bucket.deploy("es1")
+    at(1, first).write("event-a")
+    at(2, first).back_up()
+    abandoned = at(3, first).copy("es1")
+    at(4, abandoned).store("event-x")
+    position = abandoned.writer.position
+    at(5, abandoned).store("event-y")
+    name = bucket.ask("list_stored")["latest"]
+    current = at(7, first).copy("es1")
+    at(8, current).store("event-c")
+    assert current.writer.position == position
+    at(9, current).store("event-d")
+    for host in HOSTS:
+        shutil.copytree(current.db, cluster.db[host], dirs_exist_ok=True)
+    return name, str(position)
+
+
+def interrupt(cluster: Cluster, name: str, until: str) -> None:
+    """Restore only es1, and lose the files that es2 has staged."""
+    cluster.plan(backup=name, until=until)
+    cluster.stage()
+    cluster.run("replace", ["es1"])
+    shutil.rmtree(next(cluster.db["es2"].glob(".restore-*")))
+
+
+def test_an_interrupted_restore_from_the_nodes_does_not_change_to_the_named_log(
+    bucket: Bucket, cluster: Cluster
+) -> None:
+    name, position = restore_twice(bucket, cluster)
+    interrupt(cluster, name, position)
+    cluster.restore(backup=name, until=position)
+    assert [spell(cluster.read_streams(host)) for host in HOSTS] == ["a c"] * len(HOSTS)
+
+
+def test_an_interrupted_restore_from_the_nodes_needs_no_segment(bucket: Bucket, cluster: Cluster) -> None:
+    restore_twice(bucket, cluster)
+    name, time = bucket.ask("list_stored")["latest"], "2026-12-18T12:08:30Z"
+    for segment in bucket.root.glob("segments/*/*/*"):
+        segment.write_bytes(bytes(segment.stat().st_size))
+    interrupt(cluster, name, time)
+    cluster.restore(backup=name, until=time)
+    assert [spell(cluster.read_streams(host)) for host in HOSTS] == ["a c"] * len(HOSTS)
+
+
+def test_the_rest_of_a_restore_to_a_position_is_refused_from_another_log(
+    bucket: Bucket, cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    name, position = restore_twice(bucket, cluster)
+    interrupt(cluster, name, position)
+    monkeypatch.setattr(es_backup_find, "_involves_given_up_log", lambda *_any: True)  # by a claim since
+    with pytest.raises((EventStoreError, Failed), match="began with another log"):
+        cluster.plan(backup=name, until=position)
+
+
+def test_an_interrupted_restore_to_a_position_keeps_to_the_named_log(bucket: Bucket, cluster: Cluster) -> None:
+    name = compete(bucket, cluster, "rehearsal", "production", "production")["rehearsal"]
+    interrupt(cluster, name, "2171")
+    cluster.restore(backup=name, until="2171")
+    assert [spell(cluster.read_streams(host)) for host in HOSTS] == ["a t"] * len(HOSTS)
+
+
 def fork_inside_a_segment(bucket: Bucket, cluster: Cluster, *, backs_up: bool = False) -> str:
     """Let a rehearsal leave production's log in a segment that ends at 12:09. Return the name of the rehearsal's log.
 
