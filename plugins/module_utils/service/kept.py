@@ -28,6 +28,7 @@ class Installed(t.NamedTuple):
     group: str | None
     environment: t.Mapping[str, str]
     writable: t.Sequence[str]
+    has_environment_file: bool
 
 
 def parse_command_version(command: t.Sequence[str]) -> str:
@@ -64,7 +65,9 @@ def follow_unit(params: Params, unit: Installed) -> dict[str, t.Any]:
     # The library path of an old node follows from its program, unless the task sets it.
     library_path = {"LD_LIBRARY_PATH": str(PurePosixPath(followed["executable"]).parent)}
     environment = {str(name): str(value) for name, value in params["environment"].items()}
-    has_new_variables = ENVIRONMENT in parts and unit.environment not in (environment, library_path | environment)
+    is_interrupted = unit.has_environment_file != bool(unit.environment)  # between the variables and the unit
+    differs = is_interrupted or unit.environment not in (environment, library_path | environment)
+    has_new_variables = ENVIRONMENT in parts and differs
     has_new_directories = DIRECTORIES in parts and set(params["writable"]) != set(unit.writable)
     if not has_new_variables:
         followed["environment"] = dict(unit.environment)

@@ -239,8 +239,9 @@ def read_installed(name: str) -> kept.Installed | None:
     command = read_installed_command(name)
     if not command:
         return None
-    writable = _split(_read_own_directives(name).get("RequiresMountsFor", ""))
-    return kept.Installed(command, *read_installed_account(name), read_installed_environment(name), writable)
+    directives = _read_own_directives(name)
+    writable, has_file = _split(directives.get("RequiresMountsFor", "")), bool(directives.get("EnvironmentFile"))
+    return kept.Installed(command, *read_installed_account(name), read_installed_environment(name), writable, has_file)
 
 
 def _read_own_directives(name: str) -> dict[str, str]:

@@ -147,3 +147,14 @@ def test_a_plain_process_keeps_its_command(host: Host, parts: list[str], pending
     (host.run_dir / "es.pid").write_text(json.dumps(record))
     host.run(provider="process", run_dir=str(host.run_dir), redefine=parts, **pending)
     assert host.running.definition.program == program
+
+
+@pytest.mark.parametrize(("old", "new"), [({}, {"A": "1"}), ({"A": "1"}, {})])
+def test_a_restart_finishes_an_interrupted_change_of_variables(host: Host, old: Arguments, new: Arguments) -> None:
+    host.run(redefine=["all"], environment=old)
+    unit = host.read_units()["es.service"]
+    host.run(redefine=["environment"], environment=new)
+    finished = host.read_units()
+    (host.units / "es.service").write_text(unit)  # the file of the variables is written first
+    host.run(redefine=["environment"], environment=new)
+    assert host.read_units() == finished
