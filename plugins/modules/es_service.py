@@ -140,7 +140,8 @@ options:
     default: []
   timeout:
     description: Seconds until a started service must answer, and until a stopping service is killed. A node opens its
-      database before it answers; on Linux the wait continues while the node is busy reading or writing.
+      database before it answers; on Linux the wait continues while the node is busy reading or writing. Without
+      O(executable), a longer C(TimeoutStopSec) of the unit counts instead, up to an hour.
     type: int
     default: 60
   cluster:

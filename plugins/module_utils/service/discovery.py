@@ -24,6 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import drop_suffix, parse_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import DEFAULT
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers
@@ -32,6 +33,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 
 TIMEOUT_S = readiness.ANSWER_TIMEOUT_S
+_CAS = "TrustedRootCertificatesPath"
 
 
 @dataclass
@@ -56,7 +58,7 @@ class Answers:
 class Found:
     """The cluster of a node. ``answers`` is None if the node does not answer.
 
-    ``own``: the address among ``endpoints`` that is the node's. ``ca``: the path of the CAs; empty without TLS.
+    ``own``: the address among ``endpoints`` that is the node's. ``ca_paths`` is empty without TLS.
     ``running_size``: the ClusterSize with which the node runs, 0 if unknown. ``size``: the one to count by.
     """
 
@@ -64,7 +66,7 @@ class Found:
     endpoints: list[dict[str, str]]
     own: Endpoint | None
     member: members.Member | None
-    ca: str
+    ca_paths: t.Sequence[str]
     running_size: int
     size: int
 
@@ -73,6 +75,18 @@ class Found:
         """The addresses by which the others know the node."""
         listed = (self.member.internal_http, self.member.external_http) if self.member else ()
         return frozenset(filter(None, (self.own, *listed)))
+
+    def read_cas(self) -> str:
+        """Return the CA certificates in PEM form; raise GossipError if no path has any."""
+        texts, errors = [], []
+        for path in self.ca_paths:
+            try:
+                texts.append(tls.read_ca_certificates(path))
+            except GossipError as error:  # noqa: PERF203
+                errors.append(error)
+        if errors and not texts:
+            raise errors[0]
+        return "".join(texts)
 
     def list_endpoints(self, host: str) -> list[dict[str, str]]:
         """Return the option ``endpoints``, in which the node's own entry has its ``host``."""
@@ -105,7 +119,7 @@ def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Found:
     if not running_size:
         size = max(size, _count_voters(listed.values()))
     endpoints = [_describe_endpoint(address, answers, options) for address in sorted(found)]
-    return Found(answers, endpoints, own, member, _find_ca(answers, configured), running_size, size)
+    return Found(answers, endpoints, own, member, _list_ca_paths(answers, configured), running_size, size)
 
 
 # -- the running node --------------------------------------------------------------------------------------------------
@@ -194,13 +208,16 @@ def _uses_tls(options: Effective) -> bool:
     return options.options.traits.tls and not options.value("Insecure")
 
 
-def _find_ca(answers: Answers | None, configured: t.Sequence[Effective]) -> str:
+def _list_ca_paths(answers: Answers | None, configured: t.Sequence[Effective]) -> list[str]:
+    """List the CAs of the node's start, and those in its files, which it may have reloaded or is about to use."""
     has_tls = answers.has_tls if answers else bool(configured) and _uses_tls(configured[0])
     if not has_tls:
-        return ""
-    paths = [answers.options.get("trustedrootcertificatespath") if answers else ""]
-    paths += [options.value("TrustedRootCertificatesPath") for options in configured]
-    return str(next(filter(None, paths), ""))
+        return []
+    told = answers.options.get(_CAS.lower(), "") if answers else ""
+    settings = [options[_CAS] for options in configured if _CAS in options]
+    chosen = [str(setting.value) for setting in settings if setting.source != DEFAULT]
+    paths = list(filter(None, [told, *chosen])) or [str(setting.value) for setting in settings if setting.value]
+    return list(dict.fromkeys(paths))
 
 
 # -- the other nodes ---------------------------------------------------------------------------------------------------

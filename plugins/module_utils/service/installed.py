@@ -9,6 +9,8 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
+import shlex
 import typing as t
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -17,7 +19,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     ConfigError,
     EventStoreError,
+    Remedy,
     ServiceError,
+    Shell,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import OWN_SERVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text, layers
@@ -37,6 +41,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 
 NEEDS_DEFINITION = "Nothing was changed. Add the options kind, executable and config"
+_UNITS_S = {"d": 86400, "h": 3600, "min": 60, "s": 1}
 
 
 @dataclass(frozen=True)
@@ -53,6 +58,7 @@ class Unit:
     user: str | None = None
     group: str | None = None
     has_more_groups: bool = False
+    stop_timeout_s: float = 0.0  # before which systemd would not kill the node
 
     @property
     def program(self) -> str:
@@ -61,7 +67,7 @@ class Unit:
 
 def find(name: str) -> Unit:
     """Read a unit; raise ServiceError unless it is the service of one database node."""
-    state = systemd.show(f"{name}.service", "Id", "LoadState", "FragmentPath", "MainPID")
+    state = systemd.show(f"{name}.service", "Id", "LoadState", "FragmentPath", "TimeoutStopUSec")
     unit = state["Id"] or f"{name}.service"  # the name may be an alias
     name = unit.removesuffix(unit_name.SUFFIX)
     paths = [Path(state["FragmentPath"] or os.devnull), *foreign_unit.list_drop_ins(unit)]
@@ -72,9 +78,15 @@ def find(name: str) -> Unit:
     unit_name.refuse_wrong(name, None)
     pid = _find_node(unit)
     if pid is None and not (start.command and os.path.isfile(start.command[0])):
-        problem = f"{unit} does not start a database node" if state["FragmentPath"] else f"there is no {unit}"
+        problem = (
+            f"{unit} is not seen to start eventstored or kurrentd" if state["FragmentPath"] else f"there is no {unit}"
+        )
         hint = "Nothing was changed. Name the service of the node. To define a service, add kind, executable and config"
-        raise ServiceError(problem, where="name", hint=hint, remedies=[unit_name.LIST_UNITS])
+        remedies = [unit_name.LIST_UNITS]
+        if state["FragmentPath"]:
+            start_it = Shell("", f"systemctl start {shlex.quote(unit)}")
+            remedies.append(Remedy("If it runs a node through a program that this module cannot follow", start_it))
+        raise ServiceError(problem, where="name", hint=hint, remedies=remedies)
     sources = [*paths, *start.files, *start.scripts]
     if pid:
         _refuse_unfit(unit, pid)
@@ -82,7 +94,15 @@ def find(name: str) -> Unit:
     user, group, more = ([None, *lines.get(key, ())][-1] or None for key in ("User", "Group", "SupplementaryGroups"))
     if pid and user and "%" in user:  # a specifier
         user = str(os.stat(f"{procfs.PROC}/{pid}").st_uid)
-    return Unit(name, pid, start, sources, user, group, bool(more))
+    return Unit(name, pid, start, sources, user, group, bool(more), parse_timeout(state["TimeoutStopUSec"]))
+
+
+def parse_timeout(shown: str) -> float:
+    """Return the seconds of a timeout as systemctl shows it, such as ``1min 30s``; at most an hour."""
+    if shown == "infinity":
+        return _UNITS_S["h"]
+    parts = re.findall(r"(\d+)(?:\.\d+)?(d|h|min|s)\b", shown)
+    return min(_UNITS_S["h"], sum(int(number) * _UNITS_S[unit] for number, unit in parts))
 
 
 def _find_node(unit: str) -> int | None:

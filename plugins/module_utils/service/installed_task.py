@@ -15,7 +15,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     GossipError,
     ServiceError,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
@@ -69,13 +68,13 @@ class Task:
         given = {key: value for key, value in (self._params["cluster"] or {}).items() if value is not None}
         endpoints = found.list_endpoints((self._params["as_node"] or {}).get("host", ""))
         cluster: dict[str, t.Any] = {"name": self.unit.name, "endpoints": endpoints, "cluster_size": found.size or None}
-        if found.ca and "tls" not in given:
+        if found.ca_paths and "tls" not in given:
             try:
-                cluster["tls"] = {"ca": tls.read_ca_certificates(found.ca)}
+                cluster["tls"] = {"ca": found.read_cas()}
             except GossipError as error:
                 if not given.get("override"):
                     hint = "Nothing was changed. Correct TrustedRootCertificatesPath, or add the option cluster.tls.ca"
-                    raise ServiceError(error.problem, where=found.ca, hint=hint) from None
+                    raise ServiceError(error.problem, where=found.ca_paths[0], hint=hint) from None
         return {**cluster, **given}
 
     def make_control(self, make_peers: MakePeers, **given: t.Any) -> InstalledControl:
@@ -123,7 +122,7 @@ class Task:
             group=unit.group if is_known_account else None,
             run_dir=Path(self._params["run_dir"]) if own else FOREIGN_RUN_DIR,
             writable=tuple(own.writable) if own else (),
-            timeout_s=self._params["timeout"],
+            timeout_s=max(self._params["timeout"], unit.stop_timeout_s),
             traits=traits,
             reset_connections=self._params["reset_connections"],
             is_foreign=own is None,

@@ -11,7 +11,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names, sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import discovery, installed
 
@@ -40,9 +40,12 @@ def _complete(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         **params,
         "endpoints": params["endpoints"] or found.list_endpoints(params["host"]),
         "cluster_size": params["cluster_size"] or found.size or None,
-        "tls": params["tls"] or ({"ca": found.ca} if found.ca else None),
     }
-    access = facts.read_access(completed)
+    if found.ca_paths and not params["tls"]:
+        trust = tls.build_context_from_pem(found.read_cas())
+        access: sweep.Access | None = sweep.Access(trust, params["user"] or "", params["password"] or "")
+    else:
+        access = facts.read_access(params)
     identity = found.answers.identity if found.answers else None
     if access and access.context and identity and not params["try_default_password"]:
         loading.load_identity(access.context, *identity)  # gossip may be closed to anonymous requests

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import typing as t
+from pathlib import Path
 
 import pytest
 
@@ -13,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import discovery
+from tests.doubles import certificates
 from tests.doubles.gossip import picture
 from tests.doubles.gossip.answers import FROZEN, REFUSED, cluster_of, info, ok
 
@@ -119,3 +121,17 @@ def test_a_later_node_that_is_slow_to_answer_is_not_taken_for_a_single_one(netwo
     network.run_node()
     network.answers["10.0.0.1:2113/gossip"] = network.answers["10.0.0.1:2113/info/options"] = FROZEN
     assert not discover("Insecure: true\n").answers.lets_gossip_hang
+
+
+def test_the_cas_of_the_start_and_those_of_a_changed_file_are_trusted(tmp_path: Path) -> None:
+    old, new = certificates.authority("old").certificate_pem, certificates.authority("new").certificate_pem
+    (tmp_path / "old.crt").write_bytes(old)
+    (tmp_path / "new.crt").write_bytes(new)
+    answers = discovery.Answers(Endpoint("10.0.0.1", 2113), True, "24.10.14")
+    answers.options["trustedrootcertificatespath"] = f"{tmp_path}/old.crt"
+    files = [f"TrustedRootCertificatesPath: {tmp_path}/new.crt", ""]
+    configured = [layers.effective(option_set("database", "24.10.14"), file=text, checked=False) for text in files]
+    found = discovery.Found(answers, [], None, None, discovery._list_ca_paths(answers, configured), 3, 3)
+    assert found.read_cas() == (old + new).decode()
+    (tmp_path / "old.crt").unlink()
+    assert found.read_cas() == new.decode()

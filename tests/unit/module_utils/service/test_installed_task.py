@@ -37,7 +37,7 @@ class Host:
         self.program.write_text(f"#!/bin/sh\n{script}\n")
         self.program.chmod(0o755)
         answers = discovery.Answers(Endpoint("10.0.0.1", 2113), False, running)
-        self._patch(installed, "discover", lambda *_given: discovery.Found(answers, [], None, None, "", 0, 3))
+        self._patch(installed, "discover", lambda *_given: discovery.Found(answers, [], None, None, (), 0, 3))
         params: dict[str, t.Any] = {name: option.get("default") for name, option in task.ARGUMENTS.items()}
         params |= {"name": "eventstore", "state": "restarted"}
         module: t.Any = SimpleNamespace(params=params, hide=self.hidden.extend, warn=print)
@@ -69,3 +69,8 @@ def test_a_password_is_not_masked_in_the_addresses_that_the_controller_sends_bac
     with pytest.raises(ConfigError, match="CertificateFile"):
         made.make_control(lambda _params: None)
     assert host.hidden == ["eventstore"]
+
+
+@pytest.mark.parametrize(("shown", "seconds"), [("1min 30s", 90), ("10min", 600), ("500ms", 0), ("infinity", 3600)])
+def test_the_node_gets_the_time_to_stop_that_its_unit_allows(shown: str, seconds: int) -> None:
+    assert installed.parse_timeout(shown) == seconds
