@@ -94,7 +94,7 @@ class ActionModule(ControllerAction):
             "is_away": is_away,
             **({"is_stored": True} if is_stored else {}),
             "searches_all_logs": searches_all_logs,
-            **({"has_rival": True} if params["until"] and _has_rival(name, params, places, nodes) else {}),
+            "has_rival": _has_rival(name, params, places, nodes),
             "problems": [problem.facts()] if problem else [],
         }
 
