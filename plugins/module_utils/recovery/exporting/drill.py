@@ -232,7 +232,11 @@ def _test_copy(reader: StoredReader, copy: StoredCopy, setup: Setup, state: _Sta
         purpose = "To check the data of the nodes, and back them up again"
         remedy = Remedy(purpose, Playbook("verify_data"), Playbook("backup"), Playbook("backup_verify"))
         if isinstance(error, drill_node.WrongIndex):  # its checksums are right, so verify_data finds nothing
-            hint = f"{backup.node} probably has the same index. Rebuilding a large index takes hours"
+            hint = (
+                f"{backup.node} probably has the same index. Rebuilding a large index takes hours. First check that "
+                "the path below is that node's index, and that its parent directory has room for it. Delete the old "
+                "index afterwards"
+            )
             remedy = _advise_new_index(backup.cluster, backup.node.partition("/")[0], setup)
         raise CorruptionError(
             file + error.problem, where=reader.log.name, hint=hint, codes=error.codes, remedies=[remedy]
