@@ -21,6 +21,7 @@ import typing as t
 from pathlib import Path
 from urllib.parse import unquote
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.server import Request, Response
 from lab.node.modern.leader import SILENCE_S, ask_leader, keep
 from lab.node.version import VERSION
@@ -290,5 +291,4 @@ def _is_on(value: str) -> bool:
 
 def _has_state_as_object() -> bool:
     """The vendor changed what transformBy gets in 26.0.3 and in 26.1.1."""
-    version = tuple(map(int, re.findall(r"\d+", VERSION)[:3]))
-    return (26, 0, 3) <= version < (26, 1, 0) or version >= (26, 1, 1)
+    return bool(server_traits.has(VERSION, "26.1.1", earlier=("26.0.3",)))

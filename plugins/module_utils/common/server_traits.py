@@ -102,6 +102,7 @@ class Traits:
     scavenge_points: bool = False  # a node scavenges up to a point in the log, which all nodes share
     consumer_limit: bool = False  # a persistent subscription shows its own; else 10, whatever it is
     parks_again: bool = True  # a replay with a lower stopAt brings replayed messages back into the parked stream
+    shows_idle_progress: bool = False  # else an idle projection can stay at -1 percent; read in the source
     second_projection_engine: bool = False  # chosen when a projection is created; older nodes ignore the choice
 
 
@@ -140,6 +141,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ("21.10.0", {"unread_in_passwords": r"[^\x00-\x7f]"}),
     ("21.10.3", {"cluster_dns_in_certificates": True}),
     ("22.10.0", {"scavenge": BY_CURRENT, "scavenge_points": True}),
+    ("23.0.0", {"shows_idle_progress": True}),
     (
         "23.10.0",
         {"shared_name": False, "encrypted_keys": True, "lock_in_home": True, "unread_in_passwords": ""},

@@ -64,6 +64,12 @@ def is_newer(one: str, other: str) -> bool:
     return first is not None and second is not None and first > second
 
 
+def is_older_series(one: str, other: str) -> bool:
+    """Tell whether a release belongs to an earlier series than another; no, if either text names none."""
+    first, second = parse_release(one), parse_release(other)
+    return first is not None and second is not None and first[:2] < second[:2]
+
+
 def is_release(said: str, version: str) -> bool:
     """Tell whether the version that a server reports is this release; 4.1.1-hotfix1 reports 4.1.1.0, too."""
     found, wanted = parse_release(drop_suffix(said)), parse_release(version)

@@ -12,7 +12,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_older_series
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, keyed
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
@@ -154,8 +154,7 @@ class InstalledControl(Control):
 
     def _compare_version(self) -> t.Iterator[str]:
         answers = self.running.found.answers
-        now, coming = parse_release(answers.version if answers else ""), parse_release(self.running.options.version)
-        if answers and now and coming and coming[:2] < now[:2]:
+        if answers and is_older_series(self.running.options.version, answers.version):
             yield (
                 f"it runs {answers.version}, but {self.running.options.version} is installed, and an older series may "
                 f"be unable to open its data; install {answers.version} again"

@@ -14,7 +14,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_older_series, parse_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 
@@ -64,11 +64,10 @@ class LinuxDirectory:
 
 def must_set_aside(last: str, following: str) -> bool:
     """Tell whether the file must go before version ``following`` starts on a node that has run ``last``."""
-    old, new = parse_release(last), parse_release(following)
-    if old is None or new is None:
+    if parse_release(last) is None or parse_release(following) is None:
         return False
     if server_traits.traits(last).secondary_indexes:
-        return (new.major, new.minor) < (old.major, old.minor)
+        return is_older_series(following, last)
     # A version without such a file can only have inherited it, from any newer series.
     return server_traits.traits(following).secondary_indexes
 

@@ -78,11 +78,15 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Run:
 @pytest.mark.parametrize(
     ("name", "arguments", "lock"),
     [
-        ("es_service", {"state": "stopped"}, "exclusive"),
+        ("es_service", {"state": "stopped", "executable": "/node"}, "exclusive"),
         ("es_service", {"state": "absent"}, "exclusive"),
-        ("es_service", {"state": "restarted"}, "exclusive"),
+        ("es_service", {"state": "restarted", "executable": "/node"}, "exclusive"),
         ("es_service", {"state": "started", "replaces": "eventstore"}, "exclusive"),
-        ("es_service", {"state": "stopped", "cluster": {**CLUSTER, "override": "orders"}}, "shared"),
+        (
+            "es_service",
+            {"state": "stopped", "kind": "database", "cluster": {**CLUSTER, "override": "orders"}},
+            "shared",
+        ),
         ("es_service", {"state": "started"}, "none"),
         ("es_scavenge", {}, "exclusive"),
         ("es_scavenge", {"state": "stopped", "job": "job"}, "none"),
@@ -101,7 +105,7 @@ def test_no_two_plays_of_a_controller_stop_or_occupy_nodes_at_once(
 
 def test_a_stop_in_the_background_is_refused(run: Run) -> None:
     with pytest.raises(AnsibleActionFail, match="async"):
-        run("es_service", {"state": "stopped", "cluster": dict(CLUSTER)}, async_val=60)
+        run("es_service", {"state": "stopped", "kind": "database", "cluster": dict(CLUSTER)}, async_val=60)
 
 
 @pytest.mark.parametrize(

@@ -368,6 +368,7 @@ FILES = [path for path in FILES if "2.5.0-recovery" not in path.parts]  # see te
 FILES = [path for path in FILES if STORED / "2.4.0/backups" not in path.parents]  # see test_stored_backups.py
 FILES = [path for path in FILES if "2.6.0" not in path.parts]  # see test_stored_2_6.py and test_stored_repository.py
 FILES = [path for path in FILES if "heartbeat" not in path.parts]  # see test_stored_heartbeat.py
+FILES = [path for path in FILES if "downloaded-log" not in path.parts]  # see test_stored_downloaded_log.py
 FILES.remove(STORED / "2.5.0/restored/log-history")  # has its own test
 
 

@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.p
     find_lasting_fault,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import MASTERS
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     SEE_STATUS,
     FormatError,
@@ -177,7 +178,9 @@ class Projections:
             version = parse_release(str(_get_field(parse_json(self._get("/info").body), "esVersion")))
         except FormatError:
             return True
-        return version is None or version.major > 22
+        if version is None or not server_traits.is_supported(str(version)):
+            return True
+        return server_traits.traits(str(version)).shows_idle_progress
 
     def read(self) -> Found:
         result = self._get(PATH)

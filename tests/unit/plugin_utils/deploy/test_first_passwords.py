@@ -96,7 +96,7 @@ def test_only_a_new_cluster_with_passwords_is_marked() -> None:
         {"variables": {"eventstore_first_passwords": False}},
         {"variables": {"eventstore_first_passwords": "no"}},
         {"tls": "insecure"},
-        {"database_options": {"AuthenticationType": "ldaps"}},
+        {"database_options": {"AuthenticationType": "ldaps", "Licensing": {"LicenseKey": "any"}}},
     ],
 )
 def test_any_other_cluster_keeps_its_passwords(given: t.Any) -> None:

@@ -66,7 +66,8 @@ def test_the_commands_name_the_right_versions_and_the_lost_hosts(lost: list[str]
     assert abandon.endswith(f"eventstore_version={OLD} -e upgrade_abandon={NEW}{more}`")
     hint = way_back.report_broken(plan, NOTE, [Trial("p")], "", [], []).hint
     assert "discards the events since noon" in hint
-    assert f"stop -e eventstore_version={NEW} -e stop_cluster=orders`" in hint
+    without_lost = " --limit '!es2'" if lost else ""
+    assert f"stop -e eventstore_version={NEW} -e stop_cluster=orders{without_lost}`" in hint
     assert f"={OLD} -e preflight_last_version={OLD} -e restore_until=noon -e stop_cluster=orders{more}`" in hint
     _text, refusal = way_back.judge_log(plan | {"version": OLD}, NOTE, Search("0@a"), old_leads=True)
     assert refusal
