@@ -60,6 +60,7 @@ class Found:
 
     ``own``: the address among ``endpoints`` that is the node's. ``ca_paths`` is empty without TLS.
     ``running_size``: the ClusterSize with which the node runs, 0 if unknown. ``size``: the one to count by.
+    ``identity``: the certificate that the node accepts or, if it does not answer, the one in its files.
     """
 
     answers: Answers | None
@@ -69,6 +70,7 @@ class Found:
     ca_paths: t.Sequence[str]
     running_size: int
     size: int
+    identity: peers.Identity | None = None
 
     @property
     def own_addresses(self) -> frozenset[Endpoint]:
@@ -119,7 +121,8 @@ def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Found:
     if not running_size:
         size = max(size, _count_voters(listed.values()))
     endpoints = [_describe_endpoint(address, answers, options) for address in sorted(found)]
-    return Found(answers, endpoints, own, member, _list_ca_paths(answers, configured), running_size, size)
+    identity = answers.identity if answers else next(iter(_list_identities(configured)), None)
+    return Found(answers, endpoints, own, member, _list_ca_paths(answers, configured), running_size, size, identity)
 
 
 # -- the running node --------------------------------------------------------------------------------------------------

@@ -10,7 +10,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names, sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import discovery, installed
@@ -46,9 +46,9 @@ def _complete(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         access: sweep.Access | None = sweep.Access(trust, params["user"] or "", params["password"] or "")
     else:
         access = facts.read_access(params)
-    identity = found.answers.identity if found.answers else None
-    if access and access.context and identity and not params["try_default_password"]:
-        loading.load_identity(access.context, *identity)  # gossip may be closed to anonymous requests
+    if access and access.context and found.identity and not params["try_default_password"]:
+        with contextlib.suppress(OSError, ValueError, ConfigError):  # it matters only if gossip is closed
+            loading.load_identity(access.context, *found.identity)
     return {**completed, "access": access}
 
 

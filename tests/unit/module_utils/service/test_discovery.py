@@ -135,3 +135,9 @@ def test_the_cas_of_the_start_and_those_of_a_changed_file_are_trusted(tmp_path: 
     assert found.read_cas() == (old + new).decode()
     (tmp_path / "old.crt").unlink()
     assert found.read_cas() == new.decode()
+
+
+def test_a_node_that_does_not_answer_is_represented_by_the_certificate_in_its_file(network: Network) -> None:
+    assert network.held == []
+    found = discover("CertificateFile: /node.crt\nCertificatePrivateKeyFile: /node.key\n")
+    assert found.identity == ("/node.crt", "/node.key", "")
