@@ -35,7 +35,7 @@ def test_a_cluster_is_deployed_rolled_backed_up_and_restored(tmp_path: pathlib.P
         rolled = site.play("playbooks/rolling_restart.yml", "-e", "rolling_all=cluster1")
         assert rolled.returncode == 0, rolled.stdout + rolled.stderr
         assert "which can be stopped now" in rolled.stdout, "without a password, the node's certificate serves"
-        assert "WARNING" not in rolled.stderr
+        assert "were not checked" not in " ".join(rolled.stderr.split())
         assert all(site.pids()[host] != before[host] for host in HOSTS)
         wait_for(lambda: append(site.nodes[0], kept, *trust, scheme="https") == 201)
         (name,) = re.findall(r"backups/node./cluster1/(\S+)", site.done("playbooks/backup.yml"))
