@@ -29,8 +29,10 @@
       register: interrupted_refused
       failed_when: >-
         interrupted_refused.rc == 0
-        or interrupted_refused.stderr is not search('peer-unreachable: node1, node2: 192.168.1.13:1112, 192.168.1.13:2112, 192.168.1.13:30777 of node3 ')
-        or interrupted_refused.stderr is not search('peer-unreachable: node3: 192.168.1.11:1112, 192.168.1.11:2112, 192.168.1.11:30777 of node1 ')
+        or (interrupted_refused.stdout ~ interrupted_refused.stderr)
+        is not search('peer-unreachable: node1, node2: 192.168.1.13:1112, 192.168.1.13:2112, 192.168.1.13:30777 of node3 ')
+        or (interrupted_refused.stdout ~ interrupted_refused.stderr)
+        is not search('peer-unreachable: node3: 192.168.1.11:1112, 192.168.1.11:2112, 192.168.1.11:30777 of node1 ')
 
     - name: Nothing was written
       ansible.builtin.command: machine exec {{ item }} ls /etc/eventstore /opt/eventstore

@@ -41,7 +41,7 @@
       changed_when: false
       register: replace_refused
       failed_when: replace_refused.rc == 0
-      until: replace_refused.stderr is search('may-return') # before the others have a leader, another reason is told
+      until: (replace_refused.stdout ~ replace_refused.stderr) is search('may-return') # before the others have a leader, another reason is told
       retries: 10
       delay: 1
 

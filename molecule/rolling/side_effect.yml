@@ -84,7 +84,7 @@
       ansible.builtin.command: "{{ rolling_upgrade }}"
       changed_when: true
       register: rolling_refused
-      failed_when: rolling_refused.rc == 0 or rolling_refused.stderr is not search(rolling_victim ~ ' would be left out')
+      failed_when: rolling_refused.rc == 0 or (rolling_refused.stdout ~ rolling_refused.stderr) is not search(rolling_victim ~ ' would be left out')
 
     - name: Switch it on again
       ansible.builtin.command: machine start {{ rolling_victim }}
@@ -94,14 +94,14 @@
       ansible.builtin.command: "{{ rolling_upgrade }} -e stop_wait=1"
       changed_when: true
       register: rolling_leased
-      failed_when: rolling_leased.rc == 0 or rolling_leased.stderr is not search("break_lease. '[^']+'")
+      failed_when: rolling_leased.rc == 0 or (rolling_leased.stdout ~ rolling_leased.stderr) is not search("break_lease. '[^']+'")
 
     - name: One more run continues where it stopped
       ansible.builtin.command:
         argv: "{{ (rolling_upgrade | split) + ['-e', 'break_lease=' ~ rolling_owner] }}"
       changed_when: true
       vars:
-        rolling_owner: "{{ rolling_leased.stderr | regex_search(\"break_lease. '([^']+)'\", '\\1') | first }}"
+        rolling_owner: "{{ (rolling_leased.stdout ~ rolling_leased.stderr) | regex_search(\"break_lease. '([^']+)'\", '\\1') | first }}"
 
     - name: Every node runs the new version, with its file
       ansible.builtin.shell: |
