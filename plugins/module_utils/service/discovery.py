@@ -84,7 +84,7 @@ class Found:
         for path in self.ca_paths:
             try:
                 texts.append(tls.read_ca_certificates(path))
-            except GossipError as error:  # noqa: PERF203
+            except GossipError as error:  # noqa: PERF203 -- one readable path is enough
                 errors.append(error)
         if errors and not texts:
             raise errors[0]

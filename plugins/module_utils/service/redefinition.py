@@ -197,9 +197,14 @@ def _is_permitted(path: Path, access: int, uid: int, groups: t.Container[int]) -
     for each in (*reversed(path.parents), path):
         with contextlib.suppress(OSError):  # what does not exist yet is not judged
             status = each.stat()
-            shift = 6 if status.st_uid == uid else 3 if status.st_gid in groups else 0
+            if status.st_uid == uid:
+                granted = status.st_mode >> 6
+            elif status.st_gid in groups:
+                granted = status.st_mode >> 3
+            else:
+                granted = status.st_mode
             wanted = access if each == path else os.X_OK
-            if (status.st_mode >> shift) & wanted != wanted:
+            if granted & wanted != wanted:
                 return False
     return True
 

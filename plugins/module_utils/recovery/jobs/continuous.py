@@ -260,7 +260,7 @@ class Uploader:
             outcome = self.run_round()
             if not is_running:
                 return outcome
-            time.sleep(LOOK_S)
+            time.sleep(LOOK_S)  # between two uploads, while the node still writes
 
     def _note_time(self, oldest_at_risk: float | None) -> None:
         """Record the time from which the repository lacks the log; None if it lacks nothing."""
