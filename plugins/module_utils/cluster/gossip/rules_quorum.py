@@ -207,7 +207,7 @@ def _advise_on_election(cluster: ClusterView, voters: t.Sequence[ServerView], re
         which = silent or ("the voters" if replicas else "them")
         return f"An election needs {cluster.quorum_size} nodes{but}: start {missing} more of {which}"
     return (
-        "An election takes up to 15 s, and after a power cut up to 67 s on 5.0: check again. If it persists, check "
+        "An election takes up to 15 s, but much longer on 5.0 after a power cut: check again. If it persists, check "
         "the network between internal addresses"
     )
 

@@ -230,8 +230,8 @@ CROSSINGS: tuple[Crossing, ...] = (
     Crossing(
         span("5.0.0", "6.0.0"),
         "measured on 5.0.11",
-        note="When the leader's host loses power, writes can stop for a minute or more (3 to 67 s; 4.1.4: 4 "
-        "to 5 s), because an unresponsive leader is retried once before another one is elected",
+        note="When the leader's host loses power, writes can stop for 30 s or more, because an unresponsive leader "
+        "is retried once before another one is elected",
     ),
     Crossing(
         span("5.0.2", _ANY),
