@@ -89,7 +89,7 @@ class ActionModule(HostAction):
         if left.after and set(map(os.path.basename, left.after)).isdisjoint(map(os.path.basename, after)):
             return {}
         is_dry = bool(self._task.check_mode)
-        can_defer = left.has_before_failed and self._params["has_turn"]
+        can_defer = left.has_before_failed and self._params["has_turn"] and not self._params["may_pause"]
         verb = "would" if is_dry else "will"
         line = f"{self.host}: an earlier run has left the 'after' hooks, which {verb} run again"
         show(f"{line}. If they fail, they wait for this host's turn" if can_defer else line)

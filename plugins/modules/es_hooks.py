@@ -27,6 +27,11 @@ options:
     description: Whether the playbook is going to restart this host. A bad file that will not run is only a warning.
     type: bool
     default: true
+  may_pause:
+    description: Whether the playbook may end before this host's turn. Unfinished hooks then cannot wait for it.
+    type: bool
+    default: false
+    version_added: 2.8.0
   after:
     description:
       - For O(state=finished), the files that have run. By default, all hooks count as finished.
@@ -96,6 +101,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {"type": "str", "choices": ["checked", "begun", "finished"], "default": "checked"},
     "kinds": {"type": "list", "elements": "str", "default": ["before", "after"]},
     "has_turn": {"type": "bool", "default": True},
+    "may_pause": {"type": "bool", "default": False},
     "after": {"type": "list", "elements": "str"},
     "has_before_failed": {"type": "bool", "default": False},
     "path": {"type": "str"},

@@ -5,6 +5,7 @@
   eventstore.cluster.es_hooks:
     kinds: "{{ services_hook_kinds | default(omit) }}"
     has_turn: "{{ services_has_turn }}"
+    may_pause: "{{ services_may_pause | default(false) }}"
   when: eventstore_turn | default({}, true) | length > 0
   register: services_hooks
   any_errors_fatal: true

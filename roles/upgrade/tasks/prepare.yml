@@ -10,6 +10,7 @@
     tasks_from: check_hooks.yml
   vars:
     services_has_turn: "{{ inventory_hostname in __upgrade_status.upgrading | difference(__upgrade_status.stopped) }}" # back.yml runs no hooks
+    services_may_pause: "{{ __upgrade_pause }}"
 
 - name: Install the new version next to the old one
   ansible.builtin.import_tasks: stage.yml

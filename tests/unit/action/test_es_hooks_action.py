@@ -263,5 +263,6 @@ def test_hooks_wait_for_the_turn_only_after_a_failed_before_hook() -> None:
     make(state="begun", has_before_failed=True).act()
     assert make().act()["can_defer"]
     assert not make(has_turn=False).act()["can_defer"]
+    assert not make(may_pause=True).act()["can_defer"]
     make(state="begun").act()
     assert not make().act()["can_defer"]

@@ -66,6 +66,7 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
     ),
     ("upgrade/stage", "es_upgrade"): ([{}, UPGRADED], []),
     ("upgrade/prepare", "es_hooks", "has_turn"): ([{}], [UPGRADED]),
+    ("upgrade/prepare", "es_hooks", "may_pause"): ([PAUSE], [{}]),
     ("upgrade/prepare", "es_backlogs"): ([{}], [STOPPED, NO_HOP]),
     ("upgrade/prepare", "meta end_play"): ([{}], [STOPPED, FAILED, on("b", **UNFINISHED)]),
     ("upgrade/prepare", "include_role finish_hooks"): (
