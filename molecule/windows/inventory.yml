@@ -5,6 +5,7 @@ eventstore:
     eventstore_version: 3.4.0
     eventstore_cluster_dns: cluster1.eventstore.local
     eventstore_archive: /run/lab-windows/EventStore-Lab-Windows-v3.4.0.zip
+    eventstore_firewall_clients: [192.168.1.0/24]
     ansible_user: deployer
     # The stand-in notes accounts down with colons between.
     ansible_password: "{{ lookup('ansible.builtin.password', '/run/lab-windows/password', chars=['ascii_letters', 'digits']) }}"
