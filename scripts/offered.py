@@ -52,7 +52,7 @@ def offered(root: Path) -> set[str]:
 def _plugins(root: Path) -> t.Iterator[str]:
     files = root.glob("plugins/doc_fragments/*.py")
     fragments = {path.stem: vars(runpy.run_path(str(path))["ModuleDocFragment"]) for path in files}
-    # Up to 2.3.0 internal plugins were promised too. What they have gained since is private.
+    # Earlier releases promised internal plugins and options too. What these have gained since is private.
     promised = set(read_promises())
     for kind in ("modules", "filter", "lookup", "inventory"):
         for path in root.glob(f"plugins/{kind}/*.py"):
@@ -71,8 +71,25 @@ def _plugins(root: Path) -> t.Iterator[str]:
                 )
                 options |= {name: {**spec, **options.get(name, {})} for name, spec in shared.items()}
             returned = yaml.load(texts.get("RETURN", "{}"), yaml.CSafeLoader) or {}
-            lines = {*_options(f"{kind} {path.stem}:", options), *_returned(f"{kind} {path.stem}: returns", returned)}
-            yield from lines & promised if is_internal else lines
+            owner = f"{kind} {path.stem}:"
+            values = set(_returned(f"{owner} returns", returned))
+            yield from {*_options(owner, options), *values} & promised
+            if not is_internal:
+                yield from {*_options(owner, _drop_internal(options)), *values}
+
+
+def is_internal_option(spec: Spec) -> bool:
+    description = spec.get("description", "")
+    first = description[0] if isinstance(description, list) else description
+    return str(first).startswith("Internal.")
+
+
+def _drop_internal(options: Spec) -> Spec:
+    public = {}
+    for name, spec in options.items():
+        if not is_internal_option(spec):
+            public[name] = {**spec, "suboptions": _drop_internal(spec.get("suboptions") or {})}
+    return public
 
 
 def _texts(path: Path) -> dict[str, str]:

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from scripts.offered import read_promises
+from scripts.offered import is_internal_option, read_promises
 
 ROOT = Path(__file__).parents[3]
 KINDS = ("modules", "filter", "lookup", "inventory")
@@ -74,23 +74,25 @@ def find_first_release(fact: str, private_since: str = "") -> str:
     return private_since if private_since in RELEASES[RELEASES.index("2.3.0") + 1 :] else NEXT_RELEASE
 
 
-def find_wrong_versions(owner: str, entries: Spec, inherited: str) -> t.Iterator[str]:
+def find_wrong_versions(owner: str, entries: Spec, inherited: str, is_public: bool) -> t.Iterator[str]:
     """Yield the options or returned values whose version_added, their own or that of their parent, is not true."""
     for name, spec in entries.items():
-        claimed, is_public = spec.get("version_added", inherited), owner.split()[1].rstrip(":") in FOR_USERS
-        first = find_first_release(f"{owner} {name} (", "" if is_public else claimed)
+        claimed, is_offered = spec.get("version_added", inherited), is_public and not is_internal_option(spec)
+        first = find_first_release(f"{owner} {name} (", "" if is_offered else claimed)
         if claimed != first:
             yield f"{owner} {name} says {claimed}, and came with {first}"
-        yield from find_wrong_versions(f"{owner} {name}.", spec.get("suboptions") or spec.get("contains") or {}, first)
+        below = spec.get("suboptions") or spec.get("contains") or {}
+        yield from find_wrong_versions(f"{owner} {name}.", below, first, is_offered)
 
 
 @pytest.mark.parametrize("path", PLUGINS, ids=lambda path: path.stem)
 def test_version_added_names_the_first_release_that_had_it(path: Path) -> None:
     owner, documentation = f"{path.parent.name} {path.stem}:", read_block(path, "DOCUMENTATION")
-    first = find_first_release(owner, "" if path.stem in FOR_USERS else documentation["version_added"])
+    is_public = path.stem in FOR_USERS
+    first = find_first_release(owner, "" if is_public else documentation["version_added"])
     assert documentation["version_added"] == first
-    assert list(find_wrong_versions(owner, read_options(documentation), first)) == []
-    assert list(find_wrong_versions(f"{owner} returns", read_block(path, "RETURN"), first)) == []
+    assert list(find_wrong_versions(owner, read_options(documentation), first, is_public)) == []
+    assert list(find_wrong_versions(f"{owner} returns", read_block(path, "RETURN"), first, is_public)) == []
 
 
 @pytest.mark.parametrize("path", PLUGINS, ids=lambda path: path.stem)

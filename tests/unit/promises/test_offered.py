@@ -39,6 +39,12 @@ def test_nothing_that_a_release_offered_is_gone() -> None:
     assert [fact for fact in sorted(gone) if re.sub(r"^(role .*) \(\w+\)$", r"\1 (raw)", fact) not in today] == []
 
 
+def test_an_internal_option_of_a_public_module_is_not_offered() -> None:
+    today = offered.offered(offered.ROOT)
+    assert "modules es_service: state (str)" in today
+    assert [fact for fact in today if fact.startswith("modules es_service: as_node")] == []
+
+
 def test_a_release_adds_only_what_is_new(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(offered, "PROMISES", tmp_path / "offered.txt")
     monkeypatch.setattr(offered, "offered", lambda _root: {"make lab", "make docs"})
