@@ -2164,3 +2164,208 @@ releases:
       name: es_upgrade
       namespace: ''
     release_date: '2026-12-31'
+  2.8.0:
+    changes:
+      bugfixes:
+      - A backup of a new, empty cluster points to the restore, instead of ``claim_repository``,
+        which such a cluster is refused.
+      - A dry run of ``restore``, ``clone``, ``backup_export`` or ``backup_verify``
+        no longer marks a corrupt backup as ``FAILED``.
+      - A full data disk, or a failure that a backup job could not store, silences
+        the heartbeat and fails ``check --backups``.
+      - A module that gets the ``cluster`` of a plan with problems reports them. It
+        used to say only that it had no endpoints.
+      - A new cluster of 24.10.0 to 24.10.4 or 25.0.0 now counts as empty, although
+        its connectors write to ``$$connectors-ctrl``. ``backup_name=latest`` could
+        restore its backup, or be refused with ``backup-contested``.
+      - A start, restart or reload by a playbook or role keeps the installed service.
+        Before, ``renew_certificates``, ``move_leader``, ``start`` and others wrote
+        a pending version, account or environment into the unit, after which a node
+        could fail at its next start, or be upgraded unnoticed. ``rolling_restart``
+        still applies a pending environment.
+      - Advice to delete old data or backups now says that they may hold the only
+        copy of some events.
+      - 'Backup commands, transfers between hosts and the lab''s TLS failed with a
+        Python that lacks ``os.memfd_create``, such as that of conda-forge. PKCS #12
+        certificates were not checked with it.'
+      - Continuous backup uploads the end of the log when its host is shut down in
+        order. If the storage hangs, this delays the shutdown by 25 seconds. Run ``site``
+        to update the unit.
+      - For an inventory with several clusters, the suggested commands no longer combine
+        ``--limit`` with the group of another cluster.
+      - From 24.10 on, LDAP, OAuth and stream policies are refused if the inventory
+        has no licence key (``no-licence``). The node would have exited, or have let
+        only administrators use streams.
+      - If a restore drill finds a wrong index, it prints the commands that rebuild
+        the index. Its earlier advice backed up the same index again.
+      - Modules that look for the host of an endpoint no longer need the vault passwords
+        of other groups in the inventory.
+      - Printed commands work for values with quotes, backslashes or braces, and for
+        projections whose names contain commas.
+      - The check before a start by systemd says that a file is unreadable. Before,
+        it called an unreadable ``truncate.chk`` incomplete, and advised a repair.
+      - The job ``send`` keeps failing while the host's newest backup is corrupt and
+        was never sent. Its retry used to succeed, which ended the alarm.
+      - The manual no longer understates the cost of raising or removing ``MaxAutoMergeIndexLevel``,
+        which always makes a node rebuild its index. Its sizing advice now includes
+        the disk that a drill needs.
+      - The playbooks no longer try the default passwords of ``admin`` and ``ops``
+        on nodes that use LDAP, because a directory can lock these accounts.
+      - The summary separates the manager's log directory from the words "the server's
+        default directory".
+      - With OAuth, errors no longer call the password wrong. With LDAP, they no longer
+        do so if the user only lacks a role.
+      - With ``AuthenticationType`` ``ldaps``, switchovers failed, and with them ``move_leader``
+        and the check of projections in an upgrade.
+      - '``renew_certificates`` works in a paused upgrade, and gives the certificates
+        to the account with which the node is deployed.'
+      - '``site`` refuses a heartbeat that the shell would run in the background,
+        as with an unquoted ``&`` in its address. Such a call was killed, but logged
+        as sent. For ``eventstore_backup_send``, ``site`` warns.'
+      - backups - the first command is called "everything" only if no node and no
+        old data have more events. Otherwise the playbook says what the restore discards,
+        and prints the commands that keep those events.
+      - es_service - a restart is refused if it would turn a member into a cluster
+        of one. If the configuration file was changed, the module asks the running
+        nodes for their ``ClusterSize``, and no longer takes an omitted ``cluster.cluster_size``
+        for 1.
+      - es_service - a stop with the name of a unit that does not run the node, or
+        with a name that ends in ``.service``, reported success and stopped nothing.
+        The suffix is now accepted, and a wrong name is an error.
+      - es_service - a task that is refused has written no unit. A restart writes
+        it between the stop and the start.
+      - es_service - a task that was invalid or refused could move the leader first.
+      - es_service - a task with ``executable`` is refused if it would drop the account,
+        a variable or an argument without which the node would not start, would not
+        join its cluster, or would open another database. Any other such loss causes
+        a warning.
+      - es_service - an omitted ``version`` was taken for 3.4.0. On Linux, the module
+        now asks the node's program.
+      - hooks - A hook whose ``include_tasks`` would run one of the collection's own
+        task files, such as ``remove.yml``, is refused before the first stop.
+      - hooks - A run with other hooks no longer counts as having finished the ``after``
+        hooks that an earlier run has left. It warns of them.
+      - hooks - After a failed ``before`` hook, repeating the command works again,
+        even if the ``after`` hooks need a variable of ``before`` or the restart itself.
+      - hooks - Ansible's parser loads each hook before the first stop, so that a
+        missing collection or role no longer leaves a host out of service.
+      - restore - a time that a later segment passes again, because the clock has
+        stepped back, is now refused with ``time-ambiguous``.
+      - restore - after ``claim_repository``, ``restore_until`` could restore another
+        log than the one in ``backup_name``, with only a warning. If the claim has
+        given up the named log or that of the nodes, the named log is now restored.
+        That needs no second copy of the log, unless no backup and segments lead to
+        the point. An interrupted restore still finishes with the log that it began
+        with.
+      - restore - the closing advice now names ``definitions``, because ``users``
+        does not set the default ACL, projections or subscriptions.
+      - restore - the commands that undo a restore, or that get later events, name
+        the version that these data need.
+      - restore - with ``preflight_last_version``, a host that changes its version
+        gets the configuration of that version, and the software if it lacks it. The
+        dry run works while the other version still runs, and the printed way back
+        from an upgrade begins with it.
+      - rolling_upgrade - Unfinished ``after`` hooks now wait until the cluster is
+        healthy, as they do in ``rolling_restart``.
+      - rolling_upgrade - a failed check of projections is repeated by the next run
+        also after a pause of more than a week.
+      - rolling_upgrade - a node can go back from 26.1 to 26.0 or 25.1, with ``upgrade_abandon``
+        and after a failed start. It renames ``kurrent.ddb``, which 26.1 has migrated,
+        to ``kurrent.ddb~``, and rebuilds its secondary indexes. Its schema registry
+        may be empty afterwards.
+      - rolling_upgrade - a paused upgrade prints a way out also without quorum, after
+        ``replace``, with a newer patch release in the inventory, and if the inventory
+        sets ``upgrade_pause``.
+      - rolling_upgrade, full_stop_upgrade - An older ``eventstore_version`` in a
+        place that the run does not read is only a warning if the inventory and ``upgrade_accept``
+        name the same target.
+      - rolling_upgrade, full_stop_upgrade - An upgrade to 22.10 or earlier no longer
+        waits five minutes for an idle projection.
+      - status - an unmanaged node that cannot be reached is reported as ``QUORUM
+        UNKNOWN``, unless its host shows that it does not run.
+      - status, upgrade_plan - Advice names only the newest release of a supported
+        series, and none with a security advisory. Users of 26.0.4 are no longer told
+        to upgrade to 26.1.0.
+      - upgrade_plan - The note about the state of projections now appears for the
+        releases that changed it, which are 26.0.3 and 26.1.1.
+      known_issues:
+      - No release has run on real Windows, with Docker or Podman, with a real cloud
+        account, or with a licence key.
+      - The warning ``authority-shared`` compares only the clusters of one inventory.
+      - The warning about a licence needs the admin password, and does not work with
+        OAuth.
+      - This release has run only with a stand-in for the server. Rehearse a restore
+        and an upgrade before you rely on them.
+      - backups - the command that restores everything does not change the server's
+        version. After an upgrade, compare it with the version of the data.
+      - es_service - with only ``name`` and ``state``, it recognises only programs
+        named ``eventstored`` or ``kurrentd``. For a unit that uses ``start-stop-daemon``,
+        ``su -c`` or ``LoadCredential``, it may accept ``stopped`` and then refuse
+        ``started``. Start such a unit with ``systemctl``.
+      - hooks - if the ``after`` hooks of an earlier run wait for a host's turn, that
+        host stays out of service while the hosts before it take theirs.
+      - restore - if the off-site storage cannot be listed, a restore to a time takes
+        the best source on the hosts, and only warns. That source may lack events.
+      - restore - the check for a clock that has stepped back can miss a step that
+        lies wholly inside another segment.
+      - rolling_upgrade - if ``upgrade_abandon`` fails on a host, its ``kurrent.ddb~``
+        is not renamed back. ``move_data`` leaves that file in the old directory.
+      minor_changes:
+      - Playbook ``status``, and every playbook that restarts nodes, warn of a licence
+        that is invalid or expires within 30 days (``licence-invalid`` and ``licence-ends-soon``).
+      - The manual has a new chapter on inventories, jump hosts and AWX. The porting
+        steps for 2.5.0 and earlier are now in ``changelogs/older_porting_guide.rst``,
+        and the porting guide states the version policy.
+      - The manual has a new page on the server's licensed features.
+      - The playbooks ``site``, ``certificates`` and ``renew_certificates`` warn with
+        ``authority-shared`` if two clusters have the same CA and common name, because
+        the key of any node then has all rights in both. ``examples/two_clusters``
+        shows staging and production with a CA for each.
+      - '``site`` confirms continuous backup, the restore drill and the heartbeat.
+        It warns if ``MaxAutoMergeIndexLevel`` is raised or removed, because the node
+        then rebuilds its index.'
+      - '``status`` and ``backups`` show each host''s last heartbeat, and report ``job-failed``
+        if its command fails. The metric ``eventstore_machine_job_failed`` includes
+        the heartbeat. The command gets the proxy and the CA of the repository.'
+      - es_config - if ``exclusive`` is omitted and options would disappear from the
+        file, the task names them in a warning and keeps a backup. If the file would
+        be invalid without them, the error advises ``exclusive`` instead of ``Insecure``.
+      - es_gossip_facts - without ``endpoints`` and ``cluster``, the module finds
+        the cluster from the node on its host.
+      - es_service - with only ``name`` and ``state``, the module starts, stops, restarts
+        or reloads any systemd unit of a database node, whoever wrote it. It finds
+        the cluster from the node, restarts the leader last, and never changes the
+        unit.
+      - es_service - without a password that the nodes accept, a Linux host makes
+        the switchover and checks the subscriptions with its node's own certificate.
+        Such a stop can therefore be refused with ``subscription-would-skip``, where
+        it used to warn.
+      release_summary: "This release fixes runs that left a node unable to start:\n\n-
+        ``renew_certificates``, ``move_leader``, ``start`` and other playbooks wrote
+        a pending version, account or environment into a node's unit. The node could\n
+        \ then fail at its next start, or be upgraded unnoticed. **If you ran one
+        while such a change was pending, check the units with** ``systemctl cat``.\n-
+        A task of ``es_service`` dropped the account, variables or arguments that
+        it did not repeat. Even a refused task had already written the unit.\n- Going
+        back from 26.1 to 26.0 or 25.1 left a ``kurrent.ddb`` that the old version
+        cannot open.\n- A restore to the version before an upgrade kept the configuration
+        of the new version, and did not install missing software.\n\nA start, restart
+        or reload now keeps the installed service. With only ``name`` and ``state``,
+        ``es_service`` safely restarts a cluster that was deployed\nby other means.
+        Continuous backup uploads the end of the log when its host is shut down, and
+        the playbooks warn before a licence expires.\n\nSome harmful runs are now
+        refused. Read the porting guide before you update, and then run ``site``.\n"
+    fragments:
+    - heartbeat-and-shutdown.yml
+    - hooks-and-advice.yml
+    - licensed-clusters.yml
+    - manual.yml
+    - named-log-after-a-claim.yml
+    - own-plays-and-two-clusters.yml
+    - python-without-memfd.yml
+    - release.yml
+    - restart-by-name.yml
+    - restart-keeps-the-unit.yml
+    - upgrade-way-back.yml
+    - what-a-restore-leaves-out.yml
+    release_date: '2027-01-01'
