@@ -435,3 +435,15 @@ def make_fourth_node(*, is_replica: bool) -> Node:
 )
 def test_only_a_voter_that_joins_with_a_new_size_needs_a_place(case: Case, code: str) -> None:
     assert find_refusal_code(case, [node(number, HEALTHY) for number in (1, 2, 3)]) == code
+
+
+@pytest.mark.parametrize(
+    ("occasion", "size", "code"),
+    [(RESTART, 3, "surplus-node"), (HOLD, 3, "surplus-node"), (RESTART, 4, ""), (RESTART, 5, ""), (RUNNING, 3, "")],
+)
+def test_a_restart_with_a_smaller_size_must_not_allow_two_leaders(occasion: Occasion, size: int, code: str) -> None:
+    """One of five nodes gets ClusterSize 3. It could elect a leader with one other, and so could the other three."""
+    five = cluster_of("Master", "Slave", "Slave", "Slave", "Slave")
+    shrinking = runs(replace(SOUND, place=place(size=size)))
+    case = make_case(shrinking, occasion=occasion, size_before=5)
+    assert find_refusal_code(case, [node(number, five) for number in range(1, 6)]) == code
