@@ -235,6 +235,7 @@ def fill_from(
 ) -> None:
     """Do as ``fill`` from the directories of a log and its index. ``sizes``: the used bytes of each file, by key."""
     written = f"{node_copy.DB}/{contents.list_chunks(parts[node_copy.DB], position)[-1].name}"
+    user = os.geteuid() if owner[0] == -1 else owner[0]
     for folder in (scratch, *(scratch / name for name in (node_copy.DB, node_copy.INDEX, "log"))):
         folder.mkdir(0o700)
         if os.geteuid() == 0:
@@ -244,7 +245,7 @@ def fill_from(
         is_read = name.startswith(f"{node_copy.DB}/chunk-") or contents.find_table_names(name)
         source = FileKey.parse(name).locate(parts)
         with contextlib.suppress(OSError):  # also where the file system has no links
-            if is_read and name != written and source.stat().st_uid == owner[0]:
+            if is_read and name != written and source.stat().st_uid == user:
                 os.link(source, scratch / name)
                 continue
         node_copy.require_space(scratch, used)

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import w
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Result
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.state_files import Owner
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store, trial_start
 from tests.doubles.database import TABLE, Database, back_up
 
@@ -175,6 +176,13 @@ def test_only_files_that_the_node_can_read_and_never_writes_are_linked(
     linked = {trial.scratch / name for name in trial.backup.files if (trial.scratch / name).stat().st_nlink > 1}
     assert linked == ({trial.scratch / COMPLETE, trial.scratch / "index" / TABLE} if is_owner else set())
     assert given == dict.fromkeys({trial.scratch, *trial.scratch.rglob("*")} - linked, owner)
+
+
+def test_a_user_other_than_root_also_gets_links(trial: Trial) -> None:
+    """Such a user gives no file away, so the owner is that of this process."""
+    trial_start.fill(trial.scratch, trial.backup, Owner())
+    linked = {name for name in trial.backup.files if (trial.scratch / name).samefile(trial.backup.path / name)}
+    assert linked == {COMPLETE, f"index/{TABLE}"}
 
 
 @pytest.mark.parametrize(("has_tls", "user"), [(False, 0), (True, 1234)])
