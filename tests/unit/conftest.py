@@ -4,9 +4,13 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import gc
 import os
+import re
+import socket
 import typing as t
+from unittest import mock
 
 import pytest
 
@@ -28,6 +32,23 @@ def _only_own_processes(monkeypatch):
         return (pid for pid in everyone() if of_a_test or ours in (pid, *procfs.list_ancestors(pid)))
 
     monkeypatch.setattr(procfs, "all_pids", own)
+
+
+@pytest.fixture(autouse=True)
+def _only_loopback() -> t.Iterator[None]:
+    """Fail a test that connects to another computer. Without root, tests share the network of their user."""
+    connect, outside = socket.socket.connect, []
+
+    def connect_locally(connection: socket.socket, address: t.Any) -> None:
+        is_tcp = connection.family != socket.AF_UNIX and connection.type == socket.SOCK_STREAM
+        if is_tcp and not re.fullmatch(r"127\.[0-9.]+|::1|localhost", address[0]):
+            outside.append(address)
+            raise OSError(errno.ENETUNREACH, os.strerror(errno.ENETUNREACH))
+        connect(connection, address)
+
+    with mock.patch.object(socket.socket, "connect", connect_locally):
+        yield
+    assert not outside, f"expected only connections to loopback, but the test tried {outside}"
 
 
 @pytest.fixture(autouse=True)

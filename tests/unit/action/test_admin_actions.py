@@ -54,6 +54,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> t.Any:
     monkeypatch.setattr(es_master.handover, "hand_over", made.hand_over)
     monkeypatch.setattr(backlogs, "await_backlogs", made.await_backlogs)
     monkeypatch.setattr(nodes, "make_command_sender", lambda *given: made.logins.append(given[2:]))
+    monkeypatch.setattr(es_backlogs.Operator, "is_known_to", lambda *_given: True)
     monkeypatch.setattr(preparation, "Admin", lambda *given: made.logins.append(given[1:]))
     return made
 
