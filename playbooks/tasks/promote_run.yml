@@ -60,6 +60,8 @@
   ansible.builtin.include_role:
     name: eventstore.cluster.services
     tasks_from: finish_hooks.yml
+  vars:
+    services_turns_are_over: true
   when:
     - services_hooks.is_unfinished | default(false)
     - inventory_hostname not in promotion.left_stopped

@@ -40,6 +40,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import list_typed, read_given
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner, is_other_run_here
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import hooks
 
 PASSING_S = 20.0
 PATIENCE_S = 120.0
@@ -109,7 +110,10 @@ class ActionModule(HostAction):
         _refuse([seen.refusal])
         if not is_stopped:
             _fail(machines.check_machines(report(seen.cluster), plan, looks, seen.sites, seen.request))
-        return self._plan(seen.sites, seen.request, is_stopped=is_stopped)
+        result = self._plan(seen.sites, seen.request, is_stopped=is_stopped)
+        if not result["runs_hooks"]:
+            result["outcome"] += hooks.note_skipped(self, looks)
+        return result
 
     def _read_request(self) -> steps.Request:
         given = read_given(self.variables, self._templar)

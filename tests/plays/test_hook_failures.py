@@ -12,13 +12,16 @@ from pathlib import Path
 
 import pytest
 
-from tests.lab_site import HOSTS, Site
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from tests.lab_site import HOSTS, Site, lose_power
 
 NEW = "24.10.14"
 INVALID = "- debug:\n    msg: {{ unquoted }} text"
 UNDEFINED = "- ansible.builtin.debug: {msg: '{{ balancer }}'}"
 FAILS_THE_SECOND_TIME = "- ansible.builtin.raw: mkdir {{ inventory_dir }}/../once"
 INCLUDES_NOTHING = "- ansible.builtin.include_tasks: absent.yml"
+OPENS_A_SILENCE = "- {ansible.builtin.raw: 'true', register: silence}"
+NEEDS_THE_SILENCE = "- ansible.builtin.debug: {msg: '{{ silence.rc }}'}"
 UNREACHABLE = """
 - ansible.builtin.raw: "true"
   vars: {ansible_connection: ssh, ansible_ssh_executable: "{{ inventory_dir }}/../no-ssh"}
@@ -33,7 +36,7 @@ class Project:
         folder.mkdir()
         (folder / "wrapper.yml").write_text(f"- ansible.builtin.import_playbook: eventstore.cluster.{playbook}")
         turn = {kind: [f"{kind}.yml"] for kind in ("before", "patch", "after")}
-        self._variables = json.dumps({"eventstore_turn": turn, **variables})
+        self.variables = {"eventstore_turn": turn, **variables}
         (site.folder / "no-ssh").write_text("#!/bin/sh\nexit 255\n")
         (site.folder / "no-ssh").chmod(0o755)
 
@@ -47,7 +50,7 @@ class Project:
             path.write_text(f"- ansible.builtin.raw: echo {kind} {{{{ inventory_hostname }}}} >>{log}\n{fault}")
             if fault is None:
                 path.unlink()
-        done = self._site.play(str(self._folder / "wrapper.yml"), "-e", self._variables)
+        done = self._site.play(str(self._folder / "wrapper.yml"), "-e", json.dumps(self.variables))
         assert done.returncode == code, done.stdout + done.stderr
         return " ".join((done.stdout + done.stderr).split()), log.read_text().splitlines()
 
@@ -145,17 +148,49 @@ def test_a_hook_fails_while_all_hosts_are_in_the_batch(site: Site, fault: str, c
 @pytest.mark.parametrize("has_turn", [True, False])
 def test_after_a_failed_before_hook_the_next_run_succeeds(cluster: Site, tmp_path: Path, has_turn: bool) -> None:
     """The 'after' hook needs a variable of the 'before' hook."""
-    opens, ends = (
-        "- {ansible.builtin.raw: 'true', register: silence}",
-        "- ansible.builtin.debug: {msg: '{{ silence.rc }}'}",
-    )
     project = Project(cluster, tmp_path / "all", "rolling_restart", rolling_all="cluster1")
-    (drained,) = project.run(2, before=UNDEFINED, after=ends)[1]
+    (drained,) = project.run(2, before=UNDEFINED, after=NEEDS_THE_SILENCE)[1]
     if not has_turn:
         (tmp_path / "all").rename(tmp_path / "earlier")
         project = Project(cluster, tmp_path / "all", "rolling_restart")
     pids, returned = cluster.pids(), drained.replace("before", "after")
-    ran = project.run(0, before=opens, after=ends)[1]
+    ran = project.run(0, before=OPENS_A_SILENCE, after=NEEDS_THE_SILENCE)[1]
     assert ran[:3] == [returned, drained, returned]
     assert (len(ran), cluster.pids() == pids) == ((7, False) if has_turn else (3, True))
     assert not list(cluster.lab.glob("node?/config/unfinished-hooks"))
+
+
+@pytest.mark.slow  # tests/unit/action/test_es_hooks_action.py
+def test_an_upgrade_that_pauses_leaves_no_host_drained(site: Site) -> None:
+    """The 'before' hook fails on the last old host, which a run with upgrade_pause never restarts."""
+    project = Project(site, site.folder / "project", "rolling_upgrade", **deploy_with_work(site, "rolling_upgrade"))
+    project.variables["upgrade_pause"] = True
+    assert len(project.run(0)[1]) == 4
+    project.variables["upgrade_pause"] = False
+    (drained,) = project.run(2, before=UNDEFINED)[1]
+    pids, returned = site.pids(), drained.replace("before", "after")
+
+    project.variables["upgrade_pause"] = True
+    assert project.run(2, after=UNDEFINED)[1] == [returned, drained, returned]
+    assert project.run(0, before=OPENS_A_SILENCE, after=NEEDS_THE_SILENCE)[1] == [returned, drained, returned]
+    assert site.pids() == pids
+    assert not list(site.lab.glob("node?/config/unfinished-hooks"))
+
+
+@pytest.mark.slow  # tests/unit/playbooks/test_yaml_conditions.py
+def test_hooks_do_not_wait_for_a_turn_after_the_last_step(site: Site) -> None:
+    """The drained host is stopped when a conversion to one node resumes, and a conversion runs no hooks."""
+    site.deploy()
+    project = Project(site, site.folder / "project", "rolling_restart", rolling_all="cluster1")
+    (drained,) = project.run(2, before=UNDEFINED)[1]
+    last = drained.removeprefix("before ")
+    lose_power(site, *HOSTS)
+    for host in HOSTS:
+        holds.acquire(str(site.lab / host / "config/database.yaml"), holds.SCALE, "a killed run")
+        site.set_host(host, eventstore_leaving=host != last)
+
+    (site.folder / "project").rename(site.folder / "earlier")
+    project = Project(site, site.folder / "project", "scale", stop_cluster="cluster1")
+    assert project.run(2, after=UNDEFINED)[1] == [f"after {last}", drained, f"after {last}"]
+    assert project.run(0)[1] == [f"after {last}"]
+    assert not list(site.lab.glob("node?/config/unfinished-hooks"))

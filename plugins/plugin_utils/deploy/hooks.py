@@ -23,6 +23,7 @@ if t.TYPE_CHECKING:
 _OUR_PLAYBOOKS = Path(__file__).resolve().parents[3] / "playbooks"
 # The values of preflight_playbook in the runs that finish hooks. Playbook scale and an operator's own plays have none.
 _FINISHING = (None, "move_data", "patch", "promote", "rolling_restart", "rolling_upgrade")
+_FINISH = Remedy("To run them, with the same eventstore_turn", Playbook("rolling_restart"))
 
 
 def read_names(action: Action, kind: str) -> object:
@@ -193,8 +194,15 @@ def note_unfinished(action: Action, marker: str) -> list[str]:
     return [describe_unfinished(action, marker)]
 
 
+def note_skipped(action: Action, looks: t.Mapping[str, t.Mapping[str, object]]) -> list[str]:
+    """Return a note about the hosts that have the marker, for a run that has hooks but has decided not to run any."""
+    hosts = [host for host, look in looks.items() if look.get("hook_marker")]
+    if not hosts or not read_names(action, "after"):
+        return []
+    return [f"{', '.join(hosts)}: an earlier run has not finished the 'after' hooks, and this one ran none. {_FINISH}"]
+
+
 def describe_unfinished(action: Action, marker: str, paths: t.Sequence[str] = ()) -> str:
-    finish = Remedy("To run them, with the same eventstore_turn", Playbook("rolling_restart"))
     forget = Remedy("If they are no longer needed", build_removal(action, marker))
     named = f" {', '.join(paths)}, which this run does not have" if paths else ""
-    return f"an earlier run has not finished the 'after' hooks{named}. {finish}. {forget}"
+    return f"an earlier run has not finished the 'after' hooks{named}. {_FINISH}. {forget}"

@@ -105,6 +105,8 @@
   ansible.builtin.include_role:
     name: eventstore.cluster.services
     tasks_from: finish_hooks.yml
+  vars:
+    services_turns_are_over: true
   when: services_hooks.is_unfinished | default(false)
 
 - name: Remove the timers and the exporter of hosts that have left

@@ -24,7 +24,9 @@
 
     - name: Repeat both kinds of hooks, because those after the restart can depend on the others
       ansible.builtin.include_tasks: repeat_hooks.yml
-      when: services_hooks.is_unfinished | default(true) and not services_hooks.can_defer | default(false)
+      when:
+        - services_hooks.is_unfinished | default(true)
+        - services_turns_are_over | default(false) or not services_hooks.can_defer | default(false)
 
     # They may need the restart itself, as a test of the new version does.
     - name: Leave the hooks to this host's turn, which the earlier run did not get to

@@ -422,6 +422,22 @@ def test_a_failover_rewinds_no_old_log_and_runs_no_hooks(promotion: Promotion) -
     )
 
 
+def test_a_failover_names_the_hosts_whose_hooks_are_unfinished(promotion: Promotion) -> None:
+    def list_named(*, is_stopped: bool = False, **variables: object) -> list[str]:
+        promotion.looks["es5"]["hook_marker"] = "/etc/unfinished-hooks"
+        outcome = promotion.run(is_stopped=is_stopped, variables=variables)["outcome"]
+        return [line.partition(":")[0] for line in outcome if "'after' hooks" in line]
+
+    turn = {"after": ["undrain.yml"]}
+    promotion.plan["cluster"]["tls"] = {"ca": "ca.crt"}
+    promotion.deploy(HEALTHY)
+    assert list_named(eventstore_turn=turn) == []  # this run finishes them
+    replicas = [promoted(host, file_votes=False, log=OLD_DATA) for host in SECOND]
+    promotion.deploy([stop(node) for node in (*TWO_SITES[:3], *replicas)])
+    assert list_named(is_stopped=True, eventstore_turn=turn) == ["es5"]
+    assert list_named(is_stopped=True) == []  # preflight has said so
+
+
 def test_a_finished_failover_leaves_nothing_to_do(promotion: Promotion) -> None:
     promotion.deploy([stop(make("es1")), *NEW_SITE]).plan["hosts"]["es1"]["nodes"] = []
     promotion.looks["es1"]["deployed"]["nodes"] = promotion.looks["es1"]["nodes"] = []

@@ -121,9 +121,13 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
     ),
     ("services/resume_hooks", "include_tasks finish_hooks"): ([UNFINISHED], [FINISHED]),
     ("services/finish_hooks", "include_tasks repeat_hooks"): (
-        [UNFINISHED],
-        [FINISHED, hooks(is_unfinished=True, can_defer=True)],
+        [UNFINISHED, hooks(is_unfinished=True, can_defer=True) | {"services_turns_are_over": True}],
+        [FINISHED, FINISHED | {"services_turns_are_over": True}, hooks(is_unfinished=True, can_defer=True)],
     ),
+    **{
+        (name, "Finish the hooks of a host that was stopped", "services_turns_are_over"): ([{}], [])
+        for name in ("scaling/main", "tasks/promote_run")
+    },
     ("services/confirm_hooks", "es_refuse"): (
         [on("b", services_waiting_for_hooks=["a", "b"]) | WITHOUT_B],
         [on("b", services_waiting_for_hooks=["a", "b"]), on("a", services_waiting_for_hooks=["a"]) | WITHOUT_B],
