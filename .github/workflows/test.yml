@@ -12,7 +12,7 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-24.04 # later images have Python 3.14, which the pinned ansible-core does not support
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
         with:
@@ -23,6 +23,18 @@ jobs:
           python-version: "3.13" # for the newest ansible-core
       # Only root can make the machines, and networks in which the tests do not meet each other.
       - run: sudo env "PATH=$PATH" .ci/run
+  without-root: # as a reader of the README runs the tests; root can write to read-only files
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+          fetch-depth: 0
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.13"
+      - run: make test test-all
   matrix:
     runs-on: ubuntu-24.04 # later images have no Python 3.9
     timeout-minutes: 90

@@ -3,8 +3,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import os
+import stat
 import struct
 import typing as t
 from pathlib import Path
@@ -13,17 +15,30 @@ CLUSTERS = ("26.1.0-healthy", "26.1.0-scavenged")
 CHUNK = "chunk-000005.000000"
 
 
+@contextlib.contextmanager
+def writable(path: Path) -> t.Iterator[None]:
+    """Let a user other than root change a read-only file, such as a complete chunk, and keep its mode."""
+    mode = path.stat().st_mode
+    path.chmod(mode | stat.S_IWUSR)
+    try:
+        yield
+    finally:
+        path.chmod(mode)
+
+
 def flip(path: Path, at: int, bit: int = 0) -> str:
     content = bytearray(path.read_bytes())
     content[at] ^= 1 << bit
-    path.write_bytes(content)
+    with writable(path):
+        path.write_bytes(content)
     return path.name
 
 
 def renew_checksum(path: Path) -> None:
     """Give a corrupt chunk a valid checksum, as a scavenge and replication do."""
     content = path.read_bytes()[:-16]
-    path.write_bytes(content + hashlib.md5(content, usedforsecurity=False).digest())
+    with writable(path):
+        path.write_bytes(content + hashlib.md5(content, usedforsecurity=False).digest())
 
 
 def read_position(path: Path) -> int:
@@ -40,7 +55,8 @@ def shift(path: Path, by: int) -> str:
 
 
 def shorten(path: Path, size: int = 0) -> str:
-    os.truncate(path, size)
+    with writable(path):
+        os.truncate(path, size)
     return path.name
 
 

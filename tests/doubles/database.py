@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import fill
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import Store
+from tests.doubles.corruption import writable
 
 TABLE = "e41ccbe8-641d-4e2e-86f5-eb3edbebe78d"
 
@@ -51,7 +52,7 @@ class Database:
         """Begin the log as a server does (SystemLogRecord.cs); ``name``: the id of its first epoch."""
         data = json.dumps({"epochId": name, "prevEpochPosition": -1}, indent=2).encode()
         record = struct.pack("<BBqqBBqi", 2, 0, 0, 0, 1, 2, 0, len(data)) + data
-        with self.chunk(0).open("r+b") as stream:
+        with writable(self.chunk(0)), self.chunk(0).open("r+b") as stream:
             stream.seek(128)
             stream.write(struct.pack("<i", len(record)) + record + struct.pack("<i", len(record)))
         if self.writer >= self.size:
@@ -92,7 +93,7 @@ class Database:
         return self.path / f"chunk-{number:06}.000000"
 
     def _complete(self, path: Path) -> None:
-        with path.open("r+b") as stream:
+        with writable(path), path.open("r+b") as stream:
             stream.write(complete(stream.read(128 + self.size))[-128:])
 
     def _begin(self) -> None:

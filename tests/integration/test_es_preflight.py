@@ -39,6 +39,12 @@ def free_ports(ip, count):
         return [probe.getsockname()[1] for probe in probes]
 
 
+@pytest.fixture(autouse=True)
+def _as_root(monkeypatch):
+    """Any other user would also be told that only root can create the account and start its services."""
+    monkeypatch.setattr(os, "geteuid", lambda: 0)
+
+
 @pytest.fixture
 def machine(tmp_path, monkeypatch):
     """The plan of the first of three machines, all of whose files would be in ``tmp_path``; DNS says what it should."""
@@ -538,6 +544,7 @@ def test_a_plan_for_windows_is_refused(machine, run_module):
     assert "ansible_connection" in result["msg"]
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can listen on that port")
 def test_a_port_that_the_services_account_may_not_have(machine, look):
     given = {"eventstore_ext_http_port": 81}
     text = only(look(machine(**given)), "port-refused")
@@ -614,6 +621,7 @@ def today(tmp_path, monkeypatch):
             "eventstore_node_port": ports[0],
             "eventstore_replication_port": ports[1],
             **{f"eventstore_{name}": f"{root}/{name}" for name in ("root", "config_dir", "data_dir", "log_dir")},
+            "eventstore_run_dir": f"{root}/run",
             "eventstore_archive": "https://archives.example/es.zip",
             "eventstore_archive_checksum": "sha256:" + "0" * 64,
             **variables,

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import random
 import signal
 import socket
@@ -96,6 +97,8 @@ def test_a_server_that_closes_the_connection_does_not_end_the_claim(servers, cla
 @pytest.mark.usefixtures("servers")
 @pytest.mark.parametrize("ports", [ROOT_PORTS, USER_PORTS])
 def test_root_and_other_users_see_each_other(claims, monkeypatch, ports):
+    if ports == ROOT_PORTS and os.geteuid() != 0:
+        pytest.skip("only root can bind these ports")
     monkeypatch.setattr(claim, "PORTS", ports)
     claims(1).attempt(others(1))
     monkeypatch.undo()

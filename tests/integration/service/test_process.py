@@ -536,7 +536,7 @@ def test_all_problems_are_told_at_once(place):
     with socket.create_server((place.ip, 1113)), socket.create_server((place.ip, 2113)):
         text = refused(place, place.database(user="nobody-here"))
     for part in (
-        "user nobody-here does not exist",
+        "user nobody-here does not exist" if os.geteuid() == 0 else "only root can start it as user nobody-here",
         f"{place.path}/eventstored is not executable",
         "203.0.113.9 (IntIp) is not an address of this host",
         f"{place.ip}:1113 is held by",

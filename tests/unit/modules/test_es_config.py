@@ -537,6 +537,7 @@ def test_a_comment_that_tells_of_a_key_takes_the_file_from_no_one(es_config, pat
     assert path.stat().st_mode & 0o777 == 0o644
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives a file to another group")
 def test_a_file_with_a_secret_is_read_by_the_group_of_its_directory(es_config, path):
     os.chown(path.parent, 0, 65534)
     assert es_config(options={"CertificatePassword": SECRET}, check=True)["changed"]

@@ -443,7 +443,7 @@ def test_a_node_whose_files_differ_from_the_backup_in_one_way_is_restored(node: 
     for spoil in (Path.unlink, lambda path: flip(path, 700), lambda path: os.truncate(path, 2000)):
         spoil(node.db / SECOND)
         assert node.run("restored", history=None, check=True)["changed"]
-        shutil.copy(node.backup.path / "db" / SECOND, node.db)
+        shutil.copyfile(node.backup.path / "db" / SECOND, node.db / SECOND)
 
 
 def test_files_that_were_staged_from_another_backup_are_not_used(node: Node, tmp_path: Path) -> None:
