@@ -9,6 +9,7 @@ import io
 import json
 import os
 import re
+import resource
 import signal
 import sys
 import typing as t
@@ -34,6 +35,9 @@ os.environ["ANSIBLE_CALLBACK_PLUGINS"] = os.path.join(os.path.dirname(__file__),
 # Under nohup, the programs that tests start would ignore SIGHUP too. They do not inherit a handler.
 if signal.getsignal(signal.SIGHUP) == signal.SIG_IGN:
     signal.signal(signal.SIGHUP, lambda _number, _frame: None)
+# A login usually has 1024, about which the playbooks print a note.
+_open_files, _most_open_files = resource.getrlimit(resource.RLIMIT_NOFILE)
+resource.setrlimit(resource.RLIMIT_NOFILE, (min(max(_open_files, 4096), _most_open_files), _most_open_files))
 
 # A computer that does other things meanwhile is no defect of the code.
 settings.register_profile(

@@ -353,7 +353,8 @@ def _translate(machine: Machine, config: str, folder: Path) -> list[str]:
             node = _read(machine, words[1])
             urls += _urls(node, 2112, 2113)
             target = folder / f"node{number}.yaml"
-            target.write_text(yaml.safe_dump(_local(machine, node)), encoding="utf-8")
+            default = {"Log": str(folder / "logs")}  # the stand-in's own is /var/log of this computer
+            target.write_text(yaml.safe_dump(default | _local(machine, node)), encoding="utf-8")
             files[str(target)] = words[1]
             lines.append(f"# --config {target}\n")
         options["WatchdogConfig"] = None
