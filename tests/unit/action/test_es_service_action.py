@@ -86,7 +86,7 @@ def test_what_the_play_knows_of_the_data_of_each_node_goes_to_the_machine(sent):
         ({}, {}, True),
         ({"eventstore_admin_password": "x"}, {}, False),
         ({}, {"tls": None}, False),  # such nodes have no users
-        ({}, {"endpoints": ["10.0.0.1:2113"]}, False),
+        ({}, {"endpoints": ["127.0.0.1:9"]}, False),
         ({}, {"override": "c"}, False),
     ],
 )
@@ -96,7 +96,7 @@ def test_check_mode_warns_that_a_switchover_needs_the_password_if_the_certificat
     monkeypatch.setattr(query, "ask", lambda *_asked, **_how: [])  # no node answers
     (tmp_path / "ca.crt").write_bytes(certificates.authority().certificate_pem)
     trust = {"ca": str(tmp_path / "ca.crt")}
-    given = {"name": "c", "endpoints": ["10.0.0.1:2113", "10.0.0.2:2113"], "tls": trust, **cluster}
+    given = {"name": "c", "endpoints": ["127.0.0.1:9", "127.0.0.2:9"], "tls": trust, **cluster}
     arguments = {"cluster": given, "state": "started", "replaces": "eventstore"}
     task = MagicMock(action="eventstore.cluster.es_service", async_val=0, check_mode=True, args=arguments)
     connection = MagicMock(transport="ssh", _shell=sh.ShellModule())
