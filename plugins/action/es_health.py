@@ -36,7 +36,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.summary import report_two_databases
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import support
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import REGISTERED
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log, start_failures
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import start_failures
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import lost_log
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import USER, ControllerAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import parse_value

@@ -39,7 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import compute_checksum
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import mismatches, settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import kept
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import kept
 from ansible_collections.eventstore.cluster.plugins.modules.es_machine import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner

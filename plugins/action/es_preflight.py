@@ -46,8 +46,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software
     open_archive,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import conditions, holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 from ansible_collections.eventstore.cluster.plugins.modules.es_preflight import ARGUMENTS, RULES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import is_other_run_here

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import shell_look
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.changes import report_other_addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import mismatches, settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.limits import (

@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     parse_note,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import REGISTERED
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import locate_data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import locate_data
 from ansible_collections.eventstore.cluster.plugins.modules.es_upgrade import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.own_group import add_group_to_text

@@ -81,8 +81,8 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "nodes": {"type": "list", "elements": "dict", "required": True},

@@ -211,8 +211,8 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     )
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.reading import read_record
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import follow_configs
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.planned import find_second_services
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import lost_log
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import find_second_services
 
     nodes = params["nodes"]
     if nodes is None:

@@ -152,7 +152,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
     settings as repository_settings,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},

@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from tests.crash.disks import Disks, Fault
 from tests.doubles.database import make_fault
 from tests.doubles.node_files import NodeFiles, describe_error

@@ -18,9 +18,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence import record as fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import StagedFiles
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import StagedFiles
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot, holds
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config import certificate_folder
 from tests.crash.changes import check_cuts, check_faults, describe, read
 from tests.crash.disks import Action, Disks, Fault

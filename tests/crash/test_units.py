@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import replacement, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from tests.crash.changes import check_cuts, read
 from tests.crash.disks import Disks

@@ -12,10 +12,10 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.control import Control
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import ProcessProvider
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.processes import ServiceProcesses
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.daemon import ProcessProvider
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 
 LOOPBACK = {"0.0.0.0": "127.0.0.1"}

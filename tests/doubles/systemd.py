@@ -9,7 +9,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import calendar, timers
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 
 if t.TYPE_CHECKING:
     from pathlib import Path

@@ -55,8 +55,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import Claim
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons, unit_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_start
 from es_manager import leases
 from lab.node import former_layout
 from tests.doubles import certificates, logs

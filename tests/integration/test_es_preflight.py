@@ -24,7 +24,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import execution, peers, preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from tests.doubles.database import Database
 
 ABSENT = "192.0.2.1"  # TEST-NET-1, on no machine

@@ -127,7 +127,7 @@ def test_never_do_all_nodes_come_up_empty(cluster: Site) -> None:
     cluster.done("playbooks/start.yml")
 
 
-@pytest.mark.slow  # unit/module_utils/service/test_data.py
+@pytest.mark.slow  # unit/module_utils/service/running/test_data.py
 @IN_BOTH_MODES
 def test_one_machine_with_a_new_disk_is_filled_from_the_others_when_it_is_named(cluster: Site, event: str) -> None:
     lose_power(cluster, "node2")

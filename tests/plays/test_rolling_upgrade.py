@@ -25,7 +25,7 @@ TO_WRONG = ("-e", f"eventstore_version={WRONG}", "-e", f"upgrade_accept={WRONG}"
 ACCEPT = (*TO, "-e", f"upgrade_accept={NEW}")
 FULL_STOP = ("-e", "upgrade_shortest=true", "-e", f"upgrade_accept={OLD}", "-e", "stop_cluster=cluster1")
 
-# The usual case: test_stop_start_recover.py refuses one, unit/module_utils/service/test_upgrade.py, test_rolling.py
+# The usual case: test_stop_start_recover.py refuses one, service/defining/test_upgrade.py, test_rolling.py
 pytestmark = pytest.mark.slow
 
 

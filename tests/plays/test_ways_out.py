@@ -14,7 +14,7 @@ from tests.advice import read_advice
 from tests.lab_site import Site, has_full_cluster, kill_controller, lose_power, stored, wait_for
 from tests.plays.test_restore import RESTORE, added, back_up
 
-pytestmark = pytest.mark.slow  # unit/module_utils/service/test_lost_log.py, starting/test_holds.py
+pytestmark = pytest.mark.slow  # unit/module_utils/service/running/test_lost_log.py, starting/test_holds.py
 STATUS, START = "playbooks/status.yml", "playbooks/start.yml"
 
 

@@ -26,9 +26,13 @@ GUARD, LEASE, PERMISSION = (
 PEERS, COMEBACK = f"{UTILS}/service/stopping/peers.py", f"{UTILS}/service/stopping/rejoin.py"
 EXCLUSION, START = f"{UTILS}/service/stopping/restart_lock.py", f"{UTILS}/service/starting/conditions.py"
 PLACE = f"{UTILS}/service/starting/place.py"
-FAMILY = f"{UTILS}/service/process_tree.py"
-DATABASE, BOOT = f"{UTILS}/database/data_directory.py", f"{UTILS}/service/boot.py"
-DATA, JOURNAL, UPGRADE = f"{UTILS}/service/data.py", f"{UTILS}/config/files/journal.py", f"{UTILS}/service/upgrade.py"
+FAMILY = f"{UTILS}/service/running/process_tree.py"
+DATABASE, BOOT = f"{UTILS}/database/data_directory.py", f"{UTILS}/service/starting/boot.py"
+DATA, JOURNAL, UPGRADE = (
+    f"{UTILS}/service/running/data.py",
+    f"{UTILS}/config/files/journal.py",
+    f"{UTILS}/service/defining/upgrade.py",
+)
 RECOVERY = f"{UTILS}/deploy/reports/recovery.py"
 TESTS = {
     GUARD: "tests/unit/module_utils/service/stopping/test_conditions.py",
@@ -38,14 +42,14 @@ TESTS = {
     START: "tests/unit/module_utils/service/starting/test_start_conditions.py",
     PEERS: "tests/unit/module_utils/service/stopping/test_permission.py",
     COMEBACK: "tests/unit/module_utils/service/stopping/test_permission.py",
-    FAMILY: "tests/unit/module_utils/service/test_process_tree.py",
+    FAMILY: "tests/unit/module_utils/service/running/test_process_tree.py",
     RECOVERY: "tests/unit/module_utils/deploy/reports/test_recovery.py",
-    PLACE: "tests/unit/module_utils/service/test_data.py",
-    DATABASE: "tests/unit/module_utils/service/test_data.py",
-    BOOT: "tests/unit/module_utils/service/test_data.py",
-    DATA: "tests/unit/module_utils/service/test_data.py",
+    PLACE: "tests/unit/module_utils/service/running/test_data.py",
+    DATABASE: "tests/unit/module_utils/service/running/test_data.py",
+    BOOT: "tests/unit/module_utils/service/running/test_data.py",
+    DATA: "tests/unit/module_utils/service/running/test_data.py",
     JOURNAL: "tests/unit/modules/test_es_config_killed.py",
-    UPGRADE: "tests/unit/module_utils/service/test_upgrade.py",
+    UPGRADE: "tests/unit/module_utils/service/defining/test_upgrade.py",
 }
 
 MUTATIONS = [

@@ -24,7 +24,7 @@ PROSE = re.compile(
 # File -> why it may name a command in prose.
 EXEMPT = {
     "plugins/module_utils/cluster/gossip/advice_generated.py": "the general text of alerts knows no inventory",
-    "plugins/module_utils/service/boot.py": "it is a part of each unit, and another text would restart all nodes",
+    "plugins/module_utils/service/starting/boot.py": "it is in each unit, and another text would restart all nodes",
 }
 # It is replaced by a remedy wherever the name of the machine is known.
 GENERAL = "To start a host without its data"

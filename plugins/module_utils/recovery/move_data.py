@@ -44,7 +44,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files impo
     state_files,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan

@@ -13,7 +13,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names, sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import discovery, installed
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed
 
 
 def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:

@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.projection_check import Trial, Verdict
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import secondary_indexes
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import secondary_indexes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 
 if t.TYPE_CHECKING:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The records and the data of the nodes on a Windows host, as ``service/admission.py`` and preflight need them.
+"""The records and data of the nodes on a Windows host, as ``service/starting/admission.py`` and preflight need them.
 
 Windows runs no check before it starts a service. A stopped service is disabled, so that only es_service starts it.
 """
@@ -21,8 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     identity,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, script
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import admission, data
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import admission, holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
     Member,
     Node,

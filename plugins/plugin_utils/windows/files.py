@@ -29,7 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.files.po
     report_removal,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import acl, script
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.upgrade import Disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import Disk
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import (
     ABSENT,
     DIRECTORY,

@@ -52,7 +52,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
     services,
     urlacl,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import FILE, WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import (
     admission,

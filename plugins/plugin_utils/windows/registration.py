@@ -21,7 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
     script,
     services,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import kept, states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import kept
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 

@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.cer
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import explain_bad_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.certificates import open_private_mirror

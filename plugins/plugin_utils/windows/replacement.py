@@ -30,8 +30,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
     script,
     services,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states, upgrade
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.replacement import Run, find_mismatch
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.replacement import Run, find_mismatch
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import FILE, WindowsHost

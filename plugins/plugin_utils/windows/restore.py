@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import MARK, is_known_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.backups import WindowsStore, mount_data

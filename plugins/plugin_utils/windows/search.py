@@ -50,7 +50,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
     script,
     services,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import read_file_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import find_listeners

@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The data directory of a node on a Windows host, as ``service/secondary_indexes.py`` needs it."""
+"""The data directory of a node on a Windows host, as ``service/defining/secondary_indexes.py`` needs it."""
 
 from __future__ import annotations
 
 import ntpath
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.secondary_indexes import FILE, Listing
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.secondary_indexes import FILE, Listing
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import open_mirror
 

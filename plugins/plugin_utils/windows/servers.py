@@ -19,7 +19,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentence
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, layers, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network, nssm, script, services
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness, states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import decode_text
 

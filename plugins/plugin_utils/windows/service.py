@@ -36,8 +36,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
     script,
     services,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import order, readiness, states, upgrade
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.secondary_indexes import SecondaryIndexes
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import order
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.secondary_indexes import (
+    SecondaryIndexes,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import make_place
@@ -62,7 +67,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.seconda
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import Admission
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
 
 Params = t.Mapping[str, t.Any]
 

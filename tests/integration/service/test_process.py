@@ -18,8 +18,8 @@ from pathlib import Path
 import psutil
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from tests.processes import is_gone
 
 

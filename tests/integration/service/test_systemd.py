@@ -14,8 +14,8 @@ from pathlib import Path
 import psutil
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from tests.integration.lab.nodes import until
 
 FAKE = Path(__file__).with_name("fake_systemd.py")

@@ -18,7 +18,7 @@ import psutil
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import services
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS, make_peers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService

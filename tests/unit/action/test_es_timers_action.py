@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.action import es_timers
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import calendar, timers
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd as service_systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd as service_systemd
 from tests.doubles.systemd import Systemd
 
 Run = t.Callable[..., dict[str, t.Any]]

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from es_manager import conditions
 from es_manager.process import Node
 from tests.doubles.logs import Writer

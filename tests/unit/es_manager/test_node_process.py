@@ -18,7 +18,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from es_manager import output, process
 from es_manager.process import AddressHeldError, Node, Process, Running, find_running, look_for
-from tests.unit.module_utils.service.test_process_tree import HTTP, Processes
+from tests.unit.module_utils.service.running.test_process_tree import HTTP, Processes
 
 COMMAND = ("/opt/es/run-node.sh", "--config", "/a.yaml")
 

@@ -18,7 +18,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.readiness import SAYS_IT_EXITS
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import SAYS_IT_EXITS
 from es_manager import conditions, supervisor
 from es_manager.process import AddressHeldError, Node, Process, Running
 from es_manager.supervisor import PAUSES_S, RAN_WELL_S, Restarts

@@ -48,10 +48,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     store,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data, replacement, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.daemon import Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.kept import parse_command_version
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.daemon import Record
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.kept import parse_command_version
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot, holds
 from es_manager import jobs
 from es_manager.state import State
 from lab.node.log import FileLog

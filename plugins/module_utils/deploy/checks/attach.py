@@ -37,8 +37,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, packaged, process_tree, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import View

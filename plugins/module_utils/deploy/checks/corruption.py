@@ -9,8 +9,8 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import truncation
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.diagnosis import (
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.diagnosis import (
     SCAN_S,
     find_corruption,
     list_suspects,

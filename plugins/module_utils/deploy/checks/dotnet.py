@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, programs, vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import access
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 
 Problems = t.Iterator[Problem]
 

@@ -33,7 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import Fence, list_blocked
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 
 Addresses = t.Mapping[str, t.Union[str, names.Unresolved]]
 # A lost packet is sent again after 1 s.

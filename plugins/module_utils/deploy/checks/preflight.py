@@ -59,15 +59,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.linked_index import warn_of_linked_index
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
-    data,
-    lost_log,
-    planned,
-    process_tree,
-    start_failures,
-    systemd,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import start_failures, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, lost_log, process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 
 Problems = t.Iterator[Problem]
 SOFTWARE_BYTES = space.CHUNK_BYTES

@@ -26,11 +26,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import DeployedServer, Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.fence.record import read_fence
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import packaged, process_tree, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.kept import (
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.kept import (
     NODE_EXECUTABLE,
     parse_command_version,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged
 
 
 class _Start(t.NamedTuple):
@@ -111,7 +113,7 @@ def _list_installed(machine: InspectedMachine, services: t.Sequence[str]) -> t.I
     units = {name: systemd.read_installed_command(name) for name in services}
     commands = dict(units)
     for path in sorted(Path(machine["run_dir"]).glob("*.pid")):
-        from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon  # rarely used
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon  # rarely used
 
         if pid_file := daemon.Record.read(path):
             commands.setdefault(path.stem, list(pid_file.argv))

@@ -25,8 +25,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import note
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.kept import parse_command_version
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.kept import parse_command_version
 
 
 def read_last_versions(machine: InspectedMachine) -> dict[str, str]:
@@ -81,7 +81,7 @@ def _list_service_names(machine: InspectedMachine, service: str) -> list[str]:
 def _read_command(machine: InspectedMachine, service: str) -> list[str]:
     if systemd.runs(machine["provider"]):
         return systemd.read_installed_command(service)
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon  # rarely used
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon  # rarely used
 
     record = daemon.Record.read(Path(machine["run_dir"]) / f"{service}.pid")
     return list(record.argv) if record else []

@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import routes
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import secondary_indexes
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import secondary_indexes
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search

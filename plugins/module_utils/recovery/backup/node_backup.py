@@ -55,7 +55,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     source_node,
     store,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
 
 ATTEMPTS = 5

@@ -38,7 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     CutFacts,
     describe_kept,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 Params = t.Mapping[str, t.Any]

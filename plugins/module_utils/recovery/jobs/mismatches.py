@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
     timers,
     units,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs.timers import Unit

@@ -45,8 +45,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair
     Transfer,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import votes
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView

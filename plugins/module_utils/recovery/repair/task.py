@@ -28,8 +28,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repair.types import Copy, Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings, storage
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import diagnosis, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 
 Request = t.Mapping[str, t.Any]
 Result = dict[str, t.Any]

@@ -62,7 +62,8 @@ class Node:
     """The facts of one node of the service. ``runs``: it has a database open. ``data``: those in its directory.
 
     ``is_new``: it has no data, and never had any. ``losses``, ``index_faults``: what preflight reports too, as
-    ``service/data.py`` and ``database/index_directory.py`` find it. ``corruption``: what is wrong with its files.
+    ``service/running/data.py`` and ``database/index_directory.py`` find it.
+    ``corruption``: what is wrong with its files.
     """
 
     place: Place

@@ -19,7 +19,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_directory import require_safe_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import boot, data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot
 from es_manager import output
 
 if t.TYPE_CHECKING:

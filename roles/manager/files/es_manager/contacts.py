@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, layers, watchdog
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
 from es_manager import options
 
 if t.TYPE_CHECKING:

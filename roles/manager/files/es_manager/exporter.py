@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.replica_lag import LogEnd, date_replicas
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data, process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
 from es_manager import check, contacts, options, output
 from es_manager.background_tasks import lasting, signalled, until_stopped
 from es_manager.metrics import Metrics

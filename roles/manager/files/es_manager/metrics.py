@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_d
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import continuous_note
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import lost_log
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import lost_log
 from es_manager.disks import Disk, Disks
 
 if t.TYPE_CHECKING:

@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     watchdog,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from es_manager.process import Node
 from es_manager.trust import Network
 

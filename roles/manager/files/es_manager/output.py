@@ -12,8 +12,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.untruste
     make_printable,
     parse_json,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import exit_reasons
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.readiness import SAYS_IT_EXITS
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import SAYS_IT_EXITS
 
 TAIL_BYTES = 64 * 1024
 MAX_LINE = 300

@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import mask_command
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.readiness import SAYS_IT_EXITS
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import SAYS_IT_EXITS
 from es_manager import conditions, output
 from es_manager.background_tasks import described, lasting
 from es_manager.process import POLL_S, STOP_GRACE_S, AddressHeldError, Node, Process, Running, find_running, look_for

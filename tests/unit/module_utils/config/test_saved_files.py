@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text, settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import support_bundle
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files
 from lab.node.modern import licences
 from tests.unit.saved_files import FORMS, KEY, OPTIONS

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import preflight
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import roles
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import admission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import admission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from tests.doubles.database import Database
 

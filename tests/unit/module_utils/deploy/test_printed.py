@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import whatif
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import find_servers
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
 
 DUMPS = Path(__file__).parents[1] / "config/whatif"
 

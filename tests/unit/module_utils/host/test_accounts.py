@@ -28,7 +28,7 @@ def test_what_has_no_name_goes_by_its_number(monkeypatch):
 
 CHILD = """
 import os, types
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import daemon
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import task
 
 os.setgid(424242)

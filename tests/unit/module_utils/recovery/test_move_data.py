@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.integr
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.modules import es_move_data
 from tests.doubles.database import TABLE, Database, back_up, make_fault
 

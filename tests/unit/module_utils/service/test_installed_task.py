@@ -11,13 +11,9 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
-    discovery,
-    installed,
-    installed_task,
-    task,
-    unit_start,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import installed_task, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed, unit_start
 
 
 class Host:

@@ -17,15 +17,11 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import (
-    data,
-    foreign_unit,
-    packaged,
-    planned,
-    replacement,
-    systemd,
-)
-from tests.unit.module_utils.service.test_process_tree import Processes
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, packaged, planned
+from tests.unit.module_utils.service.running.test_process_tree import Processes
 
 NODE = "{python} {path}/eventstored"
 SUPERVISOR = "import os, subprocess, sys; subprocess.run([sys.executable, os.environ['PROGRAM']])"

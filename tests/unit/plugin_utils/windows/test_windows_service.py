@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network, restarts, script, services
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import make_peers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import admission, service
 from tests.unit.plugin_utils.windows.scripted import (

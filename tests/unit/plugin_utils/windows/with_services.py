@@ -16,7 +16,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import restarts
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import Ran
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS

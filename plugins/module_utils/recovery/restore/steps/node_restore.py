@@ -52,7 +52,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import planner
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import SWEEP_TIMEOUT_S
 

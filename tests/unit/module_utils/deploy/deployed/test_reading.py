@@ -21,8 +21,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.reading import read_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_service_entries
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import planned, process_tree, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
 from ansible_collections.eventstore.cluster.plugins.modules import es_servers
 from tests.doubles.database import Database
 

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import Archive, open_archive
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
-from tests.unit.module_utils.service.test_process_tree import Processes
+from tests.unit.module_utils.service.running.test_process_tree import Processes
 
 CHECKSUM = "sha256:" + 64 * "a"
 

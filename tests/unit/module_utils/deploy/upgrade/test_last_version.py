@@ -14,8 +14,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks i
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import _infer_from_software
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import kept, systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.definition import Definition
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import kept, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 
 PYTHON = "/opt/python/3.11.2/bin/python3"
 MANAGER = [PYTHON, "/opt/eventstore/es-manager.pyz", "--config", "/etc/eventstore/manager.yaml"]

@@ -20,8 +20,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import Data
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import LastData, Mark
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import NodeData
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.admission import Admission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import conditions
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Case, Node, Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Hold
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place, make_place

@@ -11,7 +11,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import open_files
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 
 
 @pytest.mark.parametrize(

@@ -29,7 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import keys, mounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import blueprint, open_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
 from tests.doubles.corruption import flip, point, read_position

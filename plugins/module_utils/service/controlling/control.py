@@ -1,0 +1,511 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Stops, starts and verifies one service on Linux, with any provider, in the steps that ``order.py`` asks for."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import os
+import signal
+import typing as t
+from dataclasses import replace
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    EventStoreError,
+    Playbook,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import mask_command
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import obstacles, order, reload
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.clients import Clients
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.node_files import LinuxNodeFiles
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
+    data,
+    lost_log,
+    process_tree,
+    readiness,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node, permission
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+
+# How long the kernel may take to remove a killed process.
+KILL_TIMEOUT_S = 10.0
+# A node that truncates its database exits once and comes back (measured on 3.4.0); one that keeps exiting does not.
+STARTS = 4
+# How long a node that was started may take until it has made its database, before it opens a port.
+DATABASE_TIMEOUT_S = 5.0
+# By then, a node that cannot start has exited several times; one with a large database is still opening it.
+NODES_TIMEOUT_S = 20.0
+OUTPUT_LINES = 10  # of a service that failed, for the operator
+
+
+class Control:
+    """One service on Linux; it implements ``order.Service``.
+
+    ``cluster``: the servers that permit a stop. ``enabled``: whether the service starts with the machine; None leaves
+    that as it is. ``is_rehearsal``: check mode is used right before the real run, so no file may be missing.
+    """
+
+    def __init__(
+        self,
+        running: ServiceProcesses,
+        *,
+        cluster: Peers | None = None,
+        check_mode: bool = False,
+        enabled: bool | None = None,
+        start_empty: bool = False,
+        is_rehearsal: bool = False,
+    ) -> None:
+        self._may_lack_files = check_mode and not is_rehearsal
+        self.running = running
+        self._definition = running.definition
+        self._provider = running.provider
+        self._cluster = cluster
+        self._check_mode = check_mode
+        self._enabled = enabled
+        self._start_empty = start_empty
+        self._main: int | None = None
+        self._restarts = False
+        self._starts: dict[tuple[str, ...], set[tuple[int, int | None]]] = {}
+        known = readiness.get_tls_identity(running.effective) if cluster and running.effective else None
+        if cluster and known:
+            cluster.introduce(known)
+
+    @property
+    def name(self) -> str:
+        return self._definition.name
+
+    @functools.cached_property
+    def admission(self) -> Admission:
+        return Admission(
+            LinuxNodeFiles(self.running, verifies=self._start_empty),
+            self._cluster,
+            service=self.name,
+            version=self.running.options.version,
+            is_manager=self._definition.kind == "manager",
+            start_empty=self._start_empty,
+            check_mode=self._check_mode,
+        )
+
+    def bring_to(self, state: str) -> Outcome:
+        """Bring the service to ``state``, a choice of the option of that name; raise ServiceError if that fails."""
+        result = Outcome()
+        with contextlib.nullcontext() if self._check_mode else self._provider.lock(create=state in states.PRESENT):
+            order.bring_to(self, state, result)
+        return result
+
+    # -- order.Service -------------------------------------------------------------------------------------------------
+
+    def look(self, state: str) -> states.Steps:
+        active, self._main = self._provider.is_active(), self._provider.pid()
+        pids, self._restarts = self.running.pids(), state == "restarted"
+        self._refuse_contradictions(self._main, pids)
+        if state != "installed":
+            lost_log.refuse(pids, self.name)
+        return states.choose_steps(state, is_up=self._main is not None, runs=active or bool(pids))
+
+    def find_running_nodes(self) -> Stop:
+        stop, effective = self.running.nodes(), self.running.effective
+        has_no_endpoints = self._cluster and self._cluster.override and not self._cluster.targets
+        if stop.cluster_size or not (self._restarts and has_no_endpoints and effective):
+            return stop
+        if self._definition.kind == "manager" or effective.value("ClusterSize") > 1:
+            return stop
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery  # rarely used
+
+        # Its file may have lost the ClusterSize, and only the node itself can be asked.
+        return replace(stop, cluster_size=discovery.discover(self.running.pids(), [effective]).size)
+
+    def find_obstacles(self, occasion: Occasion) -> list[str]:
+        # In check mode an earlier task may bring the certificates, but not before the stop for an operation.
+        has_files = not self._may_lack_files or occasion is Occasion.HOLD
+        stops = occasion is not Occasion.START
+        return obstacles.find(self.running, stops=stops, check_mode=self._may_lack_files, has_files=has_files)
+
+    def prepare(self, result: Outcome, *, present: bool | None) -> None:  # noqa: ARG002 -- as in order.Service
+        """Check that the unit can be made. ``begin`` and ``settle`` write it, when nothing can refuse the task."""
+        if present and self._provider.unit and not self._may_lack_files:
+            obstacles.refuse_unwritable(self.running)
+            self._provider.install(Outcome(), present=True, enabled=self._enabled, check_mode=True)
+
+    def permit(self, result: Outcome, stop: Stop) -> t.ContextManager[permission.Permission]:
+        result.warnings += self._warn_of_scavenges(self.running.pids())
+        if self._cluster:
+            result.handed_over = as_node.prepare(self._cluster, stop, is_check=self._check_mode)
+        # It may take its whole timeout to stop, and again to start.
+        hold_s = 2 * self._definition.timeout_s + KILL_TIMEOUT_S
+        return permission.permit(self._cluster, stop, hold_s=hold_s, check_mode=self._check_mode)
+
+    def take_down(self, result: Outcome, permitted: permission.Permission) -> None:
+        self.stop(result, permitted.confirm)
+        self._starts.clear()
+
+    def begin(self, result: Outcome, permitted: permission.Permission) -> None:
+        try:
+            self.install(result, present=True, enabled=self._enabled)
+        except EventStoreError:
+            if self._main is not None and not self._check_mode:  # a full disk must not turn a restart into a stop
+                self._provider.start()
+            raise
+        self.start(result)
+        result.seen = permitted.wait_until_back(self._check_exits, self.measure_work)
+
+    def wait_until_joined(self) -> None:
+        self.admission.wait_until_joined(self._check_exits, self.measure_work)
+
+    def _check_exits(self) -> str:
+        """Do as ``check_crash_loop``, but raise an error if the files explain the exit, or cannot be its cause."""
+        problem = self.check_crash_loop()
+        if problem and (corrupt := self._diagnose(problem, "not-back")):
+            raise corrupt
+        if problem and self._start_empty and exit_reasons.read(self._provider.output()).final:
+            raise ServiceError(problem, where=self.name, codes=["not-back"])
+        return problem
+
+    def settle(self, result: Outcome, state: str) -> None:
+        if state in states.PRESENT:
+            self.install(result, present=True, enabled=self._enabled)
+        if state == "started":
+            self._check_running(result, t.cast("int", self._main))
+        elif state == "reloaded":
+            self._reload(result, self._main)
+        elif state in ("stopped", "absent"):
+            if not self._check_mode:
+                self._provider.cancel_restart()
+            self.install(result, present=False if state == "absent" else None, enabled=self._enabled)
+        if state == "absent":
+            self._leave_notes(result)
+
+    def _leave_notes(self, result: Outcome) -> None:
+        """Release the holds of a removed service, and note where its data are, as its configuration goes next."""
+        self.admission.release(result, self.running.places())
+        if self._check_mode:
+            return
+        for place in self.running.places():
+            if place.config and not place.in_memory and not data.noted(place.config) and data.find(place.db):
+                data.note(place.config, os.path.realpath(place.db))
+
+    def measure_work(self) -> float:
+        """Return a number that grows while the node reads or writes; 0 if it may be another node of its manager."""
+        return activity.count_steps(self.running.pids()) if len(self.running.node_commands) <= 1 else 0.0
+
+    def check_crash_loop(self) -> str:
+        """Return a message if the service or one of its nodes does not come back or keeps exiting, else ""."""
+        problem = self._revive() if self._definition.kind == "database" else ""
+        if problem:
+            return problem
+        for command in self.running.node_commands or [list(self._definition.argv)]:
+            seen = self._starts.setdefault(tuple(command), set())
+            seen.update((pid, procfs.start_time(pid)) for pid in procfs.find(command))
+            if len(seen) >= STARTS:
+                return f"{' '.join(mask_command(command))} was started {len(seen)} times and exited again"
+        return ""
+
+    def _revive(self) -> str:
+        """Start a node that exited to truncate its log, if no provider does; return a message if it stays down."""
+        active = self._provider.is_active()
+        if self._provider.pid() is not None:
+            return ""
+        end = exit_reasons.read(self._provider.output())
+        if end.final:
+            self._provider.stop()  # it would be started again and again
+        elif active or end.again:
+            if not active:
+                self._provider.start()
+            return ""
+        return f"it exited: {end.reason or 'it printed no reason'}{end.hint and f'. {end.hint}'}"
+
+    # -- steps -----------------------------------------------------------------------------------------------------
+
+    def _refuse_contradictions(self, main: int | None, members: t.Sequence[int]) -> None:
+        """Raise ServiceError if kind or provider of the task are not those of the running service."""
+        if self._cluster and self._cluster.override:
+            return
+        name, kind = self._definition.name, self._definition.kind
+        managers = [pid for pid in members if process_tree.is_manager(pid)]
+        wrong = managers[:1] if kind == "database" else [main] if main is not None and not managers else []
+        if wrong:
+            runs = "is the built-in manager" if managers else "is not the built-in manager, so it counts as a node"
+            raise ServiceError(
+                f"kind is {kind}, but {procfs.describe(wrong[0])} {runs}",
+                where=name,
+                hint="Nothing was changed. Set kind and name of the running service",
+            )
+        others = self._provider.find_contradictions(members)
+        if others:
+            raise ServiceError(
+                others[0], where=name, hint="Nothing was changed. Set provider and name of the running service"
+            )
+
+    def install(self, result: Outcome, *, present: bool | None, enabled: bool | None) -> None:
+        self._provider.install(result, present=present, enabled=enabled, check_mode=self._check_mode)
+
+    def start(self, result: Outcome) -> None:
+        with self._let_in(result):
+            if self._check_mode:
+                return
+            self._provider.start()
+            self._wait_until_ready(result, self._provider.pid(), fresh=True)
+            result.warnings += self.admission.let_in_later()
+            self._wait_for_nodes(result)
+            self._await_exit_if_corrupt()
+            self._note_data(result, timeout_s=DATABASE_TIMEOUT_S)
+        lost_log.refuse(self.running.pids(), self.name)
+
+    @contextlib.contextmanager
+    def _let_in(self, result: Outcome, *, runs: bool = False) -> t.Iterator[bool]:
+        """Do as ``Admission.let_in``. A node that starts empty gets its new record also if the task fails."""
+        with self.admission.let_in(result, runs=runs) as is_let_in:
+            try:
+                yield is_let_in
+            finally:
+                if is_let_in and self._start_empty and not self._check_mode:
+                    self._note_data(result, timeout_s=NODES_TIMEOUT_S)
+
+    def _wait_until_ready(self, result: Outcome, pid: int | None, *, fresh: bool) -> None:
+        name, timeout_s = self._definition.name, self._definition.timeout_s
+        started = procfs.start_time(pid) if pid else None
+
+        def ended() -> bool:
+            return pid is None or started is None or not procfs.is_running(pid, started)
+
+        def observe() -> readiness.Readiness | None:
+            if ended():
+                return None
+            seen = self.running.inspect()
+            if fresh and seen.outdated:  # it has read its file only now
+                return replace(seen, problem=seen.outdated)
+            return None if fresh and seen.problem and self._lives_on() else seen
+
+        waited = activity.wait_while_working(
+            observe,
+            lambda seen: seen is None or not seen.problem,
+            timeout_s=timeout_s,
+            work=self.measure_work if self._definition.kind == "database" else float,
+        )
+        if waited.last is None:
+            if pid is not None and not ended():
+                _send_signal(pid, signal.SIGKILL)  # it has said that it exits, and would only be in the way
+                wait_until(ended, bool, timeout_s=KILL_TIMEOUT_S)
+            if fresh and exit_reasons.read(self._provider.output()).again and not self.check_crash_loop():
+                provider = self._provider
+                again = wait_until(lambda: provider.pid() if provider.is_active() else None, bool, timeout_s=timeout_s)
+                self._wait_until_ready(result, again.last, fresh=True)
+                return
+            raise self._explain_failure(f"it exited within {waited.elapsed_s:.1f} s", has_exited=True)
+        if waited.last.problem:
+            raise self._explain_failure(
+                f"pid {pid} runs, but within {timeout_s:g} s {name} did not answer as a {self._definition.kind} "
+                f"service does: {waited.last.problem}. It was left running. {readiness.SLOW}; if not, restart it "
+                "(state: restarted)"
+            )
+        result.answer = waited.last.answer
+        result.reload_needed += filter(None, [waited.last.outdated])
+        if fresh and not self.running.options.traits.managers:
+            self.refuse_other_version(waited.last.answer)
+
+    def _wait_for_nodes(self, result: Outcome) -> None:
+        """Raise ServiceError if no node of a manager starts: the manager answers whatever its nodes do."""
+        commands = self.running.node_commands
+        if not commands:
+            return
+
+        def observe() -> dict[str, exit_reasons.NodeFailure] | None:
+            return None if self.running.nodes_listen() else exit_reasons.read_manager_output(self._provider.output())
+
+        waited = wait_until(observe, lambda seen: seen is None or len(seen) >= len(commands), timeout_s=NODES_TIMEOUT_S)
+        failures = waited.last or {}
+        problems = [f"node {name} {failure.text}" for name, failure in failures.items()]
+        if len(problems) < len(commands):  # the others may be what the quorum needs
+            result.warnings += problems
+            return
+        text = "; ".join(problems)
+        error = NodeExited if all(failure.has_exited for failure in failures.values()) else ServiceError
+        raise self._diagnose(text) or error(text, where=self.name, hint="Fix this; the manager starts them")
+
+    def _await_exit_if_corrupt(self) -> None:
+        """Raise NodeExited if the only node of a manager that was down is corrupt: it listens before it exits."""
+        if self._main is not None or len(self.running.node_commands) != 1 or not self._diagnose("", is_quick=True):
+            return
+        exited = wait_until(self._provider.output, exit_reasons.has_node_exited, timeout_s=NODES_TIMEOUT_S)
+        if exited.ok and (corrupt := self._diagnose("the node exited")):
+            raise corrupt
+
+    def refuse_other_version(self, answer: t.Mapping[str, t.Any]) -> None:
+        """Raise ServiceError if the node answers in another version, which has other options and behaviour."""
+        running_version, wanted = answer.get("version", ""), self.running.options.version
+        if not is_release(running_version, wanted):
+            raise ServiceError(
+                f"it answers as {running_version}, and not as {wanted}",
+                where=answer["url"],
+                hint=f"Install {wanted}, or set version (eventstore_version) to that of the installed software",
+            )
+
+    def _lives_on(self) -> bool:
+        """Tell whether a node of 3.x has given up and does not exit; later versions exit within seconds."""
+        is_old = self._definition.kind == "database" and not self.running.options.traits.orderly_sigterm
+        return is_old and readiness.SAYS_IT_EXITS in self._provider.output()
+
+    def _explain_failure(self, problem: str, *, has_exited: bool = False) -> ServiceError:
+        output = self._provider.output()
+        end = exit_reasons.read(output)
+        problem = f"{problem}: {end.reason}" if end.reason else problem
+        last = "\n".join(exit_reasons.select_last_lines(output, OUTPUT_LINES))
+        hint = f"Its last output:\n{last}" if last else "It printed nothing"
+        hint = f"{end.hint}. {hint}" if end.hint else hint
+        if has_exited and not end.final:
+            return self._diagnose(problem) or NodeExited(problem, where=self.name, hint=hint)
+        return ServiceError(problem, where=self.name, hint=hint)
+
+    def _diagnose(self, problem: str, *codes: str, is_quick: bool = False) -> NodeExited | None:
+        """Return the error for a node that has exited, if its files are corrupt."""
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis  # rarely used
+
+        seconds = 0.0 if is_quick else diagnosis.SCAN_S
+        said = "\n".join([*exit_reasons.select_last_lines(self._provider.output(), OUTPUT_LINES), problem])
+        findings = [
+            text
+            for place in self.running.places()
+            for text in diagnosis.diagnose_service(self.running, place, said, seconds)
+        ]
+        if not findings:
+            return None
+        found = self.admission.report_corruption(findings)
+        text = f"{found.text}. After its start, {problem}"
+        return NodeExited(text, where=self.name, hint=found.hint, codes=[found.code, *codes], remedies=found.remedies)
+
+    def _check_running(self, result: Outcome, pid: int) -> None:
+        with self._let_in(result, runs=True) as is_let_in:
+            if not self._check_mode:
+                self._provider.adopt(pid)
+                # Until the manager looks again, its last word is why it has not started the node.
+                self._note_data(result, timeout_s=NODES_TIMEOUT_S if is_let_in else 0.0)
+            self._compare(result, pid)
+
+    def _compare(self, result: Outcome, pid: int) -> None:
+        if not self.running.effective:  # check mode, and the configuration is not there
+            return
+        reasons = self.running.find_restart_reasons(pid)
+        if not reasons:
+            self._wait_until_ready(result, pid, fresh=False)
+            if not self._check_mode:
+                self._wait_for_nodes(result)
+            return
+        # It runs with what it was started with, so it may rightly be elsewhere than the files say now.
+        seen = self.running.inspect()
+        result.answer = seen.answer
+        result.reload_needed += filter(None, [seen.outdated])
+        if seen.problem:
+            result.warnings.append(
+                f"{self._definition.name}: {seen.problem}; it must be restarted: {'; '.join(reasons)}"
+            )
+
+    def _reload(self, result: Outcome, pid: int | None) -> None:
+        reload.refuse(self.running, pid)
+        self.install(result, present=None, enabled=self._enabled)
+        result.change(self._definition.name, "running\n", "running, with its files read again\n")
+        if not self._check_mode:
+            result.answer = reload.run(self.running, t.cast("int", pid)).answer
+
+    def _warn_of_scavenges(self, pids: t.Sequence[int]) -> list[str]:
+        """Return a warning for each scavenge that a stop interrupts."""
+        return [
+            f"{place.name} of {self._definition.name} on {os.uname().nodename} is being scavenged, and its stop "
+            f"interrupts that. Start the scavenge again afterwards: {Playbook('scavenge')}"
+            for place in self.running.places()
+            if data.is_scavenged(place, pids)
+        ]
+
+    def stop(self, result: Outcome, confirm: t.Callable[[], None] = lambda: None) -> None:
+        """Stop all processes of the service. ``confirm`` is called right before the first signal."""
+        if self._check_mode:
+            return
+        active, main = self._provider.is_active(), self._provider.pid()
+        members: dict[int, int | None] = {}
+        asked: set[int] = set()
+
+        def alive() -> list[int]:
+            for pid in self.running.pids():
+                members.setdefault(pid, procfs.start_time(pid))
+            return [pid for pid, started in members.items() if started and procfs.is_running(pid, started)]
+
+        def end(pids: list[int]) -> list[int]:
+            # A manager takes its nodes along; of one that crashed they are still there.
+            if main not in pids:
+                for pid in set(pids) - asked:
+                    asked.add(pid)
+                    _send_signal(pid, signal.SIGTERM)
+            return pids
+
+        def observe() -> list[int]:
+            pids = end(alive())
+            clients.release(pids)
+            return pids
+
+        def is_over(alive: list[int]) -> bool:
+            return not alive and not self._provider.is_active()
+
+        found = alive()
+        resets = self._definition.reset_connections and not self._definition.traits.managers
+        clients = Clients(found, self.running.effective if resets else None)
+        lost_log.refuse(found, self._definition.name)
+        try:
+            confirm()
+            if active:
+                self._provider.stop()
+            else:
+                end(found)
+        finally:
+            signal.alarm(0)  # see Peers
+        timeout_s = self._definition.timeout_s
+        waited = wait_until(observe, is_over, timeout_s=timeout_s)
+        if not waited.ok:
+            for pid in waited.last:
+                process = procfs.describe(pid)
+                result.warnings.append(
+                    f"{self._definition.name}: {process} did not exit within {timeout_s:g} s and was killed"
+                )
+                _send_signal(pid, signal.SIGKILL)
+            waited = wait_until(observe, is_over, timeout_s=KILL_TIMEOUT_S)
+        if not waited.ok:
+            left = ", ".join(procfs.describe(pid) for pid in waited.last) or self._provider.status()
+            raise ServiceError(f"it cannot be stopped: {left}", where=self._definition.name)
+
+    # -- data --------------------------------------------------------------------------------------------------------
+
+    def _note_data(self, result: Outcome, timeout_s: float = 0.0) -> None:
+        """Note where each node has its database, so that no later start is on an empty directory."""
+
+        def note() -> bool:
+            pids = self.running.pids()
+            waits = False
+            for place in self.running.places():
+                used = data.find_open_databases(place.config, pids)
+                for directory in used:
+                    self.admission.record(place, directory)
+                waits |= not used and not place.in_memory
+            return not waits
+
+        try:
+            wait_until(note, bool, timeout_s=timeout_s)
+        except ServiceError as error:
+            result.warnings.append(f"{self._definition.name}: the directory of its data is not recorded: {error}")
+
+
+def _send_signal(pid: int, number: signal.Signals) -> None:
+    with contextlib.suppress(ProcessLookupError):
+        os.kill(pid, number)

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The files of the nodes of a service on Linux, as ``admission.py`` needs them."""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import replace
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_directory import check_index
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import admission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
+
+
+class LinuxNodeFiles:
+    """Implements ``admission.NodeFiles``."""
+
+    def __init__(self, running: ServiceProcesses, *, verifies: bool = False) -> None:
+        """``verifies``: the first look reads all chunks. A node joins before it finds a wrong checksum."""
+        self._running, self._verifies = running, verifies
+        self.keeps_down = running.definition.kind == "manager"
+
+    def look(self, occasion: Occasion) -> list[Node]:
+        pids = self._running.pids()
+        nodes = [self._describe(place, pids, occasion) for place in self._running.places()]
+        if self._verifies and occasion is not Occasion.HOLD:
+            self._verifies = False
+            return [self._verify(node) for node in nodes]
+        return nodes
+
+    def _verify(self, node: Node) -> Node:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis  # rarely used
+
+        if not node.data or node.corruption or node.losses or node.is_half_restored:
+            return node
+        return replace(node, corruption=diagnosis.diagnose_service(self._running, node.place, seconds=float("inf")))
+
+    @staticmethod
+    def _describe(place: Place, pids: t.Sequence[int], occasion: Occasion) -> Node:
+        used = data.find_open_databases(place.config, pids)
+        if occasion is Occasion.HOLD:
+            return admission.read_node(place, runs=bool(used))
+        losses = [*data.losses(place, used), *packaged.find_forgotten_data(place)]
+        faults = [] if place.in_memory else check_index(place.db, place.index)
+        return admission.read_node(place, runs=bool(used), losses=losses, index_faults=faults)
+
+    def put_aside(self, place: Place) -> str:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside  # rarely used
+
+        return str(move_aside.put_aside(place.db, place.index))
+
+    def give_up(self, place: Place) -> t.ContextManager[None]:
+        return history_marker.given_up(place.config)
+
+    def note(self, place: Place) -> None:
+        data.follow(place)
+
+    def save(self) -> None:
+        """Do nothing: the records are written in place."""
+
+    def spell(self, text: str) -> str:
+        return text

@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Brings a service to a state: the one order of a stop and a start, for Linux and for Windows."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome, Steps
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
+
+
+_UNASKED = contextlib.nullcontext(Permission())
+
+
+class Service(t.Protocol):
+    """What a platform does with one service. In check mode no method changes anything."""
+
+    @property
+    def name(self) -> str:
+        """The name of the service."""
+
+    @property
+    def admission(self) -> Admission:
+        """The decision on its start."""
+
+    def look(self, state: str, /) -> Steps:
+        """Return the steps to the state; raise ServiceError if what runs must not be touched."""
+
+    def find_running_nodes(self) -> Stop:
+        """Return the database nodes that a stop takes down: as they run, not as the task says."""
+
+    def find_obstacles(self, occasion: Occasion, /) -> list[str]:
+        """Report why its program would not come up."""
+
+    def prepare(self, result: Outcome, /, *, present: bool | None) -> None:
+        """Check that the service can be installed, before anything is stopped. An existing one stays unchanged."""
+
+    def permit(self, result: Outcome, stop: Stop, /) -> t.ContextManager[Permission]:
+        """Wait for the permission to stop these nodes, or raise ServiceError."""
+
+    def take_down(self, result: Outcome, permitted: Permission, /) -> None:
+        """Confirm the permission, and stop all processes of the service."""
+
+    def begin(self, result: Outcome, permitted: Permission, /) -> None:
+        """Start the service inside ``admission.let_in``, and wait until its nodes are back."""
+
+    def wait_until_joined(self) -> None:
+        """Call ``admission.wait_until_joined`` with the platform's view of the processes."""
+
+    def settle(self, result: Outcome, state: str, /) -> None:
+        """Do what a state needs that starts nothing: verify, reload, disable or remove the service."""
+
+
+def bring_to(service: Service, state: str, result: Outcome) -> None:
+    """Bring the service to ``state``, a choice of es_service's option; raise ServiceError if that fails."""
+    steps, admission = service.look(state), service.admission
+    stop = _describe_stop(service, steps) if steps.stops else None
+    occasion = _choose_occasion(state, steps, has_operation=admission.has_operation)
+    if occasion:
+        obstacles = service.find_obstacles(occasion) if steps.starts or steps.stops else []
+        running = service.find_running_nodes() if occasion is Occasion.RUNNING and admission.may_discard else stop
+        result.warnings += admission.decide(occasion, obstacles, (running.cluster_size or 0) if running else 0)
+    if not steps.ends:
+        service.prepare(result, present=None if state == "reloaded" else True)
+    with service.permit(result, stop) if stop else _UNASKED as permitted:
+        # Before the stop, so that no kill leaves a node stopped and free.
+        newly_held = admission.hold() if occasion is Occasion.HOLD else []
+        if stop:
+            result.change(service.name, "running\n", "stopped\n" if steps.ends else "running, started again\n")
+            try:
+                service.take_down(result, permitted)
+            except ServiceError:
+                if not permitted.is_confirmed:
+                    admission.take_back(newly_held)
+                raise
+            result.warnings += permitted.warnings
+        elif steps.starts:
+            result.change(service.name, "stopped\n", "running\n")
+        if state in ("started", "restarted"):
+            _bring_up(service, result, permitted, runs=not steps.starts)
+        else:
+            service.settle(result, state)
+
+
+def _describe_stop(service: Service, steps: Steps) -> Stop:
+    """Return the nodes that go down, with their ClusterSize if their files or the cluster tell it."""
+    stop = service.find_running_nodes()
+    return stop if stop.cluster_size else service.admission.ask_size(stop, restarts=steps.starts)
+
+
+def _choose_occasion(state: str, steps: Steps, *, has_operation: bool) -> Occasion | None:
+    """Tell why the conditions of a start apply to this task; None if they do not."""
+    if steps.starts:
+        return Occasion.RESTART if steps.stops else Occasion.START
+    if state == "started":
+        return Occasion.RUNNING
+    return Occasion.HOLD if state == "stopped" and has_operation else None
+
+
+def _bring_up(service: Service, result: Outcome, permitted: Permission, *, runs: bool) -> None:
+    """Start the service, or verify one that ``runs``. With start_empty, data that are in the way go aside."""
+    unfit = service.admission.list_unfit()
+    if unfit:
+        needs_permission = runs and service.admission.counts_for_quorum()
+        with service.permit(result, service.find_running_nodes()) if needs_permission else _UNASKED as permission:
+            service.take_down(result, permission)
+        _begin_empty(service, result, permitted, unfit)
+        return
+    try:
+        if runs:
+            service.settle(result, "started")
+        else:
+            service.begin(result, permitted)
+        service.wait_until_joined()
+    except NodeExited:
+        damaged = service.admission.list_damaged()
+        if not damaged:
+            raise
+        service.take_down(result, Permission())  # the others have quorum without it
+        _begin_empty(service, result, permitted, damaged)
+
+
+def _begin_empty(service: Service, result: Outcome, permitted: Permission, places: t.Sequence[Place]) -> None:
+    service.admission.put_aside(result, places)
+    service.begin(result, permitted)
+    service.wait_until_joined()

@@ -1,0 +1,50 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Reads from the output of their services why nodes do not run: over HTTP they only refuse connections."""
+
+from __future__ import annotations
+
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    EventStoreError,
+    Playbook,
+    Problem,
+    Remedy,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import InspectedMachine, ServicePlan
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
+
+
+def read_reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str, str]:
+    """Map each node to the reason why it does not run. ``down``: the nodes that have no process now."""
+    if machine["manager"]:  # which also knows of nodes that exit again and again
+        failures = exit_reasons.read_manager_output(_read_output(machine, machine["manager"], "manager"))
+        return {name: failure.text for name, failure in failures.items()}
+    stopped = [node for node in machine["nodes"] if node["name"] in down]
+    exits = {node["name"]: exit_reasons.read(_read_output(machine, node, "database")) for node in stopped}
+    return {name: f"exited: {end.reason}" for name, end in exits.items() if end.reason}
+
+
+def explain_stopped_nodes(nodes: t.Mapping[str, t.Mapping[str, t.Any]]) -> list[Problem]:
+    """Say of each node that does not run and is not held why, if known. ``nodes``: as es_preflight has seen them."""
+    found = []
+    for name, node in nodes.items():
+        if node.get("reason") and not node.get("hold"):
+            start = Remedy("If the node does not start by itself then", Playbook("start"))
+            found.append(Problem("not-running", f"it {node['reason']}", "Fix the cause", name, [start]))
+    return found
+
+
+def _read_output(machine: InspectedMachine, service: ServicePlan, kind: str) -> str:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon  # rarely used
+
+    definition = Definition(service["service"], kind, run_dir=Path(machine["run_dir"]))
+    try:
+        return (systemd.SystemdProvider if systemd.runs(machine["provider"]) else daemon.ProcessProvider)(
+            definition
+        ).output()
+    except EventStoreError:  # without permission to read it, nothing is known
+        return ""

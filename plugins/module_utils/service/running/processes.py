@@ -1,0 +1,235 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds the processes of one service, and how they differ from its files. It changes nothing."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text, layers, watchdog
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.seeds import is_same_value
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
+        Definition,
+        Provider,
+    )
+
+
+class ServiceProcesses:
+    """One service: its definition, its provider, and its options as the files give them (None: they cannot be read).
+
+    ``previous``: the same service in the version that an upgrade comes from, or another service that has run the node
+    so far; what runs may still be that one's. ``current(path)``: where the text is now that a file will have at the
+    start.
+    """
+
+    def __init__(
+        self,
+        definition: Definition,
+        provider: Provider,
+        *,
+        options: OptionSet,
+        config: str | None,
+        effective: Effective | None,
+        previous: ServiceProcesses | None = None,
+        current: t.Callable[[Path], Path] = Path,
+    ) -> None:
+        self.definition = definition
+        self.provider = provider
+        self.config = config or ""
+        self.effective = effective
+        self.options = options
+        self.previous = previous
+        self.current = current
+        self.node_commands = self._read_watchdog()
+
+    # -- processes -------------------------------------------------------------------------------------------------
+
+    def pids(self) -> list[int]:
+        """Find the main process, its descendants, and the nodes, which can outlive a manager or a wrapper."""
+        main = self.provider.pid()
+        roots = [*([] if main is None else [main]), *self.provider.members()]
+        roots += self.previous.pids() if self.previous else []
+        for command in self.node_commands:
+            roots += procfs.find(command)
+        known = dict.fromkeys([*roots, *procfs.list_descendants(roots)])
+        outlived = self._find_orphans(known)
+        return list(dict.fromkeys([*known, *outlived, *procfs.list_descendants(outlived)]) if outlived else known)
+
+    def _find_orphans(self, known: t.Container[int]) -> list[int]:
+        """Find other processes with a file of the service that listen, or that have started a listener.
+
+        If a wrapper is killed, its node lives on, with another command line. A process of another service of ours is
+        no orphan: with the wrong inventory, it would be stopped under the guard of the wrong cluster.
+        """
+        unknown = (pid for pid in self.find_with_same_files() if pid not in known)
+        found = [pid for pid in unknown if systemd.find_installed_service(pid) in ("", self.definition.name)]
+        if not found:  # as usual: the sockets of a busy machine are a long list
+            return []
+        listeners = {pid for pid, _endpoint in procfs.listening({*found, *procfs.list_descendants(found)})}
+        above = {over for pid in listeners for over in procfs.list_ancestors(pid)}
+        return [pid for pid in found if pid in listeners | above]
+
+    def find_with_same_files(self) -> list[int]:
+        """Return the processes that were started with a configuration file of the service or of its nodes."""
+        return process_tree.find_with_config(
+            filter(None, [self.config, *map(process_tree.parse_config_argument, self.node_commands)])
+        )
+
+    def nodes_listen(self) -> bool:
+        """Tell whether each node of a manager listens, or a process that its wrapper has started."""
+        # First the nodes: what a manager has just forked holds the manager's ports, until it becomes a node.
+        nodes = [procfs.find(command) for command in self.node_commands]
+        held = {pid for pid, _endpoint in procfs.listening(self.pids())}
+        return all(held & {*found, *procfs.list_descendants(found)} for found in nodes)
+
+    def nodes(self) -> Stop:
+        """Return the database nodes that a stop takes down: as they run, not as the task says."""
+        nodes = process_tree.select_nodes(process_tree.inspect(self.pids()))
+        sizes = {process_tree.read_cluster_size(node.pid) for node in nodes}
+        size = None if None in sizes else max(filter(None, sizes), default=None)
+        return Stop(self.definition.name, tuple(process_tree.group_addresses(nodes)), size)
+
+    def inspect(self, effective: Effective | None = None) -> readiness.Readiness:
+        """Check whether the service, or its node with these options, answers where it is to listen."""
+        contact = readiness.make_contact(effective or t.cast("Effective", self.effective))
+        return readiness.inspect(contact, name=self.definition.name, own=self.pids())
+
+    # -- files -----------------------------------------------------------------------------------------------------
+
+    def find_restart_reasons(self, pid: int) -> list[str]:
+        """Report how the running service differs from its files; empty if a restart would change nothing."""
+        reasons = self.provider.reasons(pid)
+        names = self._compare_environment(pid)
+        if names:
+            reasons.append(f"the environment differs in {', '.join(names)}")
+        started = procfs.started_at(pid)
+        if started is not None and _was_replaced(self.definition.program, started):
+            reasons.append(f"{self.definition.program} was replaced after pid {pid} was started")
+        for member in self.pids():
+            for path, changed in self._find_changes(member, procfs.started_at(member)):
+                reason = f"{path} was written after pid {member} was started"
+                names = [name for name, takes in (changed or {}).items() if takes in ("restart", "cluster")]
+                if changed is None:
+                    reasons.append(reason)
+                elif names:
+                    reasons.append(f"{', '.join(names)} changed ({reason})")
+        return reasons
+
+    def find_reload_reasons(self, pid: int) -> list[str]:
+        """Report the changed files that a reload would bring into effect."""
+        mark = self.definition.reload_mark
+        started = procfs.started_at(pid)
+        if started is None:
+            return []
+        read_at = mark.stat().st_mtime if procfs.is_later(mark, started) else started
+        reasons = []
+        for path, changed in self._find_changes(pid, read_at):
+            names = [name for name, takes in (changed or {}).items() if takes == "reload"]
+            reasons += [f"{path} has changed since it was read, in {', '.join(names)}"] if names else []
+        trusted = self._find_ca_directory()
+        if trusted and any(procfs.is_later(path, read_at) for path in trusted.iterdir()):
+            reasons.append(f"{trusted} has CA certificates that were written after the node read it")
+        return reasons
+
+    def _find_ca_directory(self) -> Path | None:
+        """Return the directory with the CAs that a node trusts, over TLS."""
+        if not self.effective or not self.options.traits.tls or self.effective.value("Insecure"):
+            return None
+        path = Path(self.effective.value("TrustedRootCertificatesPath") or "/")
+        return path if path.is_absolute() and path != Path("/") and path.is_dir() else None
+
+    def find_cluster_wide_changes(self) -> list[str]:
+        """Return the options that differ between files and processes, and that all nodes must change at once.
+
+        Others look for a node, count by it or talk to it under the old value, so it would not come back alone.
+        """
+        names: set[str] = set()
+        for pid in self.pids():
+            for _path, changed in self._find_changes(pid, procfs.started_at(pid)):
+                names.update(name for name, takes in (changed or {}).items() if takes == "cluster")
+        return sorted(names)
+
+    def _find_changes(self, pid: int, since: float | None) -> t.Iterator[tuple[Path, dict[str, str] | None]]:
+        """Yield each file of a process that was written since, with what each changed option needs; None if unknown.
+
+        The former content of a file is read from its last backup of that time.
+        """
+        kind = self.definition.kind if pid == self.provider.pid() else "database"
+        for path in self._list_files(pid):
+            if since is None or not procfs.is_later(path, since):
+                continue
+            before = process_tree.find_backup_before(path, since)
+            was = process_tree.read_process_options(pid, kind, before) if before else None
+            now = process_tree.read_process_options(pid, kind)
+            if was is None or now is None:
+                yield path, None
+                continue
+            old, new, settings = was.by_name, now.by_name, {**was, **now}
+            changed = [name for name in settings if not is_same_value(name, old.get(name), new.get(name))]
+            yield path, {name: settings[name].option.change for name in changed}
+
+    def _list_files(self, pid: int) -> list[Path]:
+        """Return the configuration files of a process: from its command line, and the watchdog file of the manager."""
+        paths: list[str | None] = []
+        with contextlib.suppress(EventStoreError):
+            paths.append(layers.find_config_file(self.options, procfs.command_line(pid)))
+        if pid == self.provider.pid() and self.effective and "WatchdogConfig" in self.effective:
+            paths.append(self.effective.value("WatchdogConfig"))
+        return [Path(path) for path in paths if path and path.startswith("/")]
+
+    def _compare_environment(self, pid: int) -> list[str]:
+        has = procfs.environment(pid)
+        if not has:  # another user's
+            return []
+        asked = self.definition.environment
+        names = {*asked, *(name for name in has if name.startswith(self.options.traits.prefixes))}
+        return sorted(name for name in names if has.get(name) != asked.get(name))
+
+    # -- nodes as the files give them ------------------------------------------------------------------------------
+
+    def _read_watchdog(self) -> list[list[str]]:
+        """Return the command line of each node that a manager with these options starts."""
+        effective = self.effective
+        if self.definition.kind != "manager" or effective is None or not effective.value("EnableWatchdog"):
+            return []
+        path, executable = effective.value("WatchdogConfig"), effective.value("NodeExecutable")
+        if not path or not executable:
+            return []
+        try:
+            entries = watchdog.parse(file_text.read(self.current(Path(path))), where=path)
+        except (OSError, EventStoreError):
+            return []  # the manager itself says what is wrong with it
+        return [[str(executable), *entry.arguments] for entry in entries]
+
+    def list_planned_nodes(self) -> list[data.Place]:
+        """Return the nodes that a start brings up, and where they look for their data."""
+        if self.definition.kind == "database":
+            return [data.make_place(self.effective, self.config)] if self.effective else []
+        found = (
+            data.read_place(command[1:], self.definition.environment, self.current) for command in self.node_commands
+        )
+        return [place for place in found if place]
+
+    def places(self) -> list[data.Place]:
+        """Return the nodes that have a configuration file, next to which their data directory is noted."""
+        return [node for node in self.list_planned_nodes() if node.config]
+
+
+def _was_replaced(program: str, started: float) -> bool:
+    """Tell whether a program was replaced, by the inode's time: archives give their files old times."""
+    try:
+        return os.stat(program).st_ctime > started + 1 / os.sysconf("SC_CLK_TCK")
+    except OSError:
+        return False

@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A node that could not start again is not stopped, and no second process is started on its data."""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import obstacles
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
+from tests.unit.module_utils.service.running.test_process_tree import Processes
+from tests.unit.module_utils.service.running.test_processes import serve
+
+CONFIG = "/absent/a.yaml"
+
+
+@pytest.fixture(autouse=True)
+def processes(monkeypatch: pytest.MonkeyPatch) -> Processes:
+    monkeypatch.setattr(readiness, "find_port_obstacles", lambda _effective, **_of: [])
+    return Processes(monkeypatch)
+
+
+def define(text: str | None = "Db: /absent/db", **more: t.Any) -> t.Any:
+    running: t.Any = serve(CONFIG, text, **{"argv": (sys.executable,), **more})
+    running.provider.obstacles = lambda **_how: []
+    return running
+
+
+def find(running: ServiceProcesses, **how: bool) -> list[str]:
+    return obstacles.find(running, **{"stops": True, "check_mode": False, "has_files": True, **how})
+
+
+def test_a_port_at_which_readiness_cannot_be_checked_is_refused() -> None:
+    with pytest.raises(ConfigError, match="ExtHttpPort is 0"):
+        find(define("ExtHttpPort: 0"))
+
+
+@pytest.mark.parametrize(
+    ("command", "check_mode", "finding"),
+    [
+        ("node", True, "not an absolute path"),
+        ("{}/absent", False, "does not exist"),
+        ("{}/absent", True, ""),
+        ("{}/manager.pyz", True, "not executable"),
+        ("python3 {}/manager.pyz", False, ""),
+    ],
+)
+def test_a_program_that_cannot_be_run_is_an_obstacle(
+    tmp_path: Path, command: str, check_mode: bool, finding: str
+) -> None:
+    (tmp_path / "manager.pyz").touch()
+    running = define(None, argv=tuple(word.format(tmp_path) for word in command.split()))
+    assert [finding in text for text in find(running, check_mode=check_mode)] == [True] * bool(finding)
+
+
+@pytest.mark.parametrize(
+    ("kind", "stops", "pids"), [("database", True, [4]), ("database", False, [2, 3, 4]), ("manager", False, [2, 4])]
+)
+def test_a_process_with_the_same_file_is_in_the_way_unless_it_is_stopped_or_adopted(
+    processes: Processes, monkeypatch: pytest.MonkeyPatch, kind: str, stops: bool, pids: list[int]
+) -> None:
+    monkeypatch.setattr(process_tree, "is_manager", lambda pid: pid == 2)
+    for pid, parent in ((2, 1), (3, 2), (4, 1)):
+        processes.add(pid, "server", "--config", CONFIG, parent=parent)
+    assert [int(text.split()[1]) for text in find(define(None, kind=kind), stops=stops)] == pids
+
+
+def test_ports_writers_and_certificates_are_checked_once_where_the_options_are_known(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(readiness, "find_port_obstacles", lambda effective, **_of: [f"{effective.options.kind} port"])
+    monkeypatch.setattr(readiness, "find_other_writers", lambda directory, **_of: [directory])
+    monkeypatch.setattr(readiness, "check_certificate", lambda _effective: "certificate")
+    assert find(define()) == ["database port", "/absent/db", "certificate"]
+    assert find(define(), has_files=False) == ["database port", "/absent/db"]
+    assert find(define(None, kind="manager")) == []
+    manager = define("", kind="manager")
+    manager.list_planned_nodes = lambda: [Place(CONFIG, "/db", "/index", in_memory=False, option="Db")]
+    assert find(manager) == ["manager port", "/db"]
+
+
+@pytest.mark.parametrize(
+    ("user", "how", "count"),
+    [
+        ("stranger", {}, 1),
+        ("owner", {}, 0),
+        (None, {}, 0),
+        ("stranger", {"stops": False}, 0),
+        ("stranger", {"has_files": False}, 0),
+    ],
+)
+def test_a_node_is_not_stopped_if_its_account_cannot_read_its_file(
+    monkeypatch: pytest.MonkeyPatch, user: str | None, how: dict[str, bool], count: int
+) -> None:
+    monkeypatch.setattr(accounts, "is_denied", lambda _path, account, _group: account != "owner")
+    assert len(find(define(user=user), **how)) == count
+
+
+def test_another_db_in_a_json_file_beside_the_program_is_an_obstacle(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(keyed, "list_json_folders", lambda _traits, home: [home])  # and not those below /etc
+    (tmp_path / "a.json").write_text('{"EventStore": {"Db": "/other"}}')
+    traits = define(None, version="24.10.4").options.traits
+    (text,) = find(define(None, version="24.10.4", traits=traits, argv=(f"{tmp_path}/node",)), check_mode=True)
+    assert f"{tmp_path}/a.json" in text
+
+
+@pytest.mark.parametrize(
+    ("text", "writable", "refused"),
+    [
+        ("Db: /a/db", (), ""),
+        ("Db: /a/db", ("/a", "/b"), ""),
+        ("Db: /b/db", ("/a", "/b"), ""),
+        ("Db: /ab", ("/a",), "Db"),
+        ("Db: /a\nIndex: /b", ("/a",), "Index"),
+        ("Db: /b\nMemDb: true\nLog: /c", ("/a",), "Log"),
+    ],
+)
+def test_no_unit_is_written_that_makes_a_directory_of_the_node_read_only(
+    text: str, writable: tuple[str, ...], refused: str
+) -> None:
+    with pytest.raises(ServiceError, match=f"{refused} of {CONFIG}") if refused else contextlib.nullcontext():
+        obstacles.refuse_unwritable(define(f"Insecure: true\n{text}", version="24.10.4", writable=writable))
