@@ -26,6 +26,7 @@ from ansible.plugins.action import ActionBase
 from ansible.plugins.loader import connection_loader
 from ansible.release import __version__
 from ansible.template import Templar
+from ansible.utils.display import Display
 from ansible.vars.hostvars import HostVars, HostVarsVars
 from jinja2 import Undefined
 
@@ -40,6 +41,8 @@ _WINDOWS_SHELLS = ("powershell", "cmd")
 
 class Base(ActionBase):
     """An action, with what it needs of its connection and of Ansible's loaders."""
+
+    _cleanup_remote_tmp: bool
 
     @property
     def connection(self) -> t.Any:
@@ -67,7 +70,21 @@ class Base(ActionBase):
             templar=self._templar,
             shared_loader_obj=self._shared_loader_obj,
         )
-        return _copy_warnings(action.run(task_vars=variables))
+        # The actions of a task share one temporary directory on the host, which holds the arguments of their modules.
+        # Ansible removes it only if the outermost action has this flag, or the one that starts a background job.
+        action._cleanup_remote_tmp = self._cleanup_remote_tmp and bool(task.async_val)
+        try:
+            return _copy_warnings(action.run(task_vars=variables))
+        finally:
+            self._cleanup_remote_tmp |= action._cleanup_remote_tmp
+
+    def cleanup(self, force: bool = False) -> None:
+        """Remove the temporary directory, also with async: a background job that has started has taken its own."""
+        del force
+        try:
+            super().cleanup(force=True)
+        except errors.AnsibleConnectionFailure:  # the result of the task says more, and may allow for a lost host
+            self.forget_temporary_directory()
 
     def copy_for(self: _Action, connection: t.Any) -> _Action:
         """Make the same action with another connection."""
@@ -131,8 +148,14 @@ class Base(ActionBase):
         return there
 
     def forget_temporary_directory(self) -> None:
-        """Keep Ansible from logging in again to remove it."""
-        find_shell(self._connection).tmpdir = None
+        """Keep Ansible from logging in again to remove it, and tell the operator what stays."""
+        shell = find_shell(self._connection)
+        if shell.tmpdir:
+            Display().warning(
+                f"{self._play_context.remote_addr} stopped answering, so the temporary directory {shell.tmpdir} "
+                "stays there. It can contain secrets: delete it when the host is back"
+            )
+        shell.tmpdir = None
 
     def load_yaml(self, path: str) -> object:
         """Parse a file of the controller as an include would, or raise AnsibleError."""

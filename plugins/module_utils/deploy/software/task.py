@@ -217,10 +217,16 @@ def _install_version(module: AnsibleModule, home: Path) -> list[str]:
         return sorted({installed.locate_copy(source, path).parts[0] for path in files})
     if not params["src"] and module.check_mode:
         return []
-    if params["package"]:
-        path = repositories.fetch(params["package"], tempfile.mkdtemp(dir=module.tmpdir), module.run_command)
-    else:
-        path = params["src"] or _download(module)
+    if not params["package"]:
+        return _install_archive(module, home, params["src"] or _download(module))
+    # Ansible removes module.tmpdir as the login user, who cannot empty a directory of root in it.
+    with tempfile.TemporaryDirectory(dir=module.tmpdir) as folder:
+        return _install_archive(module, home, repositories.fetch(params["package"], folder, module.run_command))
+
+
+def _install_archive(module: AnsibleModule, home: Path, path: str) -> list[str]:
+    """Check an archive and unpack it, except in check mode; return its top-level entries."""
+    params = module.params
     digest = params["checksum"] or compute_checksum(path)
     check_checksum(path, digest)
     with open_archive(path, package=(params["package"] or "").replace("=", "-v")) as archive:

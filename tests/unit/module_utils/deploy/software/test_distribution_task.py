@@ -6,6 +6,7 @@ from __future__ import annotations
 import hashlib
 import io
 import os
+import shutil
 import typing as t
 import zipfile
 from pathlib import Path
@@ -54,10 +55,10 @@ class Host:
         self.downloads += 1
         return io.BytesIO(self.archive.read_bytes()), {"status": self.status, "msg": ""}
 
-    def fetch_package(self, package: str, *_more: object) -> str:
+    def fetch_package(self, package: str, folder: str, _run: object) -> str:
         assert package == "eventstore-oss=3.4.0"
         self.downloads += 1
-        return str(self.archive)
+        return shutil.copy(self.archive, f"{folder}/downloaded.deb")
 
     def run(self, *, check: bool = False, **given: t.Any) -> Options:
         params = {name: spec.get("default") for name, spec in task.ARGUMENTS.items()}
@@ -91,6 +92,13 @@ def test_a_new_version_replaces_the_old_one_once_and_not_in_a_dry_run(host: Host
         assert (result["changed"], result["diff"]["after"]["versions"]) == (changed, [str(host.home)])
         assert "needs" not in result
         assert (host.list_versions(), (host.home / "eventstored").read_text()) == (["3.4.0"], "program")
+
+
+def test_a_downloaded_package_is_removed_because_the_login_user_could_not(host: Host) -> None:
+    with pytest.raises(DistributionError):
+        host.run(**host.offer("package"), checksum="0" * 64)
+    assert host.run(**host.offer("package"))["changed"]
+    assert (host.downloads, list(host.root.rglob("downloaded.deb"))) == (2, [])
 
 
 def test_the_old_version_stays_until_the_controller_has_sent_the_archive(host: Host) -> None:
