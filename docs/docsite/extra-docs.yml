@@ -45,4 +45,5 @@ sections:
       - modules
       - porting_guide
       - testing
+      - benchmarks
       - glossary
