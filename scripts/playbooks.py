@@ -95,7 +95,7 @@ Many playbooks take these options. The section of each playbook says which of th
 
 {shared}"""
 # An option that more playbooks take is described once, and only named in their sections.
-MOST_REPETITIONS = 5
+MOST_REPETITIONS = 2
 
 
 def render_table(widths: str, *rows: tuple[str, ...]) -> str:

@@ -213,6 +213,7 @@ PLAYBOOKS = {
         "Adds or removes nodes.",
         OF_ALL_NODES | {LOG, CONFIG, ROLE},
         ("lost", *STOPS, REPORT),
+        requires="``eventstore_admin_password`` with TLS, if it has to move the leader",
         needs_all=True,
         lost_by_address=True,
     ),
