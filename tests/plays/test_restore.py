@@ -11,6 +11,7 @@ import uuid
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from tests.lab_site import HOSTS, Site, append, has_full_cluster, kill_controller, stored, wait_for
 
 RESTORE = "playbooks/restore.yml"
@@ -80,6 +81,8 @@ def test_a_cluster_with_an_archive_is_not_restored(tmp_path) -> None:
     options = {"Archive": archive, "Licensing": {"LicenseKey": "a-key"}}
     unset = dict.fromkeys(("eventstore_archive", "eventstore_archive_checksum", "eventstore_cluster_mode"))
     site = Site(tmp_path, "127.0.131", eventstore_version="25.1.4", eventstore_tls="insecure", **unset)
+    if server_traits.parse(site.version).major < 25:
+        pytest.skip(f"needs a server that can archive its chunks, and ARCHIVE is {site.version}")
     given = json.dumps({"eventstore_discovery": "seeds", "eventstore_database_options": options})
     said = site.refused(RESTORE, "-e", given, "-e", "backup_name=any", "-e", "stop_cluster=cluster1")
     assert "[restore-archive]" in said
