@@ -72,11 +72,16 @@ class Operator:
             on(command.machine, command.line)
 
     def add_repository(self) -> None:
-        """Add the README's variables, with storage on this computer in place of S3."""
+        """Add the README's variables, a drill and a heartbeat, with storage on this computer in place of S3."""
         lines = re.findall(r"(?m)^ *(eventstore_(?:backup_\w+|continuous_backup): .*)", self.readme)
         self.set(**yaml.safe_load("\n".join(lines)))
         assert self.group["vars"]["eventstore_backup_repository"].startswith("store:")
         self.set(eventstore_backup_remotes={"store": serve_storage(Path("/run/bucket"))})
+        self.set(
+            eventstore_backup_verify_schedule="05:00 UTC",
+            eventstore_backup_drill_dir="/srv/drill",
+            eventstore_backup_heartbeat="echo 'url = file:///dev/null' | curl --fail --config -",
+        )
 
     def supply_rclone(self) -> None:
         """Follow the advice for an old rclone, with an archive that starts the rclone of this computer."""
