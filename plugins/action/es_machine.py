@@ -509,10 +509,9 @@ class _MergedAction(es_service.ActionModule):
         self._queued = queued
 
     def run_module(self, arguments: Result | None = None, **how: t.Any) -> Result:
-        del arguments
         for program in self._queued.get("es_distribution", {}).get("programs", ()):
             program["checksum"] = compute_checksum(program["src"])
-        steps = json.dumps({**self._queued, "es_service": self._task.args})
+        steps = json.dumps({**self._queued, "es_service": arguments})
         given = {"parts": ["services"], "steps": steps}
         return super().run_module(given, module_name="eventstore.cluster.es_machine", **how)
 

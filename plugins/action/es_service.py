@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import contextlib
+import copy
+import functools
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs
@@ -62,21 +64,64 @@ class _RefusedStop(Exception):
 
 
 class ActionModule(HostAction):
-    """Runs the module es_service, or on Windows does its work from here."""
+    """Runs the module es_service, or on Windows does its work from here.
+
+    The task's arguments stay as they were written. Each step passes on the module's ``arguments`` with its additions.
+    """
 
     _windows: WindowsHost | None = None
+    _found_endpoints: t.Sequence[t.Any] = ()
 
     def run_on_posix(self) -> Result:
         if self._task.args.get("kind") != "manager":  # which the exporter is
             unmanaged.refuse(self, "es_service")
         self.shows_progress = self._task.args.get("start_empty") is True  # which verifies the whole log
-        return self._run_as_step(super().run_on_posix)
+        return self._run_as_step(self._build_arguments())
 
     def on_windows(self, host: WindowsHost) -> Result:
         self._windows = host
-        return self._run_as_step(lambda: self._run_from_here(host))
+        return self._run_as_step(self._build_arguments())
 
-    def _run_from_here(self, host: WindowsHost) -> Result:
+    @property
+    def _state(self) -> str:
+        return str(self._task.args.get("state", "started"))
+
+    @property
+    def _restarts(self) -> bool:
+        return self._state == "restarted" or bool(self._task.args.get("replaces"))
+
+    def _list_endpoints(self) -> list[t.Any]:
+        return list(self._found_endpoints) or super()._list_endpoints()
+
+    def _make_reader(self, arguments: Result) -> ActionModule:
+        """Return a copy of this action for the inherited methods that work only on a task's own arguments."""
+        reader = copy.copy(self)
+        reader._task = copy.copy(self._task)
+        reader._task.args = dict(arguments)
+        return reader
+
+    def _build_arguments(self) -> Result:
+        """Return the task's arguments with the CA certificates, and with what the play has seen of the nodes."""
+        cluster = self._make_reader(self._task.args)._inline_authorities()
+        if not isinstance(cluster, dict):
+            return dict(self._task.args)
+        arguments = {**self._task.args, "cluster": cluster}
+        seen = _find_seen_nodes(cluster, self.variables)
+        if corrupt := list_corrupt(self, arguments, seen):
+            arguments = _complete_cluster(arguments, corrupt=corrupt)
+        if not seen:
+            return arguments
+        known = {name: identity.describe(node) for name, node in seen.items()}
+        starting = list(self.variables.get("ansible_play_batch", ())) if self._state == "started" else []
+        return _complete_cluster(arguments, data=known, starting=starting)
+
+    def _run(self, arguments: Result) -> Result:
+        if self._windows:
+            return self._run_from_here(self._windows, arguments)
+        wrap_async = self._task.async_val and not self.connection.has_native_async
+        return self.run_module(dict(arguments), wrap_async=wrap_async)  # Ansible adds to the dictionary
+
+    def _run_from_here(self, host: WindowsHost, arguments: Result) -> Result:
         from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import (
             ARGUMENTS,
             RULES,
@@ -85,7 +130,7 @@ class ActionModule(HostAction):
         )
         from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import reload, replacement, service
 
-        params = self.read_arguments(ARGUMENTS, **RULES)
+        params = self._make_reader(arguments).read_arguments(ARGUMENTS, **RULES)
         complete_definition(params, "On Windows, a service is not started or stopped by its name alone")
         service.refuse_unsupported(params)
         if params["state"] == "reloaded":
@@ -95,108 +140,90 @@ class ActionModule(HostAction):
             return replacement.Replacement(host, params).bring_to(params["state"], peers)
         return reload.add_reasons(host, params, service.WindowsService(host, params).bring_to(params["state"], peers))
 
-    def _run_as_step(self, run: t.Callable[[], Result]) -> Result:
+    def _run_as_step(self, arguments: Result) -> Result:
         """Run the module. In an operation, tell it which holds this run has made, and note those that it makes."""
-        arguments = self._task.args
-        given, service, state = arguments.get("cluster"), str(arguments.get("name")), arguments.get("state", "started")
+        given, service = arguments.get("cluster"), str(arguments.get("name"))
         if not isinstance(given, dict) or not given.get("hold") or self._task.check_mode:
-            return self._run_exclusively(run)
-        known = {
-            "hold_owner": runs.find_hold_owner(self.host, service),
-            "hold_limit": str(self.variables.get("ansible_limit") or ""),
-        }
-        arguments["cluster"] = {**known, **given}
-        result = self._run_exclusively(run)
-        if state == "stopped" and not result.get("failed"):
-            runs.note_hold(self.host, service, arguments["cluster"]["owner"])
-        elif state in ("started", "restarted", "absent") and HOLD_LOST not in result.get("codes", ()):
+            return self._run_exclusively(arguments)
+        owner, limit = runs.find_hold_owner(self.host, service), str(self.variables.get("ansible_limit") or "")
+        result = self._run_exclusively(_complete_cluster(arguments, hold_owner=owner, hold_limit=limit))
+        if self._state == "stopped" and not result.get("failed"):
+            runs.note_hold(self.host, service, given.get("owner", self._owner))
+        elif self._state in ("started", "restarted", "absent") and HOLD_LOST not in result.get("codes", ()):
             runs.note_hold(self.host, service, "")  # also a start that fails has released the hold
         return result
 
-    def _run_exclusively(self, run: t.Callable[[], Result]) -> Result:
-        """Run the module, and let no other play of this user stop a node of the cluster meanwhile."""
-        given = self._inline_authorities()
-        seen = _find_seen_nodes(given, self.variables)
-        known = {name: identity.describe(node) for name, node in seen.items()}
-        if corrupt := list_corrupt(self, self._task.args, seen):
-            given = {"corrupt": corrupt, **given}
-        if known:
-            is_start = self._task.args.get("state", "started") == "started"
-            starting = list(self.variables.get("ansible_play_batch", ())) if is_start else []
-            self._task.args["cluster"] = given = {"data": known, "starting": starting, **given}
-        restarts = self._task.args.get("state") == "restarted" or bool(self._task.args.get("replaces"))
-        stops = restarts or self._task.args.get("state") in STOPS
-        if not stops:
-            return run()
-        if self._windows or not may_be_installed(self._task.args):
-            return self._stop(run, given, restarts, is_as_node=False)
-        written = dict(self._task.args)
-        try:
-            return self._stop_installed(run, given, restarts)
-        finally:
-            self._task.args = written  # a retry of the task finds the cluster again
+    @property
+    def _owner(self) -> str:
+        return f"{runs.identify_play()}:{self.host}"
 
-    def _stop_installed(self, run: t.Callable[[], Result], given: t.Any, restarts: bool) -> Result:
+    def _run_exclusively(self, arguments: Result) -> Result:
+        """Run the module, and let no other play of this user stop a node of the cluster meanwhile."""
+        if not (self._restarts or self._state in STOPS):
+            return self._run(arguments)
+        if self._windows or not may_be_installed(arguments):
+            return self._stop(arguments, is_as_node=False)
+        return self._stop_installed(arguments)
+
+    def _stop_installed(self, arguments: Result) -> Result:
         """Stop a node whose task may name no more than its unit."""
         with join_queue() as let_others_pass:
-            found = self._run_step(DISCOVER, as_node={"host": self._own_host})
+            found = self._run_step(DISCOVER, {**arguments, "as_node": {"host": self._own_host}})
             if found.get("failed"):
                 return found
             if "cluster" not in found:
-                return self._stop(run, given, restarts, is_as_node=False)
-            self._task.args.pop("kind", None)  # with kind and cluster, a stop would not look at the unit
-            self._task.args["cluster"] = cluster = {**found["cluster"], **(given or {})}
-            if found["version"]:
-                self._task.args["version"] = found["version"]
-            if found["is_leader"] and not (self._task.check_mode or cluster.get("override")):
+                return self._stop(arguments, is_as_node=False)
+            self._found_endpoints = found["cluster"]["endpoints"]
+            arguments = _add_discovered(arguments, found)
+            if found["is_leader"] and not (self._task.check_mode or arguments["cluster"].get("override")):
                 let_others_pass()  # so that the leader moves only once
-            return self._stop(run, cluster, restarts, is_as_node=not found["needs_password"])
+            return self._stop(arguments, is_as_node=not found["needs_password"])
 
-    def _stop(self, run: t.Callable[[], Result], given: t.Any, restarts: bool, *, is_as_node: bool) -> Result:
+    def _stop(self, arguments: Result, *, is_as_node: bool) -> Result:
         """Run a module that stops a node. ``is_as_node``: the host prepares the stop, even if there is a password."""
+        given, restarts = arguments.get("cluster"), self._restarts
         if not isinstance(given, dict):
-            return self._warn_of_skipped(run(), NO_ENDPOINTS)
+            return self._warn_of_skipped(self._run(arguments), arguments, NO_ENDPOINTS)
         operator = Operator(self.variables, self._templar)
         if self._task.check_mode:
             if is_as_node or self._needs_certificate(given, operator):
-                return self._check_as_node(run, operator, restarts)
-            return self._add_check_warnings(run(), given, operator, restarts)
+                return self._check_as_node(arguments, operator)
+            return self._check_as_user(arguments, operator)
         if self._task.async_val:
             raise TaskFailure(
                 "es_service was not started: with async, the next host could stop its node at the same time. Run the "
                 "task without async; it prints the progress of a restarted node."
             )
-        owner = f"{runs.identify_play()}:{self.host}"
-        with lock_stops(given, owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
-            self._task.args["cluster"] = {"owner": owner, **given}
+        arguments = _complete_cluster(arguments, owner=self._owner)
+        with lock_stops(given, self._owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
             canary = during.enter_context(make_pulse(given, operator)) if restarts and operator.has_canary else None
             try:
                 if is_as_node or self._needs_certificate(given, operator):
-                    handed = self._leave_to_host(operator, restarts)
+                    arguments, handed = self._leave_to_host(arguments, operator)
                 else:
-                    handed = self._hand_over(given, operator, restarts)
+                    handed = self._hand_over(arguments, operator)
             except _RefusedStop as refusal:
                 return refusal.result
             if restarts:  # a node that is stopped for good makes no progress
                 during.enter_context(show_progress(given, self.host))
-            result = run()
-            handed = self._read_handed_over(result, operator, handed)
+            result = self._run(arguments)
+            handed = self._read_handed_over(result, arguments, operator, handed)
             warnings = handed.after(result)
             if warnings:
                 result.setdefault("warnings", []).extend(warnings)
             self._report(result, handed.elections, canary.no_write_s if canary else None)
-            return self._warn_of_skipped(result, handed.skipped)
+            return self._warn_of_skipped(result, arguments, handed.skipped)
 
-    def _run_step(self, step: str, **more: object) -> Result:
+    def _run_step(self, step: str, arguments: Result) -> Result:
         """Run a step of the module that changes nothing. On Windows, that is a dry run of the task."""
         if self._windows:
-            return self._run_from_here(type(self._windows)(self, self.host, True))
-        return self.run_module({**self._task.args, "step": step, **more})
+            return self._run_from_here(type(self._windows)(self, self.host, True), arguments)
+        return self.run_module({**arguments, "step": step})
 
-    def _rehearse(self) -> bool:
+    def _rehearse(self, arguments: Result) -> bool:
         """Tell whether the task would stop anything. Raise if it would be refused, so that the leader stays."""
         try:
-            result = self._run_step(REHEARSE)
+            result = self._run_step(REHEARSE, arguments)
         except ServiceError as error:  # on Windows
             if not _is_passing(error.codes):
                 raise
@@ -211,32 +238,33 @@ class ActionModule(HostAction):
         is_node_on_linux = not self._windows and self._task.args.get("kind") != "manager"
         return is_node_on_linux and not operator.is_accepted(cluster)
 
-    def _leave_to_host(self, operator: Operator, restarts: bool) -> HandedOver:
-        """Let the module prepare the stop. Return the warnings of a forced stop, which is checked once for all."""
-        arguments = self._task.args
+    def _leave_to_host(self, arguments: Result, operator: Operator) -> tuple[Result, HandedOver]:
+        """Return the arguments with which the module prepares the stop, and the warnings of a forced stop."""
         cluster, batch = arguments["cluster"], self._make_batch()
-        arguments["as_node"] = {
+        as_node = {
             "host": self._own_host,
             "may_skip": operator.may_skip,
             "unfiltered": operator.unfiltered,
             "is_exempt": is_exempt(str(cluster.get("hold")), removes=arguments.get("state") == "absent"),
         }
         if not cluster.get("override"):
-            return HandedOver()
-        arguments["cluster"] = self._name_hosts(cluster)
-        arguments["as_node"] |= {"leaving": self._list_leaving(restarts), "batch": list(batch.hosts)}
-        warnings = decide_once(cluster, self._own_host, batch, self._check_backlogs, check=bool(self._task.check_mode))
-        arguments["as_node"]["is_decided"] = True
-        return HandedOver(warnings)
+            return {**arguments, "as_node": as_node}, HandedOver()
+        as_node |= {"leaving": self._list_leaving(), "batch": list(batch.hosts)}
+        forced = {**arguments, "cluster": self._name_hosts(cluster), "as_node": as_node}
+        protect = functools.partial(self._check_backlogs, forced)
+        warnings = decide_once(cluster, self._own_host, batch, protect, check=bool(self._task.check_mode))
+        return {**forced, "as_node": {**as_node, "is_decided": True}}, HandedOver(warnings)
 
-    def _check_backlogs(self) -> list[str] | None:
+    def _check_backlogs(self, arguments: Result) -> list[str] | None:
         """Check the subscriptions on the host; None if its node did not get that far."""
-        result = self._run_step(REHEARSE)
+        result = self._run_step(REHEARSE, arguments)
         if backlogs.CODE in result.get("codes", ()):
             raise ServiceError(result["msg"].removesuffix(f" [{backlogs.CODE}]"), codes=[backlogs.CODE])
         return list(result["handed_over"]["warnings"]) if "handed_over" in result else None
 
-    def _read_handed_over(self, result: Result, operator: Operator, before: HandedOver) -> HandedOver:
+    def _read_handed_over(
+        self, result: Result, arguments: Result, operator: Operator, before: HandedOver
+    ) -> HandedOver:
         """Take the host's report out of the result, and print its lines. ``before`` stands if there is none."""
         report = result.pop("handed_over", None)
         if not report:
@@ -247,22 +275,21 @@ class ActionModule(HostAction):
             show(f"{self._own_host}: {report['moved']}")
         warnings = [*before.warnings, *report["warnings"]]
         if report["needs_password"] and self._task.check_mode:
-            warnings += warn_of_missing_password(self._task.args["cluster"], operator)
+            warnings += warn_of_missing_password(arguments["cluster"], operator)
         return HandedOver(warnings, report["cost"], elections=report["elections"])
 
-    def _check_as_node(self, run: t.Callable[[], Result], operator: Operator, restarts: bool) -> Result:
-        handed = self._leave_to_host(operator, restarts)
-        result = run()
-        warnings = self._read_handed_over(result, operator, handed).warnings
+    def _check_as_node(self, arguments: Result, operator: Operator) -> Result:
+        arguments, handed = self._leave_to_host(arguments, operator)
+        result = self._run(arguments)
+        warnings = self._read_handed_over(result, arguments, operator, handed).warnings
         if warnings and result.get("changed"):
             result.setdefault("warnings", []).extend(warnings)
         return result
 
     # -- with the operator's password ----------------------------------------------------------------------------------
 
-    def _warn_of_skipped(self, result: Result, reason: str) -> Result:
+    def _warn_of_skipped(self, result: Result, arguments: Result, reason: str) -> Result:
         """Tell the author of a task why a node from 20.6 on was stopped as if it were not the leader."""
-        arguments = self._task.args
         was_stopped = result.get("changed") and not result.get("failed")
         if not (reason and was_stopped) or arguments.get("kind") == "manager" or is_ours(self._task):
             return result
@@ -270,13 +297,14 @@ class ActionModule(HostAction):
             result.setdefault("warnings", []).append(f"{self.target}: {reason}")
         return result
 
-    def _hand_over(self, cluster: t.Mapping[str, t.Any], operator: Operator, restarts: bool) -> HandedOver:
-        leaving = self._list_leaving(restarts) if cluster.get("override") else ()
-        removes = self._task.args.get("state") == "absent"
+    def _hand_over(self, arguments: Result, operator: Operator) -> HandedOver:
+        cluster = arguments["cluster"]
+        leaving = self._list_leaving() if cluster.get("override") else ()
+        removes = self._state == "absent"
         check = bool(self._task.check_mode)
         if self.variables.get("rolling_all") and not check:
             operator.rerun = self._continue_roll
-        operator.rehearse = self._rehearse
+        operator.rehearse = functools.partial(self._rehearse, arguments)
         named, batch = self._name_hosts(cluster), self._make_batch()
         return hand_over(named, self._own_host, operator, leaving, batch, check=check, removes=removes)
 
@@ -305,20 +333,19 @@ class ActionModule(HostAction):
         given = {"rolling_all": str(self.resolve(self.variables["rolling_all"])), **variables}
         return Playbook("rolling_restart", given, [host for host in machines if host not in restarted])
 
-    def _add_check_warnings(
-        self, result: Result, cluster: t.Mapping[str, t.Any], operator: Operator, restarts: bool
-    ) -> Result:
-        """Add to a result in check mode what the real run would warn of too late."""
+    def _check_as_user(self, arguments: Result, operator: Operator) -> Result:
+        """Run the module in check mode, and add what the real run would warn of too late."""
+        result = self._run(arguments)
         if result.get("changed") and not result.get("failed"):
-            handed = self._hand_over(cluster, operator, restarts)
-            for warning in (*warn_of_missing_password(cluster, operator), *handed.warnings):
+            handed = self._hand_over(arguments, operator)
+            for warning in (*warn_of_missing_password(arguments["cluster"], operator), *handed.warnings):
                 result.setdefault("warnings", []).append(warning)
-            return self._warn_of_skipped(result, handed.skipped)
+            return self._warn_of_skipped(result, arguments, handed.skipped)
         return result
 
-    def _list_leaving(self, restarts: bool) -> list[str]:
+    def _list_leaving(self) -> list[str]:
         """Return the machines that are down together with this one: the batch of a restart, the play of a stop."""
-        return list(self.variables.get("ansible_play_batch" if restarts else "ansible_play_hosts", ()))
+        return list(self.variables.get("ansible_play_batch" if self._restarts else "ansible_play_hosts", ()))
 
     def _report(self, result: Result, switchover_elections: int, no_write_s: float | None) -> None:
         """Print the events in the cluster during a restart as one line, and warn if data may be lost."""
@@ -332,6 +359,19 @@ class ActionModule(HostAction):
             result["watched"] = watched
             show(f"{self.host}: {format_restart_line(str(self._task.args.get('name')), watched)}")
             result.setdefault("warnings", []).extend(f"{self.host}: {line}" for line in list_write_loss_alarms(watched))
+
+
+def _complete_cluster(arguments: Result, **defaults: object) -> Result:
+    """Return the arguments with more keys in the option ``cluster``. Those that it has already win."""
+    return {**arguments, "cluster": {**defaults, **(arguments.get("cluster") or {})}}
+
+
+def _add_discovered(arguments: Result, found: Result) -> Result:
+    """Return the arguments for an installed unit. They have no ``kind``, because the unit says what it runs."""
+    built = {name: value for name, value in arguments.items() if name != "kind"}
+    if found["version"]:
+        built["version"] = found["version"]
+    return _complete_cluster(built, **found["cluster"])
 
 
 def _is_passing(codes: t.Collection[str]) -> bool:

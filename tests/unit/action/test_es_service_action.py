@@ -45,7 +45,8 @@ def sent(tmp_path):
         action = ActionModule(task=task, connection=connection, loader=DataLoader(), **more)
         action._execute_module = MagicMock(return_value={"changed": False})
         action.run(task_vars={"inventory_hostname": "node1", "hostvars": hostvars})
-        return task.args["cluster"]
+        assert task.args["cluster"] == cluster
+        return action._execute_module.call_args.kwargs["module_args"]["cluster"]
 
     return run
 
@@ -155,13 +156,12 @@ class Turn:
         return self.handed
 
     def make(self, state: str, *, check: bool = False, async_s: int = 0, **more: object) -> ActionModule:
-        def run_module(step: dict[str, t.Any] | None = None, **_how: object) -> dict[str, t.Any]:
-            if step:
-                self.done.append(step["step"])
-                return dict(self.steps[step["step"]])
-            self.arguments = dict(arguments)
+        def run_module(given: dict[str, t.Any], **_how: object) -> dict[str, t.Any]:
+            if "step" in given:
+                self.done.append(given["step"])
+                return dict(self.steps[given["step"]])
+            self.arguments, self.sent = given, given["cluster"]
             self.done.append("module")
-            self.sent = arguments["cluster"]
             return dict(self.answer)
 
         self.done.clear()
@@ -269,7 +269,8 @@ def test_on_windows_a_stop_takes_the_lock_and_asks_the_cluster_too(turn: Turn, m
         return lambda *_given: SimpleNamespace(bring_to=lambda state, peers: {kind: (state, peers.owner)})
 
     def run(state: str, **more: object) -> dict[str, t.Any]:
-        return turn.make(state, kind="database", executable="C:/es.exe", config="C:/a.yaml", **more).on_windows(None)
+        action = turn.make(state, kind="database", executable="C:/es.exe", config="C:/a.yaml", **more)
+        return action.on_windows(MagicMock())
 
     monkeypatch.setattr(service, "refuse_unsupported", lambda _params: turn.done.append("validation"))
     monkeypatch.setattr(service, "WindowsService", make_service("own"))
