@@ -13,7 +13,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.ser
 from lab.node.version import VERSION
 
 STORED: dict[str, t.Any] = {
-    "connected": False,
+    "connected": False,  # or the number of consumers
+    "hanging": 0,  # how many of them the next leader never answers, as happens on 23.10.8
     "acknowledges": True,
     "filtered": False,
     "from_end": False,  # it starts at the end of its stream, and has no checkpoint yet
@@ -61,7 +62,7 @@ class Delivery:
             "readBufferCount": stored["waiting"],
             "retryBufferCount": len(self._replayed) - in_flight,
             "outstandingMessagesCount": in_flight + stored["in_flight"],
-            "connections": [{"username": "admin"}] if stored["connected"] else [],
+            "connections": [{"username": "admin"}] * stored["connected"],
             "parkedMessageCount": stored["end_parked"] - stored["first_parked"],
         }
 

@@ -17,6 +17,13 @@ _SHORT = {DEBUG: "DBG", INFO: "INF", WARNING: "WRN", ERROR: "ERR", FATAL: "FTL"}
 _SOURCE = "EventStore"
 
 
+def _delete_old_files(folder: Path, count: int) -> None:
+    """Keep the newest ``count`` files, including today's; with 0, all."""
+    today = folder / f"log{datetime.now(timezone.utc):%Y%m%d}.json"
+    for path in sorted({today, *folder.glob("log[0-9]*.json")})[:-count]:
+        path.unlink(missing_ok=True)
+
+
 class Log:
     """``log("text")`` is information; ``source`` names what wrote a line, from 24 on."""
 
@@ -31,6 +38,7 @@ class Log:
             try:
                 folder.mkdir(parents=True, exist_ok=True)
                 self._folder = folder
+                _delete_old_files(folder, options.get("LogFileRetentionCount") or 0)
             except OSError:
                 return
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import contextvars
 import functools
 import json
 import os
@@ -58,6 +59,8 @@ RETURNS = 0.25
 RETURNING = "LAB_RESIGNS_IN_VAIN"
 # Each request of a peer shows its certificate.
 _parse_certificate = functools.lru_cache(certificate.parse)
+# The reserved name when a connection was first judged; each connection is a task, and so has its own value.
+_RESERVED: contextvars.ContextVar[str] = contextvars.ContextVar("reserved")
 # A replica whose leader is gone keeps its state for 7 s, and lists that leader as alive for 12 s. The lab is faster.
 LEADERLESS_S, UNCHANGED_SHARE = 3.0, 7 / 12
 LEADERLESS = "LAB_LEADERLESS_S"
@@ -338,16 +341,25 @@ class ModernNode(Node):
         """What a new connection gets; None for plain HTTP."""
         return (lambda: t.cast("tls.Identity", self.identity).served) if self.identity else None
 
-    def is_node(self, shown: bytes, named: str = "") -> bool:
+    def is_node(self, shown: bytes, named: str = "", *, keeps_denial: bool = True) -> bool:
         """Whether who shows this certificate is a node of the cluster, if ``named``, the one at this host.
 
-        Insecure, anybody may be one.
+        Insecure, anybody may be one. A connection keeps its first verdict across reloads.
         """
         if self.identity is None or not shown:
             return self.identity is None
         parsed = _parse_certificate(shown)
         known_as = next((name for name in self._names_of(named) if tls.carries(parsed, name)), named)
-        why = tls.denial(parsed, self.identity.reserved, known_as)
+        reserved = _RESERVED.get(self.identity.reserved)
+        is_accepted = self._accepts(parsed, reserved, known_as)
+        if is_accepted or keeps_denial:
+            _RESERVED.set(reserved)
+        return is_accepted
+
+    def _accepts(self, shown: certificate.Certificate, reserved: str, named: str = "") -> bool:
+        why = tls.denial(shown, reserved, named)
+        if not why and self.traits.key_usages:  # a reload does not change this option
+            why = tls.check_usages(shown, needs_client=not self.named.get("DisableClientAuthEkuValidation"))
         if why:
             self.log(f"Connection from node was denied because {why}", WARNING, source="ClusterVNode")
         return not why
@@ -421,11 +433,23 @@ class ModernNode(Node):
         port = member.internal_tcp.port or member.internal_secure_tcp_port
         context = self.identity.replicating if self.identity else None
         opened = await self._connect(Endpoint(member.internal_tcp.host, port), self.named["ReplicationIp"], context)
-        if context:
+        if self.identity:
             shown = certificate.parse(opened[1].get_extra_info("ssl_object").getpeercert(True))
+            # A real follower dials its leader, which judges it then.
+            if name != self.raft.leader and not self._accepts(shown, self.identity.reserved):
+                opened[1].close()
+                raise ConnectionRefusedError(f"{name} has not the certificate of a node")
             is_right = any(tls.carries(shown, known_as) for known_as in self._names_of(member.internal_http.host))
             (self._misnamed.discard if is_right else self._misnamed.add)(name)
         return opened
+
+    async def _watch(self, name: str) -> None:
+        """A certificate that is no longer trusted does not end replication, whose connection lasts."""
+        try:
+            await self._peer(name).connect()
+        except OSError as error:
+            if name != self.raft.leader or not isinstance(error, ssl.SSLError):
+                self._lost(name, str(error))
 
     async def _ask(self, name: str, to_send: Request) -> None:
         """Nodes call each other for votes by name, so one whose certificate has another name does not vote."""

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.ser
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from lab.node.failures import AFTERWARDS, CORRUPT, DamagedLog, Terminating, UnexpectedContent
-from lab.node.modern import json_options, licences, secondary_indexes, tls, truncation
+from lab.node.modern import former_defaults, json_options, licences, secondary_indexes, tls, truncation
 from lab.node.modern.log import ERROR, FATAL, WARNING, Log
 from lab.node.modern.node import ModernNode, newest_names
 from lab.node.modern.series import series
@@ -89,6 +89,9 @@ def run(arguments: t.Sequence[str], environment: t.Mapping[str, str], home: Path
         print("\n".join(["Options:", *(f"    {option.flag}" for option in effective.options), "", STAND_IN]))
         return 0
     if effective.value("Version"):
+        if named.logs_version and os.path.isdir(effective.value("Log")):  # a lab must not make one in /var/log
+            log.open(newest_names(effective))
+            log(STAND_IN)
         print(f"{named.name} version {VERSION}{'.0' if named.four_numbers else ''} (EventStore-Lab). {STAND_IN}")
         return 0
 
@@ -103,11 +106,11 @@ def read(arguments: t.Sequence[str], environment: t.Mapping[str, str], home: Pat
     """The options of the start; ConfigError where the server ends."""
     options = option_set("database", VERSION)
     chosen = layers.find_config_file(options, arguments, environment)
-    path = home / (chosen or TRAITS.config)
+    path = home / (chosen or former_defaults.choose(TRAITS.config))
     text = None
     if chosen or path.is_file():
         try:
-            text = file_text.read(path)
+            text = "" if chosen == os.devnull else file_text.read(path)
         except OSError:
             raise ConfigError("the configuration file was not found and is not optional", where=str(path)) from None
 
@@ -117,7 +120,7 @@ def read(arguments: t.Sequence[str], environment: t.Mapping[str, str], home: Pat
             options, file=text, file_name=str(path), environment=environment, arguments=given, checked=checked
         )
 
-    return json_options.add(join, VERSION, home)
+    return former_defaults.apply(json_options.add(join, VERSION, home))
 
 
 def _refuse(error: ConfigError, log: Log) -> int:

@@ -33,6 +33,7 @@ class Series:
     health_checks_password: bool = False
     licences: bool = False  # it has /license
     login_page: bool = False  # to which the 401 of /license points
+    logs_version: bool = False  # --version opens the log like a start
     users_of: str = "Event Store"  # how the full names of admin and ops begin
     old_leader_returns: bool = True  # after it resigned, now and then
 
@@ -56,7 +57,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ),
     ("24.10.0", {"licences": True}),
     ("25.0.0", {"name": "KurrentDB", "metrics": "kurrentdb", "users_of": "KurrentDB"}),
-    ("26.0.0", {"login_page": True}),
+    ("26.0.0", {"login_page": True, "logs_version": True}),
     ("26.1.0", {"auto_scavenge": True, "health_checks_password": True, "not_found": ("/admin/scavenge",)}),
 )
 

@@ -93,7 +93,10 @@ class Subscriptions:
         return Response.of_json({"version": "2", "entries": entries}) if entries else Response(404)
 
     def _read(self, key: str) -> dict[str, t.Any]:
-        return dict(self._node.streams.last(f"{CONSUMERS}-{key}") or STORED)
+        stored = {**STORED, **(self._node.streams.last(f"{CONSUMERS}-{key}") or {})}
+        if stored["hanging"] and stored["term"] != self._node.raft.term:
+            stored.update(connected=max(0, stored["connected"] - stored["hanging"]), hanging=0)
+        return stored
 
     async def _deliver(self, request: Request, key: str, config: dict[str, t.Any], rest: list[str]) -> Response:
         stored, term, stream = self._read(key), self._node.raft.term, key.partition("::")[0]

@@ -10,12 +10,14 @@ from __future__ import annotations
 import base64
 import binascii
 import contextlib
+import ctypes
 import hashlib
 import os
 import re
 import shutil
 import ssl
 import subprocess
+import sys
 import time
 import typing as t
 import warnings
@@ -33,6 +35,7 @@ if t.TYPE_CHECKING:
 WARNING_DAYS = 30
 
 _BLOCK = re.compile(rb"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
+_TRUSTED = re.compile(rb"-----BEGIN TRUSTED CERTIFICATE-----([^-]*)")
 _KEYS = ("PRIVATE KEY", "RSA PRIVATE KEY", "ENCRYPTED PRIVATE KEY")
 _RSA = bytes.fromhex("2a864886f70d010101")  # the algorithm in a PKCS #8 key: 1.2.840.113549.1.1.1
 # OpenSSL refuses what the servers load; then no client gets through to them.
@@ -40,6 +43,7 @@ _TOO_WEAK = ("EE_KEY_TOO_SMALL", "CA_MD_TOO_WEAK", "CA_KEY_TOO_SMALL")
 # Of a key of another kind OpenSSL says only that there is no certificate for it.
 _NO_FIT = ("KEY_VALUES_MISMATCH", "NO_CERTIFICATE_ASSIGNED")
 _WRONG_PURPOSE = 26  # X509_V_ERR_INVALID_PURPOSE: the servers do not look at it here
+_ANY_PURPOSE = 7  # X509_PURPOSE_ANY
 _NO_FILE = "Interop+Crypto+OpenSslCryptographicException: error:10000080:BIO routines::no such file"
 _EMPTY = "System.Security.Cryptography.CryptographicException: ASN1 corrupted data."
 # What .NET calls OpenSSL's X509_V_ERR_…
@@ -98,6 +102,21 @@ def denial(shown: certificate.Certificate, reserved: str, named: str = "") -> st
         return f"its CN: {name} does not match with the reserved node CN: {reserved}"
     if named and not carries(shown, named):
         return f"{WRONG_NAME}: {named} is none of {', '.join(shown.names)}"
+    return ""
+
+
+def check_usages(shown: certificate.Certificate, *, needs_client: bool) -> str:
+    """Why a server from 24.2 on denies this certificate for its key usages; "" if it does not."""
+    needed = {
+        "key usage: Digital Signature": {"digitalSignature"},
+        "key usage: Key Encipherment and/or Key Agreement": {"keyEncipherment", "keyAgreement"},
+        "extended key usage: Server Authentication": {"serverAuth"},
+    }
+    if needs_client:
+        needed["extended key usage: Client Authentication"] = {"clientAuth"}
+    for name, usages in needed.items():
+        if usages.isdisjoint(shown.usages):
+            return f"it is not configured as a server certificate: Missing {name}"
     return ""
 
 
@@ -235,7 +254,7 @@ def _roots(folder: Path, log: Log) -> list[bytes]:
         raw = _read(str(path), missing="")
         blocks = _BLOCK.findall(raw)
         try:
-            der = ssl.PEM_cert_to_DER_cert(blocks[0].decode("ascii")) if blocks else raw
+            der = ssl.PEM_cert_to_DER_cert(blocks[0].decode("ascii")) if blocks else _unwrap_trusted(raw)
             shown = certificate.parse(der)
         except (FormatError, ValueError):
             raise Refused(f"Error loading certificate file: {path}", _EMPTY) from None
@@ -248,6 +267,15 @@ def _roots(folder: Path, log: Log) -> list[bytes]:
         )
         roots.append(der)
     return roots
+
+
+def _unwrap_trusted(raw: bytes) -> bytes:
+    """Return the first certificate of a bundle in Red Hat's form, without its trust settings; other files as given."""
+    found = _TRUSTED.search(raw)
+    if not found:
+        return raw
+    der = base64.b64decode(found[1])
+    return der[: 4 + int.from_bytes(der[2:4], "big")]
 
 
 def _is_self_signed(der: bytes) -> bool:
@@ -264,6 +292,7 @@ def _context(
     kind: int, bundle: t.Sequence[bytes], key: bytes, password: str, trusted: t.Sequence[bytes]
 ) -> ssl.SSLContext:
     context = ssl.SSLContext(kind)
+    _accept_any_purpose(context)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     for der in trusted:
         context.load_verify_locations(cadata=der)
@@ -289,6 +318,16 @@ def _context(
     finally:
         os.close(file)
     return context
+
+
+def _accept_any_purpose(context: ssl.SSLContext) -> None:
+    """Leave the key usages to ``check_usages``: the servers do not look at them in the handshake.
+
+    Python has no such setting, so OpenSSL is called with the SSL_CTX, which is the first field of CPython's object.
+    """
+    library = ctypes.CDLL(getattr(sys.modules["_ssl"], "__file__", None))
+    if sys.platform == "linux" and hasattr(library, "SSL_CTX_set_purpose"):  # a static build may hide it
+        library.SSL_CTX_set_purpose(ctypes.c_void_p.from_address(id(context) + object.__basicsize__), _ANY_PURPOSE)
 
 
 def _check_chain(served: ssl.SSLContext, roots: t.Sequence[bytes], own: certificate.Certificate) -> None:

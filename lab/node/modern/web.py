@@ -351,7 +351,7 @@ class Replication:
         self._appends = Appends(node, "")
 
     async def handle(self, request: Request) -> Response:
-        if not self._node.is_node(request.certificate):
+        if not self._node.is_node(request.certificate, keeps_denial=False):  # a real node would dial again
             return Response(401)
         # Real nodes elect over the HTTP port, and no leader dials: under its former port, a node is not reached at all.
         if request.headers.get("host", "").rpartition(":")[2] != str(self._node.membership.own.key.port):

@@ -11,6 +11,7 @@ import typing as t
 from pathlib import Path
 
 import pytest
+from cryptography.x509.oid import ExtendedKeyUsageOID
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from lab.dns.server import DnsServer
@@ -236,6 +237,31 @@ def test_who_is_not_trusted_any_more_is_dead_when_connections_are_renewed(secure
     secure.lay(number)
     secure.processes[number].send_signal(signal.SIGHUP)
     secure.wait_healthy()
+
+
+def test_other_common_names_break_gossip_but_not_replication(secure: ModernNodes) -> None:
+    leader = healthy(secure).leader()
+    for number, ip in secure.ips.items():
+        secure.lay(number, leaf(ip, key=rsa_key(number), common_name=f"node{number}"))
+        secure.processes[number].send_signal(signal.SIGHUP)
+    until("the followers are dead", lambda: all("dead" in seen(secure, leader, who) for who in secure.others()))
+    until("a write is acknowledged", lambda: secure.write(leader, user=ADMIN).status == 201)
+
+
+@pytest.mark.parametrize(("version", "status", "state"), [("23.10.6", 200, "follower"), ("26.1.0", 401, "unknown")])
+def test_a_follower_restarts_without_client_authentication(make: Make, version: str, status: int, state: str) -> None:
+    nodes = make(version)
+    nodes.secure()
+    leader = healthy(nodes).leader()
+    number = nodes.others()[0]
+    nodes.end(number)
+    nodes.lay(number, leaf(nodes.ips[number], key=rsa_key(number), purposes=[ExtendedKeyUsageOID.SERVER_AUTH]))
+    nodes.start(number)
+    until(f"it is {state}", lambda: nodes.state(number) == state)
+    assert nodes.tls
+    files = nodes.files(number)
+    nodes.tls.load_cert_chain(str(files["CertificateFile"]), str(files["CertificatePrivateKeyFile"]))
+    assert nodes.ask(leader, "/info/options").status == status
 
 
 def test_the_certificate_of_a_node_opens_everything(secure: ModernNodes) -> None:

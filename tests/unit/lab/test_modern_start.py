@@ -72,5 +72,20 @@ def test_starts_and_ends_as_measured(version: str, tmp_path: Path) -> None:
     assert not wrong
 
 
+@pytest.mark.parametrize(
+    ("version", "flags", "left"),
+    [("25.1.4", [], 61), ("26.1.0", [], 31), ("26.1.0", ["--disable-log-file", "--config=/dev/null"], 61)],
+)
+def test_asking_for_the_version_can_delete_old_logs(version: str, flags: list[str], left: int, tmp_path: Path) -> None:
+    folder = tmp_path / "127.0.0.1-2113-cluster-node"
+    folder.mkdir()
+    for year in range(1950, 2011):
+        (folder / f"log{year}0101.json").touch()
+    row = {"file": None, "start": True, "arguments": [f"--log={tmp_path}", "--version", *flags]}
+    ((code, out, _err),) = outcome(version, [row], tmp_path)
+    assert (code, len(list(folder.iterdir()))) == (0, left)
+    assert f"version {version}" in out
+
+
 def flat(text: str) -> str:
     return text.lower().replace(" ", "").replace("-", "").replace("_", "")

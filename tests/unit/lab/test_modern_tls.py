@@ -94,6 +94,7 @@ LOADED: list[tuple[str, Pair, dict[str, bytes | None]]] = [
     ("ku-none", good(usages=()), {}),
     ("int-in-bundle", BY_MIDDLE, {"node.crt": BY_MIDDLE.certificate_pem + MIDDLE.certificate_pem}),
     ("roots-garbage-txt", PEM, {"ca/README.txt": b"garbage"}),
+    ("roots-trusted-form", PEM, {"ca/trust.crt": OTHER.certificate_pem.replace(b" CERT", b" TRUSTED CERT")}),
     ("wrong-ca", good(signer=OTHER), {"ca/ca.crt": OTHER.certificate_pem}),
     ("cert-crlf", PEM, {"node.crt": PEM.certificate_pem.replace(b"\n", b"\r\n")}),
     ("key-crlf", PEM, {"node.key": PEM.key_pem().replace(b"\n", b"\r\n")}),
