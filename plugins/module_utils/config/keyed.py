@@ -26,6 +26,10 @@ YAML, JSON, ENVIRONMENT, COMMAND_LINE = "Yaml", "Json", "Environment Variables",
 # What a server of the new name says of layers with the old one.
 OLD_ENVIRONMENT, OLD_COMMAND_LINE = f"Event Store {ENVIRONMENT}", f"Event Store {COMMAND_LINE}"
 _ROOTS = {"EVENTSTORE_": "eventstore", "KURRENTDB_": "kurrentdb"}
+# What a group matches is kept: a string, a comment without an end, and a comma that follows no value.
+_STRING = r'("(?:[^"\\]|\\.)*"?)'
+_COMMENT = re.compile(rf"{_STRING}|//[^\r\n]*|/\*.*?\*/|(/\*.*)", re.DOTALL)
+_TRAILING_COMMA = re.compile(rf"{_STRING}|([\[{{]\s*,)|,(?=\s*[\]}}])")
 
 
 def read(
@@ -95,10 +99,19 @@ def list_json_folders(traits: server_traits.Traits, home: str) -> list[str]:
     return [f"{parent}/config" for parent in parents if parent]
 
 
+def to_strict_json(text: str) -> str:
+    """Replace comments and trailing commas, which .NET allows, with spaces. An error keeps its line and column."""
+
+    def blank(match: re.Match[str]) -> str:
+        return match[0] if match.lastindex else re.sub(r"[^\n]", " ", match[0])
+
+    return _TRAILING_COMMA.sub(blank, _COMMENT.sub(blank, text))
+
+
 def _read_json_options(options: OptionSet, path: str) -> list[tuple[str, object]]:
     """Return the name and the value of each option in a JSON file."""
     try:
-        content = json.loads(file_text.read(path))
+        content = json.loads(to_strict_json(file_text.read(path)))
     except ValueError as error:
         raise ConfigError(f"not valid JSON: {error}", where=path, hint="Correct the file, or remove it") from None
     settings = _list_json_settings(content, [_ROOTS[prefix] for prefix in options.traits.prefixes])
@@ -208,6 +221,8 @@ def _read_command_line(layers: Layers, arguments: t.Sequence[str]) -> None:
             layers.ignored.append(f"command line: {name} has no dash before it and is no value of an option")
         elif colon and root.lower() not in roots:
             _add_section(layers, root, where)
+        elif ":" in inner:
+            _add_section(layers, inner.partition(":")[0], where)
         elif option:
             is_old = colon and root.lower() != roots[0]
             given.append(Given(option, value, value, OLD_COMMAND_LINE if is_old else COMMAND_LINE, where))

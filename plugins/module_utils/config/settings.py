@@ -194,9 +194,9 @@ def _read_json(text: str | Unknown, path: str, root: str, roots: t.Sequence[str]
     if isinstance(text, Unknown):
         return text
     try:
-        content = parse_json(text)
+        content = parse_json(keyed.to_strict_json(text))
     except FormatError:
-        return Unknown(f"{path}, which is not plain JSON")
+        return Unknown(f"{path}, which is not valid JSON")
     is_former = root != roots[-1]
     layer = {}
     for key, value in _flatten(content):

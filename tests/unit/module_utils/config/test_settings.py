@@ -82,7 +82,7 @@ def test_the_files_of_a_machine_are_read(tmp_path: Path) -> None:
 @pytest.mark.parametrize("broken", ["missing file", "file", "json", "environment"])
 def test_what_cannot_be_read_is_unknown(tmp_path: Path, broken: str) -> None:
     (tmp_path / "config").mkdir()
-    (tmp_path / "config/a.json").write_text("{ // a comment\n}" if broken == "json" else "{}")
+    (tmp_path / "config/a.json").write_text("{ # not a comment\n}" if broken == "json" else "{}")
     if broken != "missing file":
         (tmp_path / "node.yaml").write_text("a: [" if broken == "file" else "Db: /a")
     environment: dict[str, str] | None = None if broken == "environment" else {}
