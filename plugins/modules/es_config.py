@@ -72,21 +72,25 @@ options:
     description:
       - The options and their values, written in this order. Case and dashes in names do not matter. The file contains
         the names as the server declares them.
-      - From 24.6 on, a section of the server or its plugins, such as C(Licensing), is a dictionary, with
-        O(exclusive=true). The server ignores an unknown section; this module refuses it, unless C(AllowUnknownOptions)
-        is true.
+      - From 24.6 on, a section of the server or its plugins, such as C(Licensing), is a dictionary. The server
+        ignores an unknown section; this module refuses it, unless C(AllowUnknownOptions) is true.
     type: dict
     default: {}
   exclusive:
     description:
       - Whether the file contains only O(options). With V(false), other options, comments and the order of the file
         stay. If the file has an option under its other name, such as C(HttpPort) for C(NodePort), both get the value.
+        A section keeps the settings that the task does not name.
+      - With V(false), a problem that the file already had, such as a missing certificate, causes only a warning,
+        because the service may set options elsewhere. The task still refuses a problem that it would introduce, and
+        O(unknown_options) decides on unknown names.
       - If omitted, it acts as V(true). But if options then disappear from the file, the task names them in a warning,
         and keeps a backup regardless of O(backup).
     type: bool
   unknown_options:
     description: What to do with an option that O(kind) in O(version) is not known to have. Patch releases add options,
-      and some options of the manager are not documented. V(warn) and V(allow) write them.
+      and some options of the manager are not documented. V(warn) and V(allow) write them. This also applies to the
+      options that O(exclusive=false) keeps.
     type: str
     choices: [error, warn, allow]
     default: error

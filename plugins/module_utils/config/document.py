@@ -84,7 +84,7 @@ def read(text: str, *, where: str, keyed: bool = False) -> Document:
 
 
 def _read(text: str, where: str, *, keyed: bool) -> Document:
-    roots = _compose(text, where)
+    roots = compose(text, where)
     if not roots and keyed:
         return Document(where, (), ())
     if not roots:
@@ -161,7 +161,8 @@ def _define_loader() -> type[yaml.SafeLoader]:
     return Loader
 
 
-def _compose(text: str, where: str) -> list[t.Any]:
+def compose(text: str, where: str) -> list[t.Any]:
+    """Return the YAML node of each document, with its place in the text; ConfigError if it is not YAML."""
     try:
         return list(yaml.compose_all(file_text.replace_kept_bytes(text), Loader=_define_loader()))
     except yaml.MarkedYAMLError as error:
@@ -248,7 +249,7 @@ def read_written(text: str, *, where: str, keyed: bool) -> Document:
 def _load_strings(text: str, *, is_only_document: bool = True) -> dict[t.Any, t.Any] | None:
     """Load a file with each value as the string that is written there; None if it is not a YAML mapping."""
     try:
-        roots = _compose(text, "")
+        roots = compose(text, "")
         data = yaml.BaseLoader("").construct_document(roots[0]) if roots else None
     except (ConfigError, yaml.YAMLError, RecursionError):
         return None
@@ -273,7 +274,7 @@ def load_options(text: str, *, where: str) -> dict[str, t.Any]:
         def construct_scalar(self, node: t.Any) -> t.Any:
             return _convert_scalar(node)
 
-    root = _compose(text, where)[0]
+    root = compose(text, where)[0]
     _refuse_other_than_mapping(root, where)
     try:
         loaded = Constructor().construct_document(root)  # type: ignore[no-untyped-call]
@@ -350,6 +351,7 @@ __all__ = [
     "MASK",
     "Document",
     "Item",
+    "compose",
     "find_file_secrets",
     "format_option_line",
     "has_secret",

@@ -48,24 +48,53 @@ def effective(
     option. Unless ``checked``, unknown options and values that keep the server from starting are let pass.
     ``home``: the directory of the program, if the JSON files of this host count too.
     """
+    layers = read(options, file, file_name, environment or {}, arguments, home)
+    if not checked:
+        return layers.effective()
+    result, refusals = examine(layers)
+    if refusals:
+        raise refusals[0]
+    return result
+
+
+def read(
+    options: OptionSet,
+    file: str | None,
+    file_name: str,
+    environment: t.Mapping[str, str],
+    arguments: t.Sequence[str],
+    home: str = "",
+) -> Layers:
+    """Read the layers without judging their names and values; ConfigError if the server cannot read one at all."""
     layers = Layers(options)
     if options.keyed:
-        keyed.read(layers, file, file_name or "the configuration file", environment or {}, arguments, home)
+        keyed.read(layers, file, file_name or "the configuration file", environment, arguments, home)
     else:
         if file is not None:
             _read_file(layers, file, file_name)
-        _read_environment(layers, environment or {})
+        _read_environment(layers, environment)
         _read_command_line(layers, arguments)
-    result = layers.effective()
-    if checked and not result.value("Help") and not result.value("Version"):
-        if layers.unknown and not ("AllowUnknownOptions" in result and result.value("AllowUnknownOptions")):
-            raise _build_unknown_error(options, layers.unknown)
-        result.ignored += tuple(
-            f"{where}: not an option that {options.version} knows; AllowUnknownOptions lets the server ignore it"
-            for _name, where in layers.unknown
-        )
-        start.check(result)
-    return result
+    return layers
+
+
+def examine(layers: Layers) -> tuple[Effective, list[Refused]]:
+    """Return the options, and every reason why the server refuses them. An invalid value counts as the default."""
+    try:
+        result = layers.effective()
+    except Refused as invalid:
+        layers.given = [given for given in layers.given if given.option.name != invalid.option]
+        result, others = examine(layers)
+        return result, [invalid, *others]
+    if result.value("Help") or result.value("Version"):
+        return result, []
+    refusals = list(start.find_refusals(result))
+    if layers.unknown and not result.value("AllowUnknownOptions"):
+        return result, [_build_unknown_error(layers.options, layers.unknown), *refusals]
+    result.ignored += tuple(
+        f"{where}: not an option that {layers.options.version} knows; AllowUnknownOptions lets the server ignore it"
+        for _name, where in layers.unknown
+    )
+    return result, refusals
 
 
 def _build_unknown_error(options: OptionSet, unknown: t.Sequence[tuple[str, str]]) -> Refused:
@@ -212,6 +241,8 @@ __all__ = [
     "Refused",
     "Setting",
     "effective",
+    "examine",
     "find_config_file",
     "find_referenced_variable",
+    "read",
 ]

@@ -24,10 +24,16 @@ _CERTIFICATES = ("CertificateStoreLocation", "CertificateStoreName", "Certificat
 
 def check(effective: Effective) -> None:
     """Raise ``Refused`` for the first option that keeps the server from starting."""
+    for refusal in find_refusals(effective):
+        raise refusal
+
+
+def find_refusals(effective: Effective) -> t.Iterator[Refused]:
+    """Yield a ``Refused`` for each option that keeps the server from starting."""
     of_nodes = _check_until_5 if effective.options.traits.managers else _check_from_20
     findings = _check_ports if effective.options.kind == "manager" else of_nodes
     for name, problem, hint in findings(effective, effective.value):
-        raise Refused(problem, where=f"{name} ({effective[name].source})", hint=hint, option=name)
+        yield Refused(problem, where=f"{name} ({effective[name].source})", hint=hint, option=name)
 
 
 def _check_ports(effective: Effective, _value: Value) -> t.Iterator[Finding]:
@@ -122,7 +128,7 @@ def _check_local_options(effective: Effective, value: Value) -> t.Iterator[Findi
             f"Write MaxAppendEventSize: {append} too, or remove MaxAppendSize",
         )
     yield from _check_ports(effective, value)
-    if not any(map(value, ("Insecure", "Dev", *_CERTIFICATES))):
+    if not any(map(value, ("Insecure", "DisableTls", "Dev", *_CERTIFICATES))):
         hint = "Set CertificateFile, CertificatePrivateKeyFile and TrustedRootCertificatesPath, or Insecure: true"
         yield "CertificateFile", "is missing while Insecure is false: TLS needs a certificate", hint
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks, values
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import checks, sections, values
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.document import (
     Document,
     Item,
@@ -29,9 +29,17 @@ def edit(text: str, checked: t.Mapping[str, values.Value], *, options: OptionSet
     """Set the options ``checked`` in ``text``, in place or after the last option; all other lines stay as they are.
 
     A line whose value already reads as wanted is left alone; a byte order mark goes. ConfigError where lines cannot be
-    changed one by one.
+    changed one by one. A section keeps the settings that ``checked`` does not name.
     """
-    text = text.removeprefix("\ufeff")
+    plain = {name: value for name, value in checked.items() if not isinstance(value, dict)}
+    text = _edit_options(text.removeprefix("\ufeff"), plain, options, where)
+    for name, value in checked.items():
+        if isinstance(value, dict):
+            text = sections.edit(text, name, value, where=where)
+    return text
+
+
+def _edit_options(text: str, checked: t.Mapping[str, values.Value], options: OptionSet, where: str) -> str:
     document = read_written(text, where=where, keyed=options.keyed)
     lines = text.splitlines(keepends=True)
     newline = "\r\n" if "\r\n" in text else "\n"

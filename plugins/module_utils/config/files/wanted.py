@@ -34,6 +34,7 @@ Params = t.Mapping[str, t.Any]
 
 DAMAGED = "# Not shown: the file is corrupt.\n"
 _MERGE_LEVEL = "MaxAutoMergeIndexLevel"
+_OTHER_LAYERS = "If the service sets options outside this file, pass them to this task in environment or arguments"
 
 
 @dataclass(frozen=True)
@@ -168,7 +169,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
         dropped = _list_dropped(document.load_first_mapping(before or "") or {}, checked.values)
     try:
         text = _render(params, options, before, _keep_order_of_seeds(options, before, checked.values))
-        effective = _compute_effective(params, options, text)
+        effective, old_problems = _check_start(params, options, before, text, checked.values)
     except ConfigError as error:
         if dropped:
             raise _explain_dropped(error, dropped) from None
@@ -179,6 +180,7 @@ def desire(params: Params, before: str | None, *, damaged: bool = False) -> Desi
             "backup of the file, whose name ends in ~. To keep the other options, set exclusive: false. To remove them "
             "without this warning, set exclusive: true"
         )
+    warnings += old_problems
     warnings += _check_other_names(effective, checked.values, path)
     warnings += [*(f"{path}: {text}" for text in describe_suspicious_values(effective)), *effective.ignored]
     warnings += _warn_of_index_rebuild(params, options, before, effective)
@@ -247,7 +249,7 @@ def _warn_of_index_rebuild(
     if not (before and options.find(_MERGE_LEVEL)):
         return
     with contextlib.suppress(ConfigError):  # no node has run with a file that it cannot read
-        old, new = _compute_effective(params, options, before).value(_MERGE_LEVEL), effective.value(_MERGE_LEVEL)
+        old, new = _examine(params, options, before)[0].value(_MERGE_LEVEL), effective.value(_MERGE_LEVEL)
         if isinstance(old, int) and isinstance(new, int) and new > old:
             yield (
                 f"{params['path']}: {_MERGE_LEVEL} was {old}, and is raised or removed. The node will rebuild its "
@@ -319,9 +321,44 @@ def _check_other_names(effective: layers.Effective, wanted: dict[str, values.Val
             yield f"{path}: {text}"
 
 
-def _compute_effective(params: Params, options: OptionSet, text: str) -> layers.Effective:
-    environment = {name: str(value) for name, value in params["environment"].items()}
-    chosen = layers.find_config_file(options, params["arguments"], environment)
+def _check_start(
+    params: Params, options: OptionSet, before: str | None, text: str, wanted: t.Container[str]
+) -> tuple[layers.Effective, list[str]]:
+    """Return the options and warnings, or raise ConfigError if the server would not start with ``text``.
+
+    An edit only warns of a problem that was there before: the unit may set options that the task does not know.
+    """
+    _refuse_other_file(params, options)
+    effective, refusals = _examine(params, options, text)
+    if not refusals:
+        return effective, []
+    if params["exclusive"] is not False or before is None or document.is_blank(before):
+        raise refusals[0]
+    old = {(refusal.option, refusal.problem) for refusal in _examine(params, options, before)[1]}
+    warnings = []
+    for refusal in refusals:
+        if refusal.unknown or refusal.option in wanted or (refusal.option, refusal.problem) not in old:
+            advice = "To keep an unknown option in the file, set unknown_options" if refusal.unknown else _OTHER_LAYERS
+            raise ConfigError(
+                refusal.problem, where=refusal.where, hint=". ".join(filter(None, [refusal.hint, advice]))
+            )
+        warnings.append(
+            f"{params['path']} already had a problem that may keep the server from starting: {refusal.where}: "
+            f"{refusal.problem}. {_OTHER_LAYERS}"
+        )
+    return effective, warnings
+
+
+def _examine(params: Params, options: OptionSet, text: str) -> tuple[layers.Effective, list[layers.Refused]]:
+    return layers.examine(layers.read(options, text, params["path"], _get_environment(params), params["arguments"]))
+
+
+def _get_environment(params: Params) -> dict[str, str]:
+    return {name: str(value) for name, value in params["environment"].items()}
+
+
+def _refuse_other_file(params: Params, options: OptionSet) -> None:
+    chosen = layers.find_config_file(options, params["arguments"], _get_environment(params))
     if chosen is not None and chosen != params["path"]:
         is_argument = layers.find_config_file(options, params["arguments"]) is not None
         by, where = ("--config", "arguments") if is_argument else ("a variable", "environment")
@@ -330,13 +367,6 @@ def _compute_effective(params: Params, options: OptionSet, text: str) -> layers.
             where=where,
             hint="Use the same path in both",
         )
-    return layers.effective(
-        options,
-        file=text,
-        file_name=params["path"],
-        environment=environment,
-        arguments=params["arguments"],
-    )
 
 
 def _mask(setting: layers.Setting, value: object) -> object:
