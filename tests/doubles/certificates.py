@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import functools
 import ipaddress
+import ssl
 import typing as t
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
@@ -39,6 +40,12 @@ class Pair:
     @property
     def der(self) -> bytes:
         return self.certificate.public_bytes(serialization.Encoding.DER)
+
+    @property
+    def trusted_pem(self) -> bytes:
+        """The certificate as ``openssl x509 -addtrust serverAuth -trustout`` writes it."""
+        text = ssl.DER_cert_to_PEM_cert(self.der + bytes.fromhex("300c300a06082b06010505070301"))
+        return text.replace(" CERTIFICATE", " TRUSTED CERTIFICATE").encode()
 
     @property
     def pem(self) -> bytes:

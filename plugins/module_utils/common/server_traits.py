@@ -72,6 +72,7 @@ class Traits:
     cluster_dns_in_certificates: bool = False  # with DNS discovery, nodes take ClusterDns in place of an address
     shared_name: bool = True  # without CertificateReservedNodeCommonName, nodes are those named eventstoredb-node
     encrypted_keys: bool = False
+    checks_own_chain: bool = False  # at its start; read in CertificateUtils.cs and ClusterVNode.cs
     key_usages: bool = False  # a certificate whose usages are not those of a node is another client's
     gossip: str = "internalHttpIp"  # the field of /gossip in which the others address a node
     # -- places
@@ -128,6 +129,8 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
         },
     ),
     ("20.6.1", {"sighup_reloads": True}),
+    ("20.10.5", {"checks_own_chain": True}),
+    ("21.2.0", {"checks_own_chain": False}),
     (
         "21.6.0",
         {
@@ -138,13 +141,14 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
             "unreadable_file": 1,
         },
     ),
-    ("21.10.0", {"unread_in_passwords": r"[^\x00-\x7f]"}),
+    ("21.10.0", {"unread_in_passwords": r"[^\x00-\x7f]", "checks_own_chain": True}),
     ("21.10.3", {"cluster_dns_in_certificates": True}),
     ("22.10.0", {"scavenge": BY_CURRENT, "scavenge_points": True}),
     ("23.0.0", {"shows_idle_progress": True}),
+    ("23.6.0", {"encrypted_keys": True}),
     (
         "23.10.0",
-        {"shared_name": False, "encrypted_keys": True, "lock_in_home": True, "unread_in_passwords": ""},
+        {"shared_name": False, "lock_in_home": True, "unread_in_passwords": ""},
     ),
     # With another ChunkSize, a scavenge of 24.10.4 looks at the first chunks only, frees nothing and reports success.
     # 23.10.6 ignores the option; ClusterVNode.cs of 25.0.0 gives it to the scavenge, and 26.1.0 scavenges rightly.

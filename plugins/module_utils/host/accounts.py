@@ -9,6 +9,7 @@ import grp
 import os
 import pwd
 import typing as t
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
@@ -45,12 +46,28 @@ def get_own_account() -> pwd.struct_passwd:
 
 
 def is_denied(path: str, user: str, group: str | None) -> bool:
-    """Tell whether a private file is known to be unreadable to an account. The kernel decides, so ACLs count."""
+    """Tell whether a file or directory is known to be unreadable to an account. The kernel decides, so ACLs count."""
+    with contextlib.suppress(OSError):
+        parents = {*Path(path).parents, *Path(os.path.realpath(path)).parents}
+        is_public = os.stat(path).st_mode & 0o004 and all(parent.stat().st_mode & 0o001 for parent in parents)
+        return not is_public and _fails_test("-r", path, user, group)
+    return False
+
+
+def is_unwritable(directory: str, user: str, group: str | None) -> bool:
+    """Tell whether an account is known to be unable to write in a directory, or to create it if it is missing."""
+    existing = next(filter(os.path.exists, [directory, *map(str, Path(directory).parents)]))
+    # In the sandbox of a scheduled job, a directory can be read-only for this process and not for the node.
+    return os.access(existing, os.W_OK) and _fails_test("-w", existing, user, group)
+
+
+def _fails_test(flag: str, path: str, user: str, group: str | None) -> bool:
+    """Run test(1) as an account. Only root can, so for anyone else nothing is known to fail."""
     with contextlib.suppress(KeyError, OSError):
         account = pwd.getpwnam(user)
-        if os.geteuid() == 0 and not os.stat(path).st_mode & 0o004:
+        if os.geteuid() == 0:
             gid = grp.getgrnam(group).gr_gid if group else account.pw_gid
-            command, groups = ["/usr/bin/test", "-r", path], os.getgrouplist(user, gid)
+            command, groups = ["/usr/bin/test", flag, path], os.getgrouplist(user, gid)
             return Program(command, user=account.pw_uid, group=gid, extra_groups=groups).wait() == 1
     return False
 

@@ -16,7 +16,7 @@ from datetime import datetime, timedelta, timezone
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import certificate
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.tls import ENDINGS
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks, server_rules
 
 try:
     from cryptography import x509
@@ -148,7 +148,7 @@ def _find_key_fault(given: Given, owner: x509.Certificate, version: str) -> str:
     """Return why a node with this certificate does not start with its key; "" if it does."""
     if given.key is None:
         return ""
-    fault = checks.find_key_fault(given.key.decode("ascii", "replace"), version)
+    fault = server_rules.find_key_fault(given.key.decode("ascii", "replace"), version)
     if fault:
         return fault
     try:

@@ -31,7 +31,9 @@ _SEQUENCE, _BIT_STRING, _OCTETS, _UTC_TIME, _LONG_TIME = 0x30, 0x03, 0x04, 0x17,
 _VERSION, _EXTENSIONS, _DNS_NAME, _IP_ADDRESS = 0xA0, 0xA3, 0x82, 0x87
 _ALTERNATIVE_NAMES = b"\x55\x1d\x11"  # 2.5.29.17
 _KEY_USAGE, _PURPOSES = b"\x55\x1d\x0f", b"\x55\x1d\x25"  # 2.5.29.15, 2.5.29.37
-_ATTRIBUTES = {b"\x55\x04\x03": "CN", b"\x55\x04\x06": "C", b"\x55\x04\x0a": "O", b"\x55\x04\x0b": "OU"}
+_RSA = b"\x2a\x86\x48\x86\xf7\x0d\x01\x01"  # 1.2.840.113549.1.1
+_COMMON_NAME = b"\x55\x04\x03"
+_ATTRIBUTES = {_COMMON_NAME: "CN", b"\x55\x04\x06": "C", b"\x55\x04\x0a": "O", b"\x55\x04\x0b": "OU"}
 # What a certificate may be used for, in the words of RFC 5280: bits of the key usage, and extended key usages.
 _BITS = {0x80: "digitalSignature", 0x20: "keyEncipherment", 0x08: "keyAgreement"}
 _PURPOSE = b"\x2b\x06\x01\x05\x05\x07\x03"  # 1.3.6.1.5.5.7.3
@@ -54,7 +56,7 @@ class Certificate(t.NamedTuple):
     """A certificate. ``names``: its DNS names and addresses; ``begins``, ``ends``: validity, in seconds since 1970.
 
     ``thumbprint``: as the servers log it, the SHA-1 of the whole in capitals. ``usages``: those of a node that it is
-    for; without extended key usages, it is for any.
+    for; without extended key usages, it is for any. ``is_root``: its issuer is its subject, which is the servers' test.
     """
 
     subject: str
@@ -63,6 +65,15 @@ class Certificate(t.NamedTuple):
     ends: int
     thumbprint: str = ""
     usages: tuple[str, ...] = ()
+    common_names: tuple[str, ...] = ()
+    is_root: bool = False
+    has_rsa_key: bool = False
+    issuer: str = ""
+
+    @property
+    def common_name(self) -> str:
+        """The common name; empty unless there is exactly one."""
+        return self.common_names[0] if len(self.common_names) == 1 else ""
 
     def facts(self) -> CertificateFacts:
         return {
@@ -94,20 +105,26 @@ def parse(der: bytes) -> Certificate:
     fields = signed[1:] if signed and signed[0].tag == _VERSION else signed
     if len(fields) < 6:
         raise FormatError(f"a certificate of {len(fields)} fields")
-    _serial, _algorithm, _issuer, validity, subject, _key, *rest = fields
+    _serial, _algorithm, issuer, validity, subject, key, *rest = fields
     times = _split_elements(validity.content)
     if len(times) != 2:
         raise FormatError("a certificate without two times")
     begins, ends = map(_parse_time, times)
     extensions = dict(_read_extensions(rest))
     names = tuple(_read_names(extensions)) if _ALTERNATIVE_NAMES in extensions else ()
+    attributes, of_issuer = _read_attributes(subject.content), _read_attributes(issuer.content)
+    key_algorithm = _split_elements(_read_first(key.content, _SEQUENCE))[0]
     return Certificate(
-        _read_subject(subject.content),
+        _format_subject(attributes),
         names,
         begins,
         ends,
         tls.compute_thumbprint(der),
         tuple(_read_usages(extensions)),
+        common_names=tuple(text for kind, text in attributes if kind == _COMMON_NAME),
+        is_root=attributes == of_issuer,
+        issuer=_format_subject(of_issuer),
+        has_rsa_key=key_algorithm.content.startswith(_RSA),
     )
 
 
@@ -175,17 +192,20 @@ def _parse_time(time: _Element) -> int:
         raise FormatError(f"a certificate's time is {make_printable(text, 20)!r}") from None
 
 
-def _read_subject(content: bytes) -> str:
-    """Format the subject as ``CN=eventstoredb-node, O=…``; attributes of no interest are left out."""
-    if not content:
-        return ""
-    texts = []
-    for relative in _split_elements(content):
+def _read_attributes(name: bytes) -> list[tuple[bytes, str]]:
+    """Return the OID and the text of each attribute of a subject or an issuer."""
+    attributes = []
+    for relative in _split_elements(name) if name else ():
         for pair in _split_elements(relative.content):
             kind, value, *_rest = [*_split_elements(pair.content), _Element(0, b"")]
-            if kind.content in _ATTRIBUTES:
-                text = value.content.decode(_ENCODINGS.get(value.tag, "latin-1"), "replace")
-                texts.append(f"{_ATTRIBUTES[kind.content]}={make_printable(text, MAX_TEXT)}")
+            text = value.content.decode(_ENCODINGS.get(value.tag, "latin-1"), "replace")
+            attributes.append((kind.content, make_printable(text, MAX_TEXT)))
+    return attributes
+
+
+def _format_subject(attributes: t.Iterable[tuple[bytes, str]]) -> str:
+    """Format the subject as ``CN=eventstoredb-node, O=…``; attributes of no interest are left out."""
+    texts = [f"{_ATTRIBUTES[kind]}={text}" for kind, text in attributes if kind in _ATTRIBUTES]
     return ", ".join(texts[:MAX_NAMES])
 
 

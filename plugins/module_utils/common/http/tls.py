@@ -8,6 +8,7 @@ that node.
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import os
 import re
@@ -20,7 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 ENDINGS = (".crt", ".cert", ".cer", ".pem", ".der")
 MAX_AUTHORITIES = 1000
 
-_PEM = re.compile("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\\n?")
+_PEM = re.compile("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----")
+_TRUSTED = re.compile("-----BEGIN TRUSTED CERTIFICATE-----([^-]*)-----END TRUSTED CERTIFICATE-----")
 
 # The kinds of failure, next to the sweep's.
 UNTRUSTED, WRONG_NAME, EXPIRED, NOT_YET_VALID = "untrusted", "wrong_name", "expired", "not_yet_valid"
@@ -59,7 +61,7 @@ def build_context_from_pem(authorities: str) -> ssl.SSLContext:
 
 def read_ca_certificates(path: str) -> str:
     """Read the certificates of a file or folder in PEM form, for another machine; a key next to them is left out."""
-    return "".join(map(_read_certificates, _list_files(path)))
+    return "".join(map(_read_certificates, list_ca_files(path)))
 
 
 def get_trusted_cas(context: ssl.SSLContext | None) -> str | None:
@@ -87,11 +89,12 @@ def build_unverified_context() -> ssl.SSLContext:
     return context
 
 
-def _list_files(path: str) -> list[str]:
+def list_ca_files(path: str) -> list[str]:
+    """List the files that a server reads in a folder of CAs; GossipError if there is none. A file stands for itself."""
     if not os.path.isdir(path):
         return [path]
     try:
-        names = sorted(name for name in os.listdir(path) if name.endswith(ENDINGS))
+        names = sorted(entry.name for entry in os.scandir(path) if entry.name.endswith(ENDINGS) and not entry.is_dir())
     except OSError as error:
         raise _build_ca_error(path, f"the folder cannot be read: {error.strerror}") from None
     if not names:
@@ -104,7 +107,7 @@ def _read_certificates(file: str) -> str:
         with open(file, "rb") as opened:
             raw = opened.read(1024 * 1024)
         is_pem = b"-----BEGIN" in raw
-        found = "".join(_PEM.findall(raw.decode("ascii", "ignore"))) if is_pem else ssl.DER_cert_to_PEM_cert(raw)
+        found = _extract_pem(raw.decode("ascii", "ignore")) if is_pem else ssl.DER_cert_to_PEM_cert(raw)
         build_context_from_pem(found)
     except ssl.SSLError:  # an OSError, too
         raise _build_ca_error(file, "it holds no certificate that can be read") from None
@@ -112,6 +115,20 @@ def _read_certificates(file: str) -> str:
         reason = error.strerror if isinstance(error, OSError) else "it holds no certificate that can be read"
         raise _build_ca_error(file, str(reason)) from None
     return found
+
+
+def _extract_pem(text: str) -> str:
+    """Return the certificates of a text.
+
+    Red Hat's ca-bundle.trust.crt has only blocks in which trust settings follow the certificate. The servers take the
+    first of these. The others are left out, because such a file also lists CAs that must not be trusted.
+    """
+    plain, trusted = _PEM.findall(text), _TRUSTED.search(text)
+    if plain or not trusted:
+        return "".join(f"{block}\n" for block in plain)
+    der = base64.b64decode(trusted[1])
+    header = 2 + (int.from_bytes(der[1:2], "big") & 0x7F)  # the tag, the size of the length, and the length
+    return ssl.DER_cert_to_PEM_cert(der[: header + int.from_bytes(der[2:header], "big")])
 
 
 def _build_ca_error(path: str, reason: str) -> GossipError:

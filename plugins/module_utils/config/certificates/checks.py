@@ -47,9 +47,6 @@ HINT_OF_USAGES = (
 
 SERVER_ONLY = "DisableClientAuthEkuValidation"  # for public CAs, which do not issue clientAuth any more
 
-_HEADERS = ("-----BEGIN PRIVATE KEY-----", "-----BEGIN RSA PRIVATE KEY-----")
-_ENCRYPTED = "-----BEGIN ENCRYPTED PRIVATE KEY-----"
-
 
 @dataclass(frozen=True)
 class Seen:
@@ -139,19 +136,6 @@ def _check_node(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         return
     for rule in _RULES_AFTER_START:
         yield from rule(cluster, node)
-
-
-def find_key_fault(text: str, version: str) -> str:
-    """Return why a server cannot read a key file, or "". It takes the first line as header, the last as footer."""
-    lines = text.splitlines()
-    headers = (*_HEADERS, *((_ENCRYPTED,) if server_traits.traits(version).encrypted_keys else ()))
-    if not lines:
-        return "is empty"
-    if lines[0] not in headers:
-        return f"does not begin with {' or '.join(headers)}: nothing may precede it, not even a blank line"
-    if not lines[-1].startswith("-----END "):
-        return "has an extra line, possibly blank, after the end of the key"
-    return ""
 
 
 # --- a start or a reload is refused ---
@@ -265,7 +249,7 @@ def _check_unused_cas(cluster: Cluster) -> t.Iterator[Problem]:
 
 def _find_uncovered(node: Node, names: t.Iterable[str]) -> list[str]:
     """Return the names that the node's certificate does not cover."""
-    return [name for name in names if not any(_covers(pattern, name) for pattern in node.leaf.certificate.names)]
+    return [name for name in names if not any(covers(pattern, name) for pattern in node.leaf.certificate.names)]
 
 
 def _check_names(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
@@ -300,7 +284,7 @@ def _check_client_names(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         )
 
 
-def _covers(pattern: str, name: str) -> bool:
+def covers(pattern: str, name: str) -> bool:
     if not pattern.startswith("*."):
         return pattern.lower() == name.lower()
     return name.lower().partition(".")[2] == pattern[2:].lower()

@@ -3,7 +3,7 @@
 """Checks whether a node would start with the certificates on its machine.
 
 A running node notices neither the expiry of its certificate nor new files, and then cannot start again (measured on
-23.10.6 and 24.10.4). So this is checked before a stop. The rules that OpenSSL does not know are in ``checks``.
+23.10.6 and 24.10.4). So this is checked before a stop. ``server_rules`` has what OpenSSL does not know.
 """
 
 from __future__ import annotations
@@ -12,8 +12,16 @@ import contextlib
 import os
 import ssl
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    ConfigError,
+    EventStoreError,
+    GossipError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
+    Certificate,
+    parse_pem_blocks,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import pkcs12
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import memory_file
 
@@ -38,16 +46,30 @@ def find_load_fault(certificate: str, key: str, authorities: str, password: str 
         return f"{error.filename} cannot be read: {error.strerror}"
     except (ConfigError, GossipError) as error:
         return str(error)
-    why = _explain_mistrust(served, asking)
+    why = explain_mistrust(served, asking)
     return f"{certificate} is not valid with the CAs in {authorities}: {why}" if why else ""
 
 
-def load_identity(context: ssl.SSLContext, certificate: str, key: str, password: str) -> bool:
-    """Let the context show a node's certificate. Return False for a form that the servers read, and Python cannot."""
+def read_chain(certificate: str, key: str, password: str) -> list[Certificate]:
+    """Return a node's certificate and those that follow it in its file; none if that cannot be read."""
+    opened = contextlib.nullcontext(certificate) if key else pkcs12.open_as_pem(certificate, password)
+    with contextlib.suppress(OSError, EventStoreError), opened as path:
+        return list(parse_pem_blocks(tls.read_ca_certificates(path)).values())
+    return []
+
+
+def load_identity(context: ssl.SSLContext, certificate: str, key: str, password: str, *, alone: bool = False) -> bool:
+    """Let the context show a node's certificate. Return False for a form that the servers read, and Python cannot.
+
+    ``alone``: without its intermediates, as a node shows it to another node.
+    """
+    if alone and not key:
+        with pkcs12.open_as_pem(certificate, password) as both:
+            return bool(both) and load_identity(context, both, both, "", alone=True)
     if not key:
         return pkcs12.load(context, certificate, password)
     open(key, "rb").close()  # OpenSSL does not say which file it misses
-    pem = _convert_der(certificate)
+    pem = next(iter(parse_pem_blocks(tls.read_ca_certificates(certificate)))) if alone else _convert_der(certificate)
     if not pem:
         context.load_cert_chain(certificate, key, password)  # without a password it would ask on the terminal
         return True
@@ -70,7 +92,7 @@ def _convert_der(path: str) -> str:
     return ""
 
 
-def _explain_mistrust(served: ssl.SSLContext, asking: ssl.SSLContext) -> str:
+def explain_mistrust(served: ssl.SSLContext, asking: ssl.SSLContext) -> str:
     """Do a TLS handshake in memory, and return why the client does not trust the server; "" if it does."""
     asking.check_hostname = False
     to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()

@@ -61,6 +61,7 @@ def read_leaf_name(bundle: str) -> str:
 
 def is_accepted(common_name: str, reserved: str) -> bool:
     """Tell whether a common name is the reserved one, or matches it: a wildcard with three labels stands for one."""
+    common_name, reserved = common_name.lower(), reserved.lower()
     label, _dot, rest = common_name.partition(".")
     has_wildcard = reserved.startswith("*.") and reserved.count(".") >= 2
     return common_name == reserved or (has_wildcard and rest == reserved[2:] and "*" not in label)

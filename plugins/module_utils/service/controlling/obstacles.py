@@ -4,18 +4,24 @@
 
 from __future__ import annotations
 
+import contextlib
+import itertools
 import os
+import shlex
 import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    GossipError,
     Playbook,
     Problem,
     Remedy,
     ServiceError,
     Shell,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import server_rules
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, readiness
@@ -25,9 +31,23 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 
+_WITHOUT_TLS = (
+    "DisableTls is true, which this collection does not support, because it never sends passwords unencrypted; "
+    "remove the option, or restart the node with systemctl"
+)
+# With one of these options, a node ignores the files of its certificate, or those of its CAs.
+_OTHER_IDENTITY = ("Dev", "DisableTls", "CertificateStoreLocation", "CertificateStoreName")
+_OTHER_AUTHORITIES = ("TrustedRootCertificateStoreLocation", "TrustedRootCertificateStoreName")
 
-def find(running: ServiceProcesses, *, stops: bool, check_mode: bool, has_files: bool) -> list[str]:
-    """Report all obstacles. ``stops``: what runs is stopped first. ``has_files``: no earlier task is left undone."""
+
+def find(
+    running: ServiceProcesses, *, stops: bool, check_mode: bool, has_files: bool, prepares: bool = False
+) -> list[str]:
+    """Report all obstacles.
+
+    ``stops``: what runs is stopped first. ``has_files``: no earlier task is left undone. ``prepares``: the start itself
+    may create directories, or change their owner.
+    """
     definition = running.definition
     if running.effective:
         readiness.make_contact(running.effective)  # which refuses a port of 0
@@ -41,18 +61,66 @@ def find(running: ServiceProcesses, *, stops: bool, check_mode: bool, has_files:
     problems += _check_other_processes(running, own)
     for node in nodes:
         problems += readiness.find_other_writers(node.db, config=node.config, own=own)
-        if (
-            stops
-            and has_files
-            and definition.user
-            and accounts.is_denied(node.config, definition.user, definition.group)
-        ):
-            problems.append(
-                f"the account {definition.user} cannot read {node.config}; give the file that account's group"
-            )
-        if node.effective and has_files:
-            problems += filter(None, [readiness.check_certificate(node.effective)])
+        if stops and node.effective:
+            problems += _check_support(node.effective)
+        if has_files:
+            problems += _check_files(definition, node, stops=stops, prepares=prepares)
     return [*problems, *_check_other_options(running)]
+
+
+def _check_support(effective: layers.Effective) -> list[str]:
+    return [_WITHOUT_TLS] if effective.value("DisableTls") and not effective.value("Insecure") else []
+
+
+def _check_files(definition: Definition, node: Place, *, stops: bool, prepares: bool) -> t.Iterator[str]:
+    if stops:
+        yield from _check_access(definition, [node.config])
+    if stops and not prepares:
+        yield from _check_index(definition, node)
+    if node.effective:
+        yield from check_certificates(definition, node.effective)
+
+
+def _check_access(definition: Definition, paths: t.Iterable[str]) -> t.Iterator[str]:
+    """Report the files that root can read, and the node cannot."""
+    user = definition.user
+    for path in paths:
+        if user and path and accounts.is_denied(path, user, definition.group):
+            yield (
+                f"the account {user} cannot read {path}; give the file that account's group, and check the "
+                f"permissions along its path ({Shell('', f'namei -l {shlex.quote(path)}')})"
+            )
+
+
+def _check_index(definition: Definition, node: Place) -> t.Iterator[str]:
+    user = definition.user
+    if not user or node.in_memory or not os.path.isabs(node.index):
+        return
+    if locations.is_inside(node.index, node.db) and not os.path.isdir(node.db):
+        return  # the start conditions report a missing database
+    if accounts.is_unwritable(node.index, user, definition.group):
+        yield (
+            f"the account {user} cannot write to the index directory {node.index}; correct Index, or make that "
+            "account the owner of the directory"
+        )
+
+
+def check_certificates(definition: Definition, effective: layers.Effective) -> t.Iterator[str]:
+    """Report why a node would not load its certificates, at a start or a reload."""
+    identity = readiness.get_tls_identity(effective)
+    if not identity or any(map(effective.value, _OTHER_IDENTITY)):
+        return
+    has_store = any(map(effective.value, _OTHER_AUTHORITIES))
+    files = server_rules.Files(*identity, "" if has_store else effective.value("TrustedRootCertificatesPath") or "")
+    if files.authorities and (fault := readiness.check_certificate(effective)):
+        yield fault
+    else:
+        reserved_name = effective.value("CertificateReservedNodeCommonName") or ""
+        yield from server_rules.find_faults(files, effective.options.version, reserved_name)
+    yield from _check_access(definition, [files.certificate, files.key])
+    with contextlib.suppress(GossipError):  # check_certificate has reported it
+        denied = _check_access(definition, [files.authorities, *tls.list_ca_files(files.authorities)])
+        yield from itertools.islice(denied, 1)  # a closed folder can have hundreds of files
 
 
 def _check_program(definition: Definition, *, check_mode: bool) -> list[str]:

@@ -12,7 +12,7 @@ import tempfile
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.accounts import is_denied
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.accounts import is_denied, is_unwritable
 
 NOBODYS = 424242
 
@@ -71,3 +71,18 @@ def test_a_private_file_is_denied_until_it_has_the_group_of_the_account() -> Non
         assert not is_denied(file.name, "nobody", "root")
         os.chown(file.name, 0, pwd.getpwnam("nobody").pw_gid)
         assert not is_denied(file.name, "nobody", None)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can act as another account")
+def test_the_directory_above_decides_too(monkeypatch: pytest.MonkeyPatch) -> None:
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder, tempfile.NamedTemporaryFile(dir=folder) as file:
+        os.chmod(file.name, 0o644)
+        assert is_denied(file.name, "nobody", None)
+        assert is_unwritable(f"{folder}/new/index", "nobody", None)
+        assert not is_unwritable(folder, "no-such-account", None)
+        with monkeypatch.context() as sandbox:
+            sandbox.setattr(os, "access", lambda _path, _mode: False)
+            assert not is_unwritable(folder, "nobody", None)
+        os.chown(folder, pwd.getpwnam("nobody").pw_uid, -1)
+        assert not is_denied(file.name, "nobody", None)
+        assert not is_unwritable(f"{folder}/new/index", "nobody", None)

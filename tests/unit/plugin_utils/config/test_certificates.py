@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, server_rules
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.checks import (
     DENIED,
     REFUSED,
@@ -189,8 +189,8 @@ ONLY_THE_SERVERS_REFUSE = {
 
 
 def test_a_machine_finds_with_python_alone_what_stops_its_node(tmp_path):
-    """All that the servers refuse, but for what only they know; and a weak key, with which nothing could connect."""
-    found = {}
+    """All that the servers refuse, and a weak key, with which nothing could connect."""
+    found, by_rules = {}, set()
     for fault, files, *_verdicts in faults():
         folder = tmp_path / fault
         (folder / "ca").mkdir(parents=True)
@@ -199,6 +199,10 @@ def test_a_machine_finds_with_python_alone_what_stops_its_node(tmp_path):
         (folder / "node.crt").write_bytes(files.certificate or files.pair.certificate_pem)
         (folder / "node.key").write_bytes(files.pair.key_pem() if files.key is None else files.key)
         found[fault] = installed.find_installed_fault(str(folder), files.options.get("key_password"))
+        paths = server_rules.Files(f"{folder}/node.crt", f"{folder}/node.key", "secret", f"{folder}/ca")
+        if not found[fault] and server_rules.find_faults(paths, "24.10.4", files.options.get("reserved_name", "")):
+            by_rules.add(fault)
+    assert by_rules == ONLY_THE_SERVERS_REFUSE
     refused = {fault for fault, _files, *verdicts in faults() if REFUSED in verdicts}
     assert {fault for fault, why in found.items() if why} == refused - ONLY_THE_SERVERS_REFUSE | {"rsa-1024"}
     assert found["expired"].endswith("certificate has expired")

@@ -80,8 +80,9 @@ def test_ports_writers_and_certificates_are_checked_once_where_the_options_are_k
     monkeypatch.setattr(readiness, "find_port_obstacles", lambda effective, **_of: [f"{effective.options.kind} port"])
     monkeypatch.setattr(readiness, "find_other_writers", lambda directory, **_of: [directory])
     monkeypatch.setattr(readiness, "check_certificate", lambda _effective: "certificate")
-    assert find(define()) == ["database port", "/absent/db", "certificate"]
-    assert find(define(), has_files=False) == ["database port", "/absent/db"]
+    node = define("Db: /absent/db\nCertificateFile: /absent/node.p12", version="24.10.4")
+    assert find(node) == ["database port", "/absent/db", "certificate"]
+    assert find(node, has_files=False) == ["database port", "/absent/db"]
     assert find(define(None, kind="manager")) == []
     manager = define("", kind="manager")
     manager.list_planned_nodes = lambda: [Place(CONFIG, "/db", "/index", in_memory=False, option="Db")]
@@ -103,6 +104,38 @@ def test_a_node_is_not_stopped_if_its_account_cannot_read_its_file(
 ) -> None:
     monkeypatch.setattr(accounts, "is_denied", lambda _path, account, _group: account != "owner")
     assert len(find(define(user=user), **how)) == count
+
+
+@pytest.mark.parametrize(
+    ("text", "how", "count"),
+    [
+        ("Index: /index", {}, 1),
+        ("Index: /index", {"prepares": True}, 0),
+        ("Index: /index", {"stops": False}, 0),
+        ("Index: /index", {"has_files": False}, 0),
+        ("Index: /index\nMemDb: true", {}, 0),
+        ("Index: index", {}, 0),
+        ("", {}, 0),
+    ],
+)
+def test_a_node_is_not_stopped_if_it_is_certain_that_it_cannot_write_its_index(
+    monkeypatch: pytest.MonkeyPatch, text: str, how: dict[str, bool], count: int
+) -> None:
+    monkeypatch.setattr(accounts, "is_unwritable", lambda *_asked: True)
+    assert len(find(define(f"Db: /absent/db\n{text}", user="node"), **how)) == count
+
+
+@pytest.mark.parametrize(("text", "count"), [("", 1), ("Dev: true", 0), ("CertificateStoreName: My", 0)])
+def test_a_certificate_file_that_the_node_ignores_is_no_obstacle(text: str, count: int) -> None:
+    assert len(find(define(f"CertificateFile: /absent/node.p12\n{text}", version="24.10.4"))) == count
+
+
+def test_a_restart_with_disable_tls_is_refused_as_unsupported() -> None:
+    running = define("DisableTls: true", version="26.2.0")
+    (text,) = find(running)
+    assert "DisableTls is true, which this collection does not support" in text
+    assert find(running, stops=False) == []
+    assert find(define("DisableTls: true\nInsecure: true", version="26.2.0")) == []
 
 
 def test_another_db_in_a_json_file_beside_the_program_is_an_obstacle(
