@@ -134,6 +134,22 @@ def report_group(group: Group, stall: str, *, has_parked: bool = False) -> t.Ite
         )
 
 
+def check_reconnected(groups: Groups, before: t.Mapping[Name, int]) -> t.Iterator[Problem]:
+    """Yield the groups that have fewer consumers at a new leader than ``before`` the election.
+
+    23.10 never answers a consumer that subscribes before the leader has loaded its groups.
+    """
+
+    def find_short() -> dict[Name, int]:
+        counts = {**dict.fromkeys(before, 0), **groups.count_connections()}
+        return {name: counts[name] for name in before if counts[name] < before[name]}
+
+    short = wait_until(find_short, lambda found: not found, timeout_s=RECONNECT_S, longest_pause_s=POLL_S).last
+    for name, count in short.items():
+        text = f"{count} of {before[name]} consumers of {name} have reconnected within {RECONNECT_S:g} s"
+        yield Problem(NO_CONSUMER, text, "Restart the consumers of this group: they can hang without an error")
+
+
 def check_resumed(groups: Groups, before: t.Collection[str], watch_s: float) -> t.Iterator[Problem]:
     """Yield the groups that had a consumer ``before`` a restart, and now have none or are stalled."""
 

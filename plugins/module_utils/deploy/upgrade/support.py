@@ -74,7 +74,7 @@ DEFECTS = (
     ),
     Defect(
         "a persistent subscription can stop delivering events",
-        (span("24.10.0", "24.10.14"), span("25.1.0", "25.1.3"), span("26.0.0", "26.0.3")),
+        (span("23.10.0", "24.2.0"), span("24.10.0", "24.10.14"), span("25.1.0", "25.1.3"), span("26.0.0", "26.0.3")),
     ),
     Defect("the server leaks memory", (span("26.2.0", "26.2.2"),)),
     Defect(

@@ -9,9 +9,10 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs, nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs, group_health, nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Groups
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Groups, Name
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
 
@@ -23,6 +24,7 @@ if t.TYPE_CHECKING:
 # These operations replace the data or follow a disaster, so a backlog must not prevent their full stop.
 _RECOVERIES = ("restore", "clone", "promote")
 _COST = "{} is the leader and is stopped without a switchover, so clients may be unable to write for up to 10 s: {}"
+_UNCOUNTED = "Restart any consumer that has not reconnected after the switchover. They could not be counted: {}"
 
 Look = t.Callable[[], "ClusterView"]
 # Checks the subscriptions and returns warnings; None if the stop causes no election.
@@ -33,6 +35,7 @@ class Caller:
     """Whoever sends the requests. Without a ``user``, they carry only the certificate of the TLS context, if any.
 
     ``may_skip``: the groups that may skip events. ``unfiltered``: the groups on $all that have no filter.
+    ``checks_consumers``: False if a later task reports the consumers that have not come back.
     """
 
     def __init__(self, may_skip: t.Sequence[str] = (), unfiltered: t.Sequence[str] = ()) -> None:
@@ -40,6 +43,7 @@ class Caller:
         self.may_skip, self.unfiltered = may_skip, unfiltered
         self.rerun: backlogs.Rerun = Again
         self.lines: list[str] = []
+        self.checks_consumers = True
 
     def show(self, line: str) -> None:
         """Keep a line for the operator."""
@@ -51,6 +55,27 @@ class Caller:
         if not groups:
             return []
         return backlogs.await_backlogs(groups, self.may_skip, wait_s, show=self.show, rerun=self.rerun)
+
+    def count_consumers(self, cluster: ClusterView, trust: ssl.SSLContext | None) -> dict[Name, int]:
+        """Count the consumers of each group that has any. ``protect_subscriptions`` warns of unreadable groups."""
+        groups = self.find_groups(cluster, trust)
+        if not (groups and self.checks_consumers):
+            return {}
+        try:
+            return {name: count for name, count in groups.count_connections().items() if count}
+        except EventStoreError:
+            return {}
+
+    def await_consumers(self, before: t.Mapping[Name, int], look: Look, trust: ssl.SSLContext | None) -> list[str]:
+        """Wait for the consumers at the new leader, and return a warning for each group that lacks some."""
+        groups = self.find_groups(election.await_election_end(look), trust)
+        if not groups:
+            return [_UNCOUNTED.format("there is no leader")]
+        try:
+            problems = list(group_health.check_reconnected(groups, before))
+        except EventStoreError as error:
+            return [_UNCOUNTED.format(error)]
+        return [f"After the switchover, {problem.text}. {problem.hint} [{problem.code}]" for problem in problems]
 
     def find_groups(self, cluster: ClusterView, trust: ssl.SSLContext | None) -> Groups | None:
         """Return the subscription groups; None if there is no leader from 20.6 on to ask."""
@@ -141,6 +166,7 @@ def prepare(
 
     if turn.refusal:
         return HandedOver(warnings, _COST.format(leader.name, turn.refusal), has_ended)
+    consumers = caller.count_consumers(turn.cluster, trust)
     try:
         post = nodes.make_command_sender(turn.cluster, trust, caller.user, caller.password)
         done = handover.hand_over(
@@ -152,6 +178,8 @@ def prepare(
         # The attempts can have taken minutes, and the stop causes one more election.
         warnings = list(dict.fromkeys([*warnings, *(protect(look()) or ())]))
         return HandedOver(warnings, _COST.format(leader.name, error), has_ended)
+    if consumers:
+        warnings += caller.await_consumers(consumers, look, trust)
     moved = f"{done.after} is the leader in place of {done.before}, which can be stopped now"
     return HandedOver([*warnings, *done.warnings], elections=done.elections, moved=moved)
 

@@ -19,18 +19,20 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import switchover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Batch, Operator
 from tests.doubles.gossip.answers import FROZEN, HEALTHY, REFUSED, node
+from tests.doubles.waited_time import WaitedTime
 
 ALL_UP = ClusterView([node(number, HEALTHY) for number in (1, 2, 3)], 3)
 LEADER_GONE = ClusterView([node(1, REFUSED)], 3)
 BACKLOG = ServiceError("a group would skip events", codes=[backlogs.CODE])
 
 
-class Cluster:
+class Cluster(preparation.Caller):
     """A cluster that host1 leads, and its operator. ``verdicts``: those of the next checks of the backlogs."""
 
-    user, password = "admin", ""
-
     def __init__(self) -> None:
+        super().__init__()
+        self.user = "admin"
+        self.connections: list[t.Any] = [{}]
         self.view, self.successors, self.refusal, self.failure = ALL_UP, [], "", None
         self.verdicts: list[str | ServiceError] = ["first", "second", "third"]
         self.asked: dict[str, object] = {}
@@ -54,6 +56,15 @@ class Cluster:
         if isinstance(verdict, ServiceError):
             raise verdict
         return [verdict] if verdict else []
+
+    def find_groups(self, *_asked: object) -> t.Any:
+        return self
+
+    def count_connections(self) -> t.Any:
+        answer = self.connections.pop(0) if self.connections[1:] else self.connections[0]
+        if isinstance(answer, ServiceError):
+            raise answer
+        return answer
 
     def stop(self, host: int, *others: int, check: bool = False, removes: bool = False, **given: object) -> HandedOver:
         batch = Batch([f"host{number}" for number in (host, *others)], "es")
@@ -243,3 +254,21 @@ def test_the_inventory_names_the_groups_without_a_filter(monkeypatch: pytest.Mon
 )
 def test_the_warning_is_for_a_stop_that_took_place(result, has_ended, is_told):
     assert HandedOver((), "cost", lambda: has_ended).after(result) == (["cost"] if is_told else [])
+
+
+@pytest.mark.parametrize(
+    ("afterwards", "warning"),
+    [
+        ([{}, {"mail": 1}, {"mail": 2}], ""),
+        ([{"mail": 1}], "1 of 2 consumers of mail have reconnected within 15 s. Restart the consumers"),
+        ([{}], "0 of 2 consumers of mail"),
+        ([ServiceError("no answer")], "could not be counted: no answer"),
+    ],
+)
+def test_consumers_that_do_not_come_back_after_a_switchover_are_reported(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch, afterwards: list[object], warning: str
+) -> None:
+    WaitedTime(monkeypatch)
+    cluster.successors, cluster.verdicts = ["n2"], ["", ""]
+    cluster.connections = [{"mail": 2, "unused": 0}, *afterwards]
+    assert [warning in each for each in cluster.stop(1).warnings] == ([True] if warning else [])
