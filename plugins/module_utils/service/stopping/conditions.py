@@ -12,7 +12,7 @@ import types
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA, SEEKING
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
     ALLOWED_LAG_BYTES,
     ClusterView,
@@ -26,6 +26,7 @@ if t.TYPE_CHECKING:
 
 NOT_SETTLED = "not-settled"
 ByNode = t.Mapping["Endpoint", int]  # the key is that of gossip
+_OUTSIDE = SEEKING | {"PreReplica"}
 _UNKNOWN: ByNode = types.MappingProxyType({})
 
 
@@ -33,12 +34,18 @@ _UNKNOWN: ByNode = types.MappingProxyType({})
 class Stop:
     """The stop of a service. ``nodes``: all addresses of each database node that it runs.
 
-    ``cluster_size``: the largest with which they run, None if unknown.
+    ``cluster_size``: the largest with which they run, None if unknown. ``may_repair``: it is a restart that needs no
+    quorum if its nodes stay outside the cluster.
     """
 
     service: str
     nodes: tuple[frozenset[Endpoint], ...]
     cluster_size: int | None = None
+    may_repair: bool = False
+
+    def name_in(self, cluster_name: str) -> str:
+        """Name the service with its cluster, unless the cluster is named after it."""
+        return self.service if cluster_name == self.service else f"{self.service} of {cluster_name}"
 
 
 class Case:
@@ -77,6 +84,14 @@ def find_refusals(
     asked = CONDITIONS if stops_voter else REPLICA_CONDITIONS
     found = [problem for condition in asked for problem in condition(case)]
     return found or ([*_no_other_is_away(case)] if whole else [])
+
+
+def is_outside(cluster: ClusterView, stop: Stop) -> bool:
+    """Tell whether each node of the stop says itself that it neither leads nor replicates. Silence proves nothing."""
+    stopped = find_stopped_nodes(cluster, stop)
+    if not stopped or len(stopped) < len(stop.nodes):
+        return False
+    return all(node.view and node.view.state in _OUTSIDE and node.state in _OUTSIDE for node in stopped)
 
 
 def votes(node: ServerView) -> bool:
@@ -216,7 +231,7 @@ def _a_majority_is_left(case: Case) -> t.Iterator[Problem]:
             "no-majority",
             f"{len(case.left)} of {cluster.cluster_size} nodes would remain in sync{names} and {case.needed} "
             "are needed: no write would be acknowledged",
-            f"Start these nodes first: {_list_down(case)}" if _list_down(case) else _ALONE,
+            _advise_on_absent(case) or _ALONE,
         )
 
 
@@ -262,12 +277,20 @@ CONDITIONS: tuple[t.Callable[[Case], t.Iterator[Problem]], ...] = (
 # A read-only replica has no vote, so without it nothing is lost that is not lost already.
 REPLICA_CONDITIONS = (_its_nodes_are_known, _its_nodes_belong_to_no_other_cluster)
 
-_REPAIR = "Restore the quorum first"
+_REPAIR = "Restore the quorum first: start the nodes that are down, and read the logs of those that do not join"
 _WAIT = "This may last up to 15 s after a change: run the task again"
 _ALONE = "The cluster cannot lose all nodes of this service at the same time"
 
 
-def _list_down(case: Case) -> str:
+def _advise_on_absent(case: Case) -> str:
     counted = {node.key for node in case.cluster.in_sync}
     gone = {node.key for node in case.stopped}
-    return ", ".join(node.label for node in case.cluster.nodes if node.key not in counted | gone)
+    absent = [node for node in case.cluster.nodes if node.key not in counted | gone and votes(node)]
+    silent = ", ".join(node.label for node in absent if not node.answers)
+    running = ", ".join(node.label for node in absent if node.answers)
+    advice = []
+    if silent:
+        advice.append(f"Start these nodes first: {silent}")
+    if running:
+        advice.append(f"These nodes run, but are not in sync: {running}. If they do not catch up, read their logs")
+    return ". ".join(advice)

@@ -113,6 +113,7 @@ class LeaseClient:
         where = f"restart lock of {self._cluster}"
         if other:
             hint = f"Wait for it. If that run was killed and left its restart lock, set break_lease: '{other.owner}'"
+            hint += " (in a task, under the option cluster)"
             raise LeaseHeld.of(
                 Problem("lease-held", f"{self._refused}: another stop is in progress: {other}", hint, where)
             )

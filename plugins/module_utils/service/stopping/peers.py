@@ -27,9 +27,11 @@ OPTIONS = "/info/options"
 # Certificate, key and password of the key. A PKCS #12 file has the key itself, and then that one is empty.
 Identity = tuple[str, str, str]
 
+# The controller takes this out of the messages of an operator's own handler.
+IN_PLAYBOOKS = "; in the collection's playbooks, give that name in the variable stop_cluster"
+
 _TYPED = {
-    "override": "Nothing was stopped. Type the name of the cluster that may lose its quorum; in a playbook, that is "
-    "the variable stop_cluster",
+    "override": f"Nothing was stopped. Type the name of the cluster that may lose its quorum{IN_PLAYBOOKS}",
     "new": "Nothing was started. Type the name of the cluster that may start without data; in a playbook, that is the "
     "variable new_cluster",
 }
@@ -111,6 +113,13 @@ class Peers:
     def refusals(self, sweeps: t.Sequence[view.ClusterView], stop: conditions.Stop) -> list[Problem]:
         """Call ``conditions.find_refusals`` with the ClusterSize of each node."""
         return conditions.find_refusals(sweeps, stop, self.sizes(sweeps[-1]), whole=self.whole)
+
+    def advise_override(self) -> str:
+        """Say how to stop without the checks, as the end of a sentence."""
+        return (
+            f"add cluster: {{override: {self.name}}} to the task, whose hosts then all stop at the same time"
+            f"{IN_PLAYBOOKS}"
+        )
 
     def make_lease_client(self, refused: str = "not stopped") -> LeaseClient | None:
         """Make a client for the lease; None without managers. ``refused``: what a refusal begins with."""

@@ -13,6 +13,7 @@ import contextlib
 import time
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
@@ -106,7 +107,7 @@ class ClusterPermission(Permission):
             raise ServiceError("endpoints are missing", where="cluster", hint="Set the endpoints of all its nodes")
         self._peers, self._stop = peers, stop
         self.is_confirmed = False
-        self._where = f"{stop.service} of {peers.name}"
+        self._where = stop.name_in(peers.name)
         self._size = max(peers.size, stop.cluster_size or 0, 1)
         self._rest_s = max(peers.settle_s, REST_S) if waits else 0.0
         self._wait_s = peers.wait_s if waits else 0.0
@@ -121,6 +122,9 @@ class ClusterPermission(Permission):
         )
         self._cluster = ClusterView((), 1)
         self._asked_at = float("-inf")
+        self._election_s = election.LONGEST_S if waits else 0.0
+        self._outside_since: float | None = None
+        self._is_repair = False
 
     @contextlib.contextmanager
     def apart(self) -> t.Iterator[None]:
@@ -159,9 +163,22 @@ class ClusterPermission(Permission):
 
         # The usual wait is for the end of the rest, which a long pause would miss.
         waited = wait_until(look, may_stop, timeout_s=self._rest_s + self._wait_s, longest_pause_s=0.04)
-        if not waited.ok:
+        is_repair = not waited.ok and self._stays_outside(look)
+        if not (waited.ok or is_repair):
             raise self._explain_refusal(sweeps[-1], waited.last or [_UNSTABLE])
-        self._cluster, self._asked_at = sweeps[-1], asked_at
+        self._cluster, self._asked_at, self._is_repair = sweeps[-1], asked_at, is_repair
+
+    def _stays_outside(self, look: t.Callable[[], object]) -> bool:
+        """Tell whether the nodes are outside the cluster for longer than an election, so that no write needs them."""
+        if self._outside_since is None:
+            return False
+        left_s = max(0.0, self._outside_since + self._election_s - time.monotonic())
+        return not wait_until(look, lambda _seen: self._outside_since is None, timeout_s=left_s).ok
+
+    def _is_still_permitted(self, cluster: ClusterView) -> bool:
+        if self._is_repair:
+            return conditions.is_outside(cluster, self._stop)
+        return not self._peers.refusals([self._cluster, cluster], self._stop)
 
     def confirm(self) -> None:
         """Return when the decision is fresh and no one else can stop. Nothing that takes time may follow it."""
@@ -198,7 +215,7 @@ class ClusterPermission(Permission):
         if exclusion.covers_the_decision:
             return is_held
         self._asked_at = began  # the nodes are asked once more, for a stop that was claimed before
-        if self._peers.refusals([cluster, self._sweep(cluster.cluster_size)], self._stop):
+        if not self._is_still_permitted(self._sweep(cluster.cluster_size)):
             return False
         if exclusion.unseen:  # by nodes that still answer
             problem = Problem(
@@ -206,7 +223,7 @@ class ClusterPermission(Permission):
                 f"not stopped: {'; '.join(exclusion.unseen.values())}, so that another controller could stop a node "
                 "at the same time",
                 f"Allow TCP between the nodes from source ports {PORTS[0]} to {PORTS[-1]}. If no one else can stop a "
-                f"node now, skip all checks with the cluster's name: override: {self._peers.name}",
+                f"node now, you can skip all checks: {self._peers.advise_override()}",
                 self._where,
             )
             raise ServiceError.of(problem)
@@ -214,6 +231,8 @@ class ClusterPermission(Permission):
 
     def wait_until_back(self, problem: t.Callable[[], str], work: t.Callable[[], float] = float, /) -> dict[str, t.Any]:
         """Wait until all nodes are back and the cluster is stable; raise ServiceError on a problem or a stall."""
+        if self._is_repair and not self._cluster.master:
+            return {}  # there may be no cluster to rejoin, so the caller waits as after a start
         # A leader that has got a larger ClusterSize has places for nodes that were clones before.
         size = max(self._size, *(target.cluster_size for target in self._peers.targets))
         renewed = time.monotonic()
@@ -250,17 +269,19 @@ class ClusterPermission(Permission):
     def _sweep(self, size: int) -> ClusterView:
         cluster = self._peers.sweep(size)
         self._watch.add(cluster, time.monotonic())
+        if not (self._stop.may_repair and conditions.is_outside(cluster, self._stop)):
+            self._outside_since = None
+        elif self._outside_since is None:
+            self._outside_since = time.monotonic()
         return cluster
 
     def _explain_refusal(self, cluster: ClusterView, problems: list[Problem]) -> ServiceError:
         names = ", ".join(node.name for node in conditions.find_stopped_nodes(cluster, self._stop))
         reasons = "; ".join(problem.text for problem in problems)
-        name = self._peers.name
         return ServiceError(
             f"not stopped: it would take down {names or 'its database nodes'}, but {reasons}",
             where=self._where,
-            hint=f"{problems[0].hint}. To skip the quorum check, set the variable stop_cluster to {name}, "
-            f"or give es_service override: {name}",
+            hint=f"{problems[0].hint}. To skip the quorum check, {self._peers.advise_override()}",
             codes=list(dict.fromkeys(problem.code for problem in problems)),
             remedies=problems[0].remedies,
         )

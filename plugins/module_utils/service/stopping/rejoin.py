@@ -82,7 +82,7 @@ class Comeback:
                 "not-back",
                 f"it was restarted, but {stuck}: {'; '.join([*waited.last, *describe_watched(watched)])}",
                 "It was left as it is. Read its log before another node is stopped",
-                f"{self._stop.service} of {cluster_name}",
+                self._stop.name_in(cluster_name),
             )
             raise ServiceError.of(failure)
         return {

@@ -439,3 +439,8 @@ def test_whatever_the_cluster_looks_like_a_permitted_stop_leaves_a_majority(stat
 
 def test_nothing_is_missed_when_both_nodes_of_a_service_are_back() -> None:
     assert conditions.missing(all_say(FIVE, 5), stop(2, 3)) == []
+
+
+def test_no_one_is_advised_to_start_a_running_node_or_a_replica():
+    (problem,) = conditions.find_refusals([all_say({**REPLICA, "10.0.0.3": "Unknown"})], stop(2))
+    assert problem.hint.startswith("These nodes run, but are not in sync: n3 on host3 (10.0.0.3:2113). ")

@@ -144,7 +144,7 @@ def test_a_cluster_that_cannot(sweeps, check_mode):
     with pytest.raises(ServiceError) as refused:
         permit(cluster(), check_mode=check_mode)
     text = str(refused.value)
-    for word in ("not stopped", "take down n2", "1 of 3 nodes would remain in sync", "override: c [no-majority]"):
+    for word in ("not stopped", "take down n2", "1 of 3 nodes would remain in sync", "cluster: {override: c}"):
         assert word in text
     assert refused.value.codes == ("no-majority",)
 
@@ -693,3 +693,41 @@ def test_check_mode_does_not_wait_for_a_better_cluster(restart: Restart) -> None
     restart.answers = [THIRD_REFUSES, WHOLE]
     with pytest.raises(ServiceError, match="no-majority"), restart.permit(check=True):
         pass
+
+
+# -- a node outside the cluster ----------------------------------------------------------------------------------------
+
+REPAIR = Stop("c", NODE2.nodes, 3, may_repair=True)
+
+
+def alone(state: str) -> list[view.View]:
+    return [node(1, REFUSED), node(2, cluster_of("Slave dead", state, "Slave dead")), node(3, REFUSED)]
+
+
+def test_a_node_that_stays_outside_for_longer_than_an_election_may_be_restarted(sweeps, monkeypatch):
+    WaitedTime(monkeypatch)
+    sweeps[0][:] = [alone("Unknown")]
+    began = time.monotonic()
+    permitted = permit(cluster(), REPAIR)
+    assert time.monotonic() - began >= 15
+    permitted.confirm()
+    assert permitted.wait_until_back(str) == {}
+    sweeps[0][:] = [ONE_DOWN]  # it has joined at the last moment
+    with pytest.raises(ServiceError, match=r"^c: not stopped.*no-majority"):
+        permitted.confirm()
+
+
+@pytest.mark.parametrize(
+    ("script", "stop"),
+    [
+        pytest.param([alone("Unknown")], NODE2, id="a stop, or a playbook"),
+        pytest.param([*[alone("Unknown")] * 6, ONE_DOWN], REPAIR, id="an election"),
+        pytest.param([alone("CatchingUp")], REPAIR, id="it is about to restore the quorum"),
+        pytest.param([[node(1, cluster_of("Unknown", "Unknown")), node(2, REFUSED)]], REPAIR, id="hearsay"),
+    ],
+)
+def test_no_other_node_is_restarted_without_a_quorum(sweeps, monkeypatch, script, stop):
+    WaitedTime(monkeypatch)
+    sweeps[0][:] = script
+    with pytest.raises(ServiceError, match="no-majority"):
+        permit(cluster(), stop)
