@@ -43,7 +43,7 @@ severities:
     consequence: >-
       The task that would stop or restart a node fails, and the node keeps running. A scavenge can be refused for the
       same reasons. To accept an outage and stop the node anyway, run playbook `stop` with `-e stop_cluster=<cluster
-      name>`.
+      name>`. In your own task, set `cluster.override` to that name.
   start:
     title: Start refused
     consequence: >-
@@ -845,8 +845,8 @@ codes:
       would be refused as [two-databases].
     remedy: >-
       Run playbook `start` while all nodes run. It corrects the record, and restarts nothing. From 25.1 on, a node that
-      missed a restore also has wrong secondary indexes. Stop it, delete `kurrent.ddb*`, which also holds its schema
-      registry, and start it. Keep files whose names end in `~`.
+      missed a restore also has wrong secondary indexes. Stop it, delete `kurrent.ddb` and `kurrent.ddb.wal`, which also
+      hold its schema registry, and start it.
   hold-lost:
     severity: [start]
     meaning: >-
@@ -1912,13 +1912,14 @@ codes:
   quorum-unknown:
     severity: [unhealthy, refusal]
     meaning: >-
-      Too many nodes could not be queried to tell whether the cluster has quorum. They are unreachable, their
-      certificates are not trusted, or they use TLS and the inventory has no `eventstore_version`. Unlike with
+      Too many nodes could not be queried to tell whether the cluster has quorum. They are missing from `endpoints`,
+      they are unreachable, their certificates are not trusted, or they use
+      TLS and the inventory has no `eventstore_version`. Unlike with
       [no-quorum], the cluster may be serving clients normally. A switchover is refused in this state.
     remedy: >-
       Do not restart or recover anything yet. Check that the hosts are up, and that the controller reaches their HTTP
       port or can log in to one. If the certificates have expired, run playbook `renew_certificates`. If the version is
-      missing, set `eventstore_version` and `eventstore_certificates`.
+      missing, set `eventstore_version` and `eventstore_certificates`. Give a module all nodes, or only managers.
 
   read-only:
     severity: [preflight]
@@ -2057,6 +2058,15 @@ codes:
     remedy: >-
       Use the roles `preflight`, `distribution`, `certificates`, `services` and `quorum`, in this order.
 
+  roll-ended:
+    severity: [refusal]
+    meaning: >-
+      A task of `es_service` has restarted another node of this cluster, which was not seen to come back. The task leaves
+      the remaining nodes running, because the same change could take them down too.
+    remedy: >-
+      Correct the cause that the failed host reports, on all hosts. Then restart the nodes with `es_service`, because
+      Ansible does not remember a notified handler. To go on without the failed host, exclude it with `--limit`.
+
   rollback-unsafe:
     severity: [refusal]
     meaning: >-
@@ -2176,7 +2186,7 @@ codes:
     meaning: >-
       A persistent subscription has waiting events and no consumer, or its consumer did not reconnect after a restart.
     remedy: >-
-      Start the consumer, or delete the group if it is not used.
+      Start or restart the consumer, or delete the group if it is not used.
 
   subscription-not-acknowledged:
     severity: [warning]

@@ -29,14 +29,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
     is_exempt,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.refusals import is_ours
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import advice, roll
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.corrupt_leader import list_corrupt
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.restart_progress import show_progress
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import join_queue, lock_stops
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import Rank, join_queue, lock_stops
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import (
     NO_ENDPOINTS,
     Batch,
@@ -76,11 +77,11 @@ class ActionModule(HostAction):
         if self._task.args.get("kind") != "manager":  # which the exporter is
             unmanaged.refuse(self, "es_service")
         self.shows_progress = self._task.args.get("start_empty") is True  # which verifies the whole log
-        return self._run_as_step(self._build_arguments())
+        return self._run_with_advice(self._build_arguments())
 
     def on_windows(self, host: WindowsHost) -> Result:
         self._windows = host
-        return self._run_as_step(self._build_arguments())
+        return self._run_with_advice(self._build_arguments())
 
     @property
     def _state(self) -> str:
@@ -140,6 +141,19 @@ class ActionModule(HostAction):
             return replacement.Replacement(host, params).bring_to(params["state"], peers)
         return reload.add_reasons(host, params, service.WindowsService(host, params).bring_to(params["state"], peers))
 
+    def _run_with_advice(self, arguments: Result) -> Result:
+        """Run the task. One that names no more than its service may be all that the operator uses of the collection."""
+        if not may_be_installed(arguments) or is_ours(self._task):
+            return self._run_as_step(arguments)
+        try:
+            result = self._run_as_step(arguments)
+        except ServiceError as error:
+            result = {"failed": True, **error.facts()}
+        if not result.get("failed"):
+            return result
+        reader = advice.Reader(self._own_host, str(arguments.get("name")), self.variables, bool(self._task.become))
+        return reader.correct(result)
+
     def _run_as_step(self, arguments: Result) -> Result:
         """Run the module. In an operation, tell it which holds this run has made, and note those that it makes."""
         given, service = arguments.get("cluster"), str(arguments.get("name"))
@@ -167,17 +181,61 @@ class ActionModule(HostAction):
 
     def _stop_installed(self, arguments: Result) -> Result:
         """Stop a node whose task may name no more than its unit."""
+        run_s = roll.measure_run_s()
         with join_queue() as let_others_pass:
             found = self._run_step(DISCOVER, {**arguments, "as_node": {"host": self._own_host}})
             if found.get("failed"):
                 return found
             if "cluster" not in found:
                 return self._stop(arguments, is_as_node=False)
-            self._found_endpoints = found["cluster"]["endpoints"]
-            arguments = _add_discovered(arguments, found)
-            if found["is_leader"] and not (self._task.check_mode or arguments["cluster"].get("override")):
-                let_others_pass()  # so that the leader moves only once
-            return self._stop(arguments, is_as_node=not found["needs_password"])
+            self._found_endpoints = endpoints = self._name_after_hosts(found["cluster"]["endpoints"])
+            arguments = _add_discovered(_complete_cluster(arguments, endpoints=endpoints), found)
+            rank = _choose_rank(found)
+            if rank is Rank.STOPPED and self._restarts and not (self._task.check_mode or self._task.async_val):
+                return self._start_stopped(arguments)
+            if not (self._task.check_mode or arguments["cluster"].get("override")):
+                let_others_pass(rank)
+            result = self._stop(arguments, is_as_node=not found["needs_password"])
+        is_new = found.get("uptime_s") is not None and found["uptime_s"] < run_s
+        if is_new and self._restarts and "no-majority" in result.get("codes", ()):
+            return self._skip_if_current(arguments) or result
+        return result
+
+    def _name_after_hosts(self, endpoints: list[Result]) -> list[Result]:
+        """Let messages name each node by its host in the inventory, if that has no other server."""
+        hosts = [entry.get("host") for entry in endpoint_hosts.complete(endpoints, self.variables).endpoints]
+        named = []
+        for entry, host in zip(endpoints, hosts):
+            named.append({"name": host, **entry} if host and hosts.count(host) == 1 else entry)
+        return named
+
+    def _start_stopped(self, arguments: Result) -> Result:
+        """Restart a stopped node without the lock. If it runs by now, the module still checks the quorum."""
+        with show_progress(arguments["cluster"], self._own_host):
+            result = self._restart(_complete_cluster(arguments, owner=self._owner))
+        self._report(result, 0, None)
+        return result
+
+    def _skip_if_current(self, arguments: Result) -> Result | None:
+        """Return the result for a node that this run has started, unless its files have changed since.
+
+        With serial, a role builds a cluster host by host, and notifies the handler of a node that the quorum needs.
+        """
+        result = self._run({**arguments, "state": "started"})
+        if result.get("failed") or result["restart_needed"] or result.get("reload_needed"):
+            return None
+        result.setdefault("warnings", []).append(
+            f"{self._own_host}: {arguments['name']} was not restarted, because the cluster cannot spare it yet. It was "
+            "started during this run, and its unit and configuration have not changed since"
+        )
+        return result
+
+    def _make_roll(self, arguments: Result) -> roll.Roll:
+        task = f"{ansible_internals.identify_play()} {self._task.get_path()}"
+        return roll.Roll(task, arguments["cluster"], self._own_host, str(arguments.get("name")))
+
+    def _restart(self, arguments: Result) -> Result:
+        return self._make_roll(arguments).watch(lambda: self._run(arguments))
 
     def _stop(self, arguments: Result, *, is_as_node: bool) -> Result:
         """Run a module that stops a node. ``is_as_node``: the host prepares the stop, even if there is a password."""
@@ -195,7 +253,10 @@ class ActionModule(HostAction):
                 "task without async; it prints the progress of a restarted node."
             )
         arguments = _complete_cluster(arguments, owner=self._owner)
+        is_roll = restarts and not is_ours(self._task)  # the playbooks handle their failures themselves
         with lock_stops(given, self._owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
+            if is_roll:
+                self._make_roll(arguments).refuse_if_ended()
             canary = during.enter_context(make_pulse(given, operator)) if restarts and operator.has_canary else None
             try:
                 if is_as_node or self._needs_certificate(given, operator):
@@ -205,8 +266,8 @@ class ActionModule(HostAction):
             except _RefusedStop as refusal:
                 return refusal.result
             if restarts:  # a node that is stopped for good makes no progress
-                during.enter_context(show_progress(given, self.host))
-            result = self._run(arguments)
+                during.enter_context(show_progress(given, self._own_host))
+            result = self._restart(arguments) if is_roll else self._run(arguments)
             handed = self._read_handed_over(result, arguments, operator, handed)
             warnings = handed.after(result)
             if warnings:
@@ -272,7 +333,7 @@ class ActionModule(HostAction):
         for line in report["lines"]:
             operator.show(line)
         if report["moved"]:
-            show(f"{self._own_host}: {report['moved']}")
+            show(f"{self._own_host}, before the stop: {report['moved']}")
         warnings = [*before.warnings, *report["warnings"]]
         if report["needs_password"] and self._task.check_mode:
             warnings += warn_of_missing_password(arguments["cluster"], operator)
@@ -304,6 +365,7 @@ class ActionModule(HostAction):
         check = bool(self._task.check_mode)
         if self.variables.get("rolling_all") and not check:
             operator.rerun = self._continue_roll
+        operator.checks_consumers = not is_ours(self._task)
         operator.rehearse = functools.partial(self._rehearse, arguments)
         named, batch = self._name_hosts(cluster), self._make_batch()
         return hand_over(named, self._own_host, operator, leaving, batch, check=check, removes=removes)
@@ -357,8 +419,10 @@ class ActionModule(HostAction):
             if no_write_s is not None:
                 watched["no_write_s"] = no_write_s
             result["watched"] = watched
-            show(f"{self.host}: {format_restart_line(str(self._task.args.get('name')), watched)}")
-            result.setdefault("warnings", []).extend(f"{self.host}: {line}" for line in list_write_loss_alarms(watched))
+            show(f"{self._own_host}: {format_restart_line(str(self._task.args.get('name')), watched)}")
+            result.setdefault("warnings", []).extend(
+                f"{self._own_host}: {line}" for line in list_write_loss_alarms(watched)
+            )
 
 
 def _complete_cluster(arguments: Result, **defaults: object) -> Result:
@@ -372,6 +436,14 @@ def _add_discovered(arguments: Result, found: Result) -> Result:
     if found["version"]:
         built["version"] = found["version"]
     return _complete_cluster(built, **found["cluster"])
+
+
+def _choose_rank(found: Result) -> Rank:
+    if not found.get("is_running", True):
+        return Rank.STOPPED
+    if found["is_leader"]:
+        return Rank.LEADER
+    return Rank.FOLLOWER if found.get("is_in_cluster", True) else Rank.OUTSIDE
 
 
 def _is_passing(codes: t.Collection[str]) -> bool:

@@ -8,6 +8,7 @@ It is a queue and no safeguard: the lease or the claim keeps stops apart, for ev
 from __future__ import annotations
 
 import contextlib
+import enum
 import fcntl
 import re
 import typing as t
@@ -17,9 +18,13 @@ from ansible import constants
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import identify_play
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+
+# By then, whoever has just taken a lock has written its name there.
+_SIGNED_S = 0.5
 
 
 @contextlib.contextmanager
@@ -31,7 +36,7 @@ def lock_stops(cluster: t.Mapping[str, t.Any], owner: str, *, shared: bool) -> t
     directory = Path(constants.config.get_config_value("ANSIBLE_HOME")) / "eventstore.cluster"
     with contextlib.ExitStack() as held:
         # All take them in the same order, so that no two wait for each other.
-        for key in _name_locks(cluster):
+        for key in name_locks(cluster):
             stream = held.enter_context(_lock(directory / f"{key}.lock", cluster, shared))
             stream.truncate(0)
             stream.write(f"{owner}\n")
@@ -39,7 +44,7 @@ def lock_stops(cluster: t.Mapping[str, t.Any], owner: str, *, shared: bool) -> t
         yield
 
 
-def _name_locks(cluster: t.Mapping[str, t.Any]) -> list[str]:
+def name_locks(cluster: t.Mapping[str, t.Any]) -> list[str]:
     """Name a cluster's locks: one for each endpoint, so that runs with one endpoint in common meet there.
 
     The name would not do: many clusters are called cluster1, and a handler names its cluster after the service. Nor
@@ -63,31 +68,52 @@ def _lock(path: Path, cluster: t.Mapping[str, t.Any], shared: bool) -> t.Iterato
         raise TaskFailure(
             f"{path} cannot be locked: {error.strerror}. Set ANSIBLE_HOME to a directory of your own."
         ) from None
-    with stream:
+
+    def take() -> bool:
         try:
             fcntl.flock(stream, kind | fcntl.LOCK_NB)
         except BlockingIOError:
+            return False
+        return True
+
+    with stream:
+        if not wait_until(take, bool, timeout_s=_SIGNED_S).ok:
             stream.seek(0)
             owner = stream.readline().strip() or "one that has only just begun"
-            show(f"waiting for another stop in {cluster.get('name')}: {owner} ({path})")
+            if not owner.startswith(f"{identify_play()}:"):
+                show(f"waiting for another stop in {cluster.get('name')}: {owner} ({path})")
             fcntl.flock(stream, kind)
         yield stream
 
 
+class Rank(enum.IntEnum):
+    """The order of the nodes in a task: first those that the quorum may lack, and the leader last, to move it once."""
+
+    STOPPED = 0
+    OUTSIDE = 1
+    FOLLOWER = 2
+    LEADER = 3
+
+
 @contextlib.contextmanager
-def join_queue() -> t.Iterator[t.Callable[[], None]]:
+def join_queue() -> t.Iterator[t.Callable[[Rank], None]]:
     """Count this task among those of the run that are about to stop a node.
 
-    Yield a function that waits until all others have ended, except for those that have called it too.
+    Yield a function that takes the task's rank, and waits until all others have ended or named at least that rank.
     """
-    path = Path(constants.DEFAULT_LOCAL_TMP) / "eventstore-stops.lock"  # type: ignore[attr-defined]
-    with path.open("a") as stream:
+    directory = Path(constants.DEFAULT_LOCAL_TMP)  # type: ignore[attr-defined]
+    with contextlib.ExitStack() as opened:
+        gates = [opened.enter_context((directory / f"eventstore-stops-{rank.name}.lock").open("a")) for rank in Rank]
+        for gate in gates:
+            fcntl.flock(gate, fcntl.LOCK_SH)
 
-        def let_others_pass() -> None:
-            for operation in (fcntl.LOCK_UN, fcntl.LOCK_EX, fcntl.LOCK_UN):
-                fcntl.flock(stream, operation)
+        def let_others_pass(rank: Rank) -> None:
+            for gate in gates[:rank]:
+                fcntl.flock(gate, fcntl.LOCK_UN)
+            for gate in gates[:rank]:
+                fcntl.flock(gate, fcntl.LOCK_EX)
+                fcntl.flock(gate, fcntl.LOCK_UN)
 
-        fcntl.flock(stream, fcntl.LOCK_SH)
         yield let_others_pass
 
 

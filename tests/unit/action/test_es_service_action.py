@@ -9,7 +9,7 @@ from types import SimpleNamespace
 from unittest.mock import MagicMock
 
 import pytest
-from ansible.errors import AnsibleActionFail
+from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.shell import sh
 
@@ -17,8 +17,15 @@ from ansible_collections.eventstore.cluster.plugins.action import es_service
 from ansible_collections.eventstore.cluster.plugins.action.es_service import ActionModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    SEE_STATUS,
+    Again,
+    Playbook,
+    Remedy,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import reload, replacement, service
@@ -133,7 +140,7 @@ class Turn:
         self.variables |= dict.fromkeys(("ansible_play_hosts", "ansible_play_hosts_all"), ("es1", "es2"))
         self.steps: dict[str, dict[str, t.Any]] = {}
         patch = monkeypatch.setattr
-        patch(es_service, "join_queue", lambda: contextlib.nullcontext(lambda: self.done.append("others first")))
+        patch(es_service, "join_queue", lambda: contextlib.nullcontext(lambda rank: self.done.append(rank.name)))
         patch(es_service, "lock_stops", lambda *_given, shared: self._during("shared lock" if shared else "lock"))
         patch(es_service, "make_pulse", lambda *_given: self._during("canary"))
         patch(es_service, "show_progress", lambda *_given: self._during("progress"))
@@ -162,11 +169,14 @@ class Turn:
                 return dict(self.steps[given["step"]])
             self.arguments, self.sent = given, given["cluster"]
             self.done.append("module")
-            return dict(self.answer)
+            if isinstance(self.answer, Exception):
+                raise self.answer
+            return dict(self.steps.get(given["state"], self.answer))
 
         self.done.clear()
         arguments = {"name": "es", "state": state, "executable": "/opt/node", "cluster": {"name": "c"}, **more}
         task = SimpleNamespace(args=arguments, check_mode=check, async_val=async_s, delegate_to=None, get_path=str)
+        task.become = True
         action = ActionModule(task, None, None, None, SimpleNamespace(template=lambda value: value), None)
         action.variables, action.run_module = self.variables, run_module
         return action
@@ -176,7 +186,8 @@ class Turn:
 
 
 @pytest.fixture
-def turn(monkeypatch: pytest.MonkeyPatch) -> Turn:
+def turn(monkeypatch: pytest.MonkeyPatch, tmp_path) -> Turn:
+    monkeypatch.setattr(notes, "open_run_state", lambda: RunState(str(tmp_path)))
     return Turn(monkeypatch)
 
 
@@ -309,15 +320,18 @@ def test_the_leader_moves_only_for_a_stop_that_nothing_lasting_prevents(
 # -- with the name of the unit alone -----------------------------------------------------------------------------------
 
 FOUND = {"version": "26.0.3", "is_leader": False, "needs_password": False}
-FOUND |= {"cluster": {"name": "es", "endpoints": ["10.0.0.1:2113", "10.0.0.2:2113"], "cluster_size": 3}}
+FOUND |= {"kind": "database", "is_running": True, "is_in_cluster": True, "uptime_s": 1e9}
+ENDPOINTS = [{"address": "10.0.0.1:2113"}, {"address": "10.0.0.2:2113"}]
+FOUND |= {"cluster": {"name": "es", "endpoints": ENDPOINTS, "cluster_size": 3}}
 
 
 @pytest.mark.parametrize(
     ("found", "steps"),
     [
-        ({}, "discover, lock, module, unlock"),
-        ({"is_leader": True}, "discover, others first, lock, module, unlock"),
-        ({"needs_password": True}, "discover, lock, switchover, module, unlock"),
+        ({}, "discover, FOLLOWER, lock, module, unlock"),
+        ({"is_leader": True}, "discover, LEADER, lock, module, unlock"),
+        ({"needs_password": True}, "discover, FOLLOWER, lock, switchover, module, unlock"),
+        ({"is_in_cluster": False}, "discover, OUTSIDE, lock, module, unlock"),
         ({"failed": True}, "discover"),
     ],
 )
@@ -345,7 +359,7 @@ def test_without_a_usable_password_any_stop_is_prepared_by_the_host(
     monkeypatch.setattr(es_service.Operator, "is_accepted", lambda *_asked: False)
     turn.answer = {"changed": True, "handed_over": {**REPORT, "moved": "es2 leads", "warnings": ["a backlog"]}}
     assert turn.run("stopped") == {"changed": True, "warnings": ["a backlog"]}
-    assert (turn.done, turn.shown) == (["lock", "module", "unlock"], ["es1: es2 leads"])
+    assert (turn.done, turn.shown) == (["lock", "module", "unlock"], ["es1, before the stop: es2 leads"])
     turn.answer["handed_over"] = {**REPORT, "cost": "no switchover"}
     assert turn.run("stopped")["warnings"] == ["no switchover"]
 
@@ -363,3 +377,83 @@ def test_a_backlog_that_one_host_finds_refuses_the_forced_stop_of_all(
             turn.run("stopped", cluster={"name": "c", "override": "c"})
         assert "module" not in turn.done
         turn.steps["rehearse"] = {"changed": True, "handed_over": REPORT}
+
+
+# -- a mistake costs one node ------------------------------------------------------------------------------------------
+
+DONE = {"changed": True}
+NOT_BACK = {"failed": True, "changed": True, "msg": "it exited", "codes": []}
+NO_MAJORITY = {"failed": True, "msg": "not stopped", "codes": ["no-majority"]}
+
+
+def handle(turn: Turn, host: str, answer: t.Any, **found: object) -> dict[str, t.Any]:
+    turn.variables["inventory_hostname"], turn.answer = host, answer
+    turn.steps["discover"] = {**FOUND, **found}
+    return turn.run("restarted", executable=None, cluster=None)
+
+
+@pytest.mark.parametrize("is_running", [True, False])
+@pytest.mark.parametrize(
+    "failure",
+    [
+        NOT_BACK,
+        {"failed": True, "msg": "MODULE FAILURE"},
+        AnsibleConnectionFailure("lost"),
+        ServiceError("on Windows", codes=["not-back"]),
+    ],
+)
+def test_a_node_that_is_not_seen_to_come_back_ends_the_roll(turn: Turn, failure: object, is_running: bool) -> None:
+    with contextlib.suppress(AnsibleConnectionFailure):
+        handle(turn, "es1", failure, is_running=is_running)
+    result = handle(turn, "es2", DONE, is_leader=True, needs_password=True)
+    assert (result["codes"], turn.done) == (["roll-ended"], ["discover", "LEADER", "lock"])
+    assert "because es on es1 " in result["msg"]
+
+
+def test_the_roll_goes_on_after_a_refusal_in_another_cluster_and_after_a_successful_retry(turn: Turn) -> None:
+    handle(turn, "es1", NO_MAJORITY)
+    assert handle(turn, "es2", DONE) == DONE
+    handle(turn, "es1", NOT_BACK)
+    assert handle(turn, "other", DONE, cluster={"name": "es", "endpoints": [{"address": "10.0.1.1:2113"}]}) == DONE
+    handle(turn, "es1", NO_MAJORITY)
+    assert handle(turn, "es2", DONE)["failed"]
+    assert handle(turn, "es1", DONE) == handle(turn, "es2", DONE) == DONE
+
+
+def test_a_stopped_node_waits_for_no_one(turn: Turn) -> None:
+    assert handle(turn, "es1", DONE, is_running=False) == DONE
+    assert turn.done == ["discover", "progress", "module"]
+
+
+@pytest.mark.parametrize(
+    ("uptime_s", "pending", "is_skipped"), [(5, [], True), (5, ["a file"], False), (61, [], False), (None, [], False)]
+)
+def test_only_a_node_that_this_run_has_started_with_its_files_can_do_without_its_restart(
+    turn: Turn, monkeypatch: pytest.MonkeyPatch, uptime_s: int | None, pending: list[str], is_skipped: bool
+) -> None:
+    monkeypatch.setattr(es_service.roll, "measure_run_s", lambda: 60)
+    turn.steps["started"] = {"changed": False, "restart_needed": pending}
+    result = handle(turn, "es1", NO_MAJORITY, uptime_s=uptime_s)
+    assert ("failed" not in result, "warnings" in result) == (is_skipped, is_skipped)
+
+
+@pytest.mark.parametrize(
+    ("remedy", "advice"),
+    [
+        (SEE_STATUS, "`ansible es1 -i hosts.yml -b -m eventstore.cluster.es_gossip_facts`"),
+        (Remedy("Then", Playbook("start")), "-m eventstore.cluster.es_service -a 'name=es state=started'`"),
+        (Remedy("To repair it", Playbook("repair")), "only after adopt and take_over"),
+        (Remedy("Or", Again({"new_cluster": "es"}), discards="all"), "(discards all): add cluster: {new: es} to"),
+    ],
+)
+def test_the_advice_for_a_handler_needs_no_plan(turn: Turn, remedy: Remedy, advice: str) -> None:
+    error = ServiceError("refused", hint=Peers({"name": "es"}).advise_override(), remedies=[remedy])
+    turn.variables["ansible_inventory_sources"] = ["hosts.yml"]
+    result = handle(turn, "es1", {"failed": True, **error.facts()})
+    assert advice in result["msg"]
+    assert not any(word in str(result) for word in ("ansible-playbook", "'playbook'", "stop_cluster", "new_cluster"))
+
+
+def test_an_inventory_with_a_plan_is_sent_to_the_playbooks(turn: Turn) -> None:
+    turn.variables["eventstore_version"] = "26.0.3"
+    assert str(SEE_STATUS) in handle(turn, "es1", ServiceError("refused", remedies=[SEE_STATUS]))["msg"]

@@ -83,7 +83,7 @@ def test_the_leader_waits_until_the_other_hosts_of_the_run_have_ended(
 
     def lead() -> None:
         with stop_lock.join_queue() as let_others_pass:
-            let_others_pass()
+            let_others_pass(stop_lock.Rank.LEADER)
 
     leaders = [threading.Thread(target=lead) for _cluster in range(2)]
     with stop_lock.join_queue():
@@ -94,3 +94,22 @@ def test_the_leader_waits_until_the_other_hosts_of_the_run_have_ended(
     for leader in leaders:
         leader.join(30)
         assert not leader.is_alive()
+
+
+def test_the_hosts_of_a_run_go_by_their_rank(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(stop_lock, "constants", SimpleNamespace(DEFAULT_LOCAL_TMP=tmp_path))
+    ranks, order = sorted([*stop_lock.Rank] * 2), []
+    joined = threading.Barrier(len(ranks))
+
+    def go(rank: stop_lock.Rank) -> None:
+        with stop_lock.join_queue() as let_others_pass:
+            joined.wait(30)
+            let_others_pass(rank)
+            order.append(rank)
+
+    threads = [threading.Thread(target=go, args=[rank], daemon=True) for rank in reversed(ranks)]
+    for thread in threads:
+        thread.start()
+    for thread in threads:
+        thread.join(30)
+    assert order == ranks

@@ -19,6 +19,7 @@ CLUSTER = {"name": "cluster1", "endpoints": ["10.0.0.1:2113", "10.0.0.2:2113", "
 @pytest.fixture(autouse=True)
 def home(tmp_path, monkeypatch):
     monkeypatch.setattr(constants.config, "get_config_value", lambda _name: str(tmp_path))
+    monkeypatch.setattr(stop_lock, "_SIGNED_S", 0.0)
     return tmp_path
 
 

@@ -1,0 +1,84 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Ends the restarts of a task at the first node that does not come back.
+
+Ansible runs a task on all hosts of a batch, also with any_errors_fatal, and the quorum check alone would let a bad
+change take down every node that the cluster can spare.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+import typing as t
+
+from ansible import constants
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import name_locks
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
+
+_NOTE = "failed restarts"
+_FAILED = "failed to start or to rejoin the cluster"
+_UNKNOWN = "was not seen to finish its restart"
+
+
+def measure_run_s() -> float:
+    """Return for how long this run of Ansible has lasted; 0 if that is unknown."""
+    began = procfs.started_at(os.getppid())
+    if began is None:  # macOS has no /proc
+        began = getattr(os.stat(constants.DEFAULT_LOCAL_TMP), "st_birthtime", None)  # type: ignore[attr-defined]
+    return time.time() - began if began else 0.0
+
+
+class Roll:
+    """The restart of one service, among those that ``task`` makes in the same cluster."""
+
+    def __init__(self, task: str, cluster: t.Mapping[str, t.Any], host: str, service: str) -> None:
+        self._task, self._members = task, name_locks(cluster)
+        self._service, self._node = service, f"{service} on {host}"
+
+    def refuse_if_ended(self) -> None:
+        """Raise ServiceError if another node has not come back. Call it under the lock of the stops."""
+        for node, failure in (notes.load(_NOTE) or {}).items():
+            is_same_cluster = not set(self._members).isdisjoint(failure["members"])
+            if node != self._node and failure["task"] == self._task and is_same_cluster:
+                problem = Problem(
+                    "roll-ended",
+                    f"not restarted, because {node} {failure['reason']}",
+                    "This node was left as it is. Correct the cause that the error of that host names, also on the "
+                    "other hosts, and then restart the nodes. Ansible will not remember a notified handler",
+                    self._service,
+                )
+                raise ServiceError.of(problem)
+
+    def watch(self, restart: t.Callable[[], Result]) -> Result:
+        """Make the restart, and record a failure for the other hosts. A refusal leaves the record as it is."""
+        try:
+            result = restart()
+        except ServiceError as error:  # on Windows
+            if "not-back" in error.codes:
+                self._record(_FAILED)
+            raise
+        except BaseException:  # a lost connection, or the task's timeout
+            self._record(_UNKNOWN)
+            raise
+        if not (result.get("failed") or result.get("unreachable")):
+            self._record("")
+        elif result.get("changed"):
+            self._record(_FAILED)
+        elif "codes" not in result:  # the module has crashed, or was killed
+            self._record(_UNKNOWN)
+        return result
+
+    def _record(self, reason: str) -> None:
+        with notes.lock_note(_NOTE):
+            failures = notes.load(_NOTE) or {}
+            failures.pop(self._node, None)
+            if reason:
+                failures[self._node] = {"task": self._task, "members": self._members, "reason": reason}
+            notes.store(_NOTE, failures)
