@@ -13,3 +13,4 @@ bugfixes:
   - "es_config - with ``exclusive: false``, a missing or invalid value that the file already had causes a warning instead of a refusal."
   - Several CA certificates with Windows line ends, or without a final line break, can now be read.
   - From 23.10 on, common names are compared without regard to case, as the server compares them.
+  - "New keys are written as PKCS #1. According to their source, servers before 23.6 cannot read the PKCS #8 form that was written before."

@@ -245,8 +245,9 @@ def _start_certificate(
 
 
 def _sign_pair(builder: x509.CertificateBuilder, signer: t.Any, key: rsa.RSAPrivateKey) -> Pair:
+    # Servers before 23.6 read only PKCS #1 (ImportRSAPrivateKey in CertificateUtils.cs; KurrentDB issue 2619).
     text = key.private_bytes(
-        serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+        serialization.Encoding.PEM, serialization.PrivateFormat.TraditionalOpenSSL, serialization.NoEncryption()
     )
     return Pair(format_pem([builder.sign(signer, hashes.SHA256())]), text.decode())
 

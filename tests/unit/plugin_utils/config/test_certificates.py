@@ -232,6 +232,11 @@ def test_any_authority_can_sign(tmp_path, key_id: bytes) -> None:
     assert files.codes("24.10.4") == set()
 
 
+def test_a_new_key_has_the_only_form_that_servers_before_23_6_read() -> None:
+    made = certificates.sign(ROOT.certificate, ROOT.key, [IP], CN)
+    assert made.key.startswith("-----BEGIN RSA PRIVATE KEY-----\n")
+
+
 def test_a_signature_that_openssl_does_not_find_is_told_before() -> None:
     signer = authority("signer 32", key_id=b"\x01" * 32)
     other = authority("signer 32", key_id=b"\x02" * 32)
