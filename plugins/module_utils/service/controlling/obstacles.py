@@ -105,13 +105,20 @@ def _check_index(definition: Definition, node: Place) -> t.Iterator[str]:
         )
 
 
-def check_certificates(definition: Definition, effective: layers.Effective) -> t.Iterator[str]:
-    """Report why a node would not load its certificates, at a start or a reload."""
+def locate_certificates(effective: layers.Effective) -> server_rules.Files | None:
+    """Return the certificate files that a node loads; None if it loads none."""
     identity = readiness.get_tls_identity(effective)
     if not identity or any(map(effective.value, _OTHER_IDENTITY)):
-        return
+        return None
     has_store = any(map(effective.value, _OTHER_AUTHORITIES))
-    files = server_rules.Files(*identity, "" if has_store else effective.value("TrustedRootCertificatesPath") or "")
+    return server_rules.Files(*identity, "" if has_store else effective.value("TrustedRootCertificatesPath") or "")
+
+
+def check_certificates(definition: Definition, effective: layers.Effective) -> t.Iterator[str]:
+    """Report why a node would not load its certificates, at a start or a reload."""
+    files = locate_certificates(effective)
+    if not files:
+        return
     if files.authorities and (fault := readiness.check_certificate(effective)):
         yield fault
     else:
