@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Decides from the peers' verdict on a node's certificate files whether the node may restart or reload.
+
+A rejection alone proves no mistake: the peers also reject a sound new CA or common name until they have reloaded too.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks
+
+_TOGETHER = (
+    "To change the CA or the common name, or to repair the certificates, give all hosts their files, and run this task "
+    "with state: reloaded on all of them, without serial or --limit"
+)
+_RULES = (
+    "Every node must trust the CAs of all others. All certificates need the same common name, or names that match "
+    "CertificateReservedNodeCommonName"
+)
+
+
+class Conflict(t.TypedDict):
+    """A peer that would not work with the node. ``keys``: its address, and its thumbprint if no other node has that.
+
+    ``is_old``: the two are already at odds with what they have loaded. ``is_dead``: the node's gossip says so.
+    """
+
+    address: str
+    keys: list[str]
+    reason: str
+    is_old: bool
+    is_dead: bool
+
+
+class Files(t.TypedDict):
+    """What is compared of two nodes' files. ``issuers``, ``roots``: the subjects of its chain's CAs and trusted CAs."""
+
+    version: str
+    common_name: str
+    reserved_name: str
+    issuers: list[str]
+    roots: list[str]
+
+
+class Verdict(t.TypedDict):
+    """What a host has found out. ``keys``: the addresses and thumbprints by which the peers may know its node.
+
+    ``fault``: a mistake that no reload of the peers cures. ``asked``: how many peers have answered.
+    """
+
+    service: str
+    keys: list[str]
+    files: Files
+    fault: str
+    conflicts: list[Conflict]
+    asked: int
+    is_outside: bool
+
+
+def describe(conflicts: t.Iterable[Conflict]) -> str:
+    return "; ".join(f"{each['address']} {each['reason']}" for each in conflicts)
+
+
+def check_restart(verdict: Verdict | None, *, only_warns: bool) -> list[str]:
+    """Raise ServiceError if a restart would take the node out of its cluster. Return warnings."""
+    if not verdict or not (verdict["fault"] or verdict["conflicts"]):
+        return []
+    conflicts = verdict["conflicts"]
+    cause = verdict["fault"] or describe(conflicts)
+    has_other_peers = len(conflicts) < verdict["asked"]
+    would_rejoin = not verdict["fault"] and has_other_peers and all(each["is_dead"] for each in conflicts)
+    if only_warns or verdict["is_outside"] or would_rejoin:
+        return [f"{verdict['service']}: with the present certificate files, {cause}"]
+    hint = "Nothing was changed" if verdict["fault"] else f"Nothing was changed. {_RULES}. {_TOGETHER}"
+    raise _fail(verdict, f"not restarted, because it would not rejoin its cluster: {cause}", hint)
+
+
+def list_new_conflicts(verdict: Verdict) -> list[Conflict]:
+    """List the conflicts that a reload would cause. The others must not prevent a repair of one host after another."""
+    return [each for each in verdict["conflicts"] if not each["is_old"]]
+
+
+def find_peer(conflict: Conflict, others: t.Iterable[Verdict]) -> Verdict | None:
+    """Return the verdict that the peer's own host has found."""
+    return next((other for other in others if set(conflict["keys"]) & set(other["keys"])), None)
+
+
+def check_reload(verdict: Verdict, willing: t.Sequence[Verdict], failed: t.Sequence[Verdict], coming: int) -> None:
+    """Raise ServiceError unless every peer that the reload would lose is reloaded too, with files that fit.
+
+    ``willing``, ``failed``: of the task's other hosts. ``coming``: how many more hosts wait for their turn.
+    """
+    if verdict["fault"]:
+        raise _fail(verdict, f"not reloaded: {verdict['fault']}", "Nothing was changed")
+    left, unseen = [], []
+    for conflict in list_new_conflicts(verdict):
+        peer = find_peer(conflict, [*willing, *failed])
+        if not peer:
+            unseen.append(conflict)
+        elif mismatch := _compare(verdict["files"], peer["files"], conflict["address"]):
+            raise _fail(verdict, f"not reloaded: with the new files, {mismatch}", f"Nothing was changed. {_RULES}")
+        elif peer["fault"] or peer in failed:
+            left.append(conflict)
+    if len(unseen) > coming:
+        left += unseen
+    if left:
+        problem = f"not reloaded, because it would lose peers that this task does not reload: {describe(left)}"
+        forced = f"To reload it anyway, add cluster: {{override: {verdict['service']}}} to the task"
+        raise _fail(verdict, problem, f"Nothing was changed. {_TOGETHER}. {forced}")
+
+
+def _compare(own: Files, other: Files, address: str) -> str:
+    """Say why two nodes with these files would certainly reject each other; empty if they may not."""
+    for judge, judged, who, whom in ((other, own, address, "this node"), (own, other, "this node", address)):
+        if not {name.lower() for name in judged["issuers"]} & {name.lower() for name in judge["roots"]}:
+            return f"{who} would not trust the CA of {whom}, {judged['issuers'][-1]}"
+        if rejects_name(judge, judged["common_name"]):
+            expected = judge["reserved_name"] or judge["common_name"]
+            return f"{who} would expect the common name {expected}, but {whom} would have {judged['common_name']}"
+    return ""
+
+
+def rejects_name(judge: Files, common_name: str) -> bool:
+    """Tell whether a node with these files is known to reject that common name."""
+    peer = checks.Peer("", judge["common_name"], judge["reserved_name"])
+    return bool(common_name and peer.common_name and checks.check_peer_name(judge["version"], common_name, peer))
+
+
+def check_result(verdict: Verdict, reloaded: t.Sequence[Verdict]) -> list[str]:
+    """Raise ServiceError if the reloaded node is at odds with a peer that has ``reloaded`` too. Return warnings."""
+    lasting = [each for each in verdict["conflicts"] if find_peer(each, reloaded)]
+    if lasting:
+        hint = (
+            "The nodes lose contact within ten minutes, and a node that restarts cannot rejoin. Correct the files or "
+            f"put the former ones back, and run this task with state: reloaded on all hosts. {_RULES}"
+        )
+        raise _fail(verdict, f"it was reloaded, but {verdict['fault'] or describe(lasting)}", hint)
+    prefix = f"{verdict['service']} was reloaded, but"
+    if verdict["conflicts"]:
+        return [f"{prefix} {describe(verdict['conflicts'])}. Restart no node until all have reloaded files that fit"]
+    if verdict["is_outside"]:
+        return [f"{prefix} is not in its cluster. After a repair of the certificates, rejoining can take ten minutes"]
+    return []
+
+
+def _fail(verdict: Verdict, problem: str, hint: str) -> ServiceError:
+    return ServiceError(problem, where=verdict["service"], hint=hint, codes=[checks.DENIED])

@@ -1,0 +1,218 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""New certificate files on three running stand-ins. Threads take the place of Ansible's forks."""
+
+from __future__ import annotations
+
+import signal
+import ssl
+import time
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
+
+import pytest
+from cryptography.x509.oid import ExtendedKeyUsageOID
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import peer_trial, peer_verdict
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import reloads
+from tests.doubles.certificates import authority, leaf, rsa_key
+from tests.integration.lab.modern_nodes import ModernNodes, build, until
+
+VERSION, ALL = "26.0.3", (1, 2, 3)
+NEW_CA = authority("a new CA")
+SERVER_ONLY = {"purposes": [ExtendedKeyUsageOID.SERVER_AUTH]}
+CHANGES = {
+    "new-name": {"common_name": "orders"},
+    "second-ca": {"signer": NEW_CA, "roots": (authority(), NEW_CA)},
+    "other-ca": {"signer": NEW_CA, "roots": (NEW_CA,)},
+    "intermediate": {"signer": authority("an intermediate CA", signer=authority()), "has_chain": True},
+}
+
+
+class Hosts(ModernNodes):
+    def renew(self, *numbers, roots=(), address="", has_chain=False, **how):
+        for number in numbers:
+            pair = self.lay(number, leaf(address or self.ips[number], key=rsa_key(), **how), *roots)
+            if has_chain:
+                chain = pair.certificate_pem + how["signer"].certificate_pem
+                (self.directory / f"{number}/certs/node.crt").write_bytes(chain)
+
+    def give_own_names(self):
+        for number in ALL:
+            self.renew(number, common_name=f"node{number}.db.test")
+
+    def hang_up(self, *numbers):
+        def count():
+            return sum(self.said(number).count("successfully reloaded") for number in numbers)
+
+        expected = count() + len(numbers)
+        for number in numbers:
+            self.processes[number].send_signal(signal.SIGHUP)
+        until("they have reloaded", lambda: count() == expected)
+
+    def list_served(self):
+        return [ssl.get_server_certificate((ip, 2113)) for ip in self.ips.values()]
+
+    def look(self, number, *arguments):
+        text = (self.directory / f"{number}.yaml").read_text()
+        effective = layers.effective(option_set("database", VERSION), file=text, arguments=arguments)
+        found = discovery.discover([self.processes[number].pid], [effective])
+        return SimpleNamespace(definition=SimpleNamespace(name="db", user=None), effective=effective, found=found)
+
+    def reload(self, *numbers, batch=3, forks=5, is_check=False, meanwhile=lambda _number: None, **arguments):
+        """Return the result of each host."""
+        task = uuid.uuid4().hex
+
+        def work(number):
+            def run(given):
+                if "step" in given:
+                    return {"verdict": peer_trial.ask_before_reload(self.look(number))}
+                meanwhile(number)
+                if not is_check:
+                    self.hang_up(number)
+                return {"changed": True}
+
+            try:
+                return reloads.reload(
+                    run, arguments, reloads.Roster(task, str(number), batch, forks), is_check=is_check
+                )
+            except ServiceError as error:
+                return {"failed": True, **error.facts()}
+
+        with ThreadPoolExecutor(forks) as pool:
+            return list(pool.map(work, numbers))
+
+    def require_refusal(self, reason, *numbers, **how):
+        before = self.list_served()
+        for result in self.reload(*numbers, **how):
+            assert reason in result["msg"]
+        assert self.list_served() == before
+
+
+@pytest.fixture(scope="module")
+def running(tmp_path_factory, worker_id):
+    directory, first = tmp_path_factory.mktemp("peers"), 3 * int(worker_id.partition("gw")[2] or 0)
+    hosts = Hosts(build(VERSION, directory), directory, [f"127.0.143.{first + number}" for number in ALL])
+    hosts.options["GossipTimeoutMs"] = 60000  # a new connection would keep a bad verdict for the later tests
+    hosts.secure()
+    try:
+        hosts.start()
+        yield hosts
+    finally:
+        hosts.close()
+
+
+@pytest.fixture
+def hosts(running, tmp_path, monkeypatch):
+    monkeypatch.setattr(notes, "open_run_state", lambda: RunState(str(tmp_path)))
+    running.wait_healthy()
+    yield running
+    running.renew(*ALL)
+    running.hang_up(*ALL)
+
+
+def list_failures(results):
+    return [result["msg"] for result in results if result.get("failed")]
+
+
+def test_a_sound_renewal_of_one_host_passes_without_a_word(hosts):
+    hosts.renew(1, purposes=())
+    verdict = peer_trial.ask(hosts.look(1), restarts=True)
+    assert (verdict["asked"], peer_verdict.check_restart(verdict, only_warns=False)) == (2, [])
+    assert hosts.reload(1) == [{"changed": True}]
+
+
+@pytest.mark.parametrize(
+    ("change", "argument", "reason"),
+    [
+        (CHANGES["new-name"], "", "does not accept this node's, orders"),
+        (CHANGES["second-ca"], "", "does not trust the CA of this node's certificate, CN=a new CA"),
+        (CHANGES["other-ca"], "", "which this node's CAs do not verify"),
+        (CHANGES["intermediate"], "", "CN=an intermediate CA"),
+        (SERVER_ONLY, "", "lacks clientAuth"),
+        (SERVER_ONLY, "--disable-client-auth-eku-validation", "first restart all nodes"),
+        ({"address": "db.test"}, "", "does not cover"),
+    ],
+)
+def test_a_restart_is_refused_unless_it_is_forced_or_the_node_is_outside(hosts, change, argument, reason):
+    hosts.renew(1, **change)
+    verdict = peer_trial.ask(hosts.look(1, *argument.split()), restarts=True)
+    with pytest.raises(ServiceError, match=reason):
+        peer_verdict.check_restart(verdict, only_warns=False)
+    assert reason in peer_verdict.check_restart(verdict, only_warns=True)[0]
+    assert reason in peer_verdict.check_restart({**verdict, "is_outside": True}, only_warns=False)[0]
+
+
+@pytest.mark.parametrize(("change", "forks"), list(zip(CHANGES, (1, 2, 5, 5))))
+def test_a_sound_change_needs_all_hosts(hosts, change, forks):
+    hosts.renew(*ALL, **CHANGES[change])
+    hosts.require_refusal("that this task does not reload", 1, 2, batch=2, forks=forks)
+    before = hosts.list_served()
+    assert not list_failures(hosts.reload(*ALL, forks=forks))
+    assert set(before).isdisjoint(hosts.list_served())
+
+
+def test_hosts_that_are_not_notified_do_not_count(hosts, monkeypatch):
+    monkeypatch.setattr(reloads, "ARRIVAL_S", 0)
+    hosts.renew(1, common_name="orders")
+    hosts.require_refusal("cluster: {override: db}", 1)
+    hosts.require_refusal("does not reload", 1, cluster={"override": "another"})
+    assert "the real run fails" in hosts.reload(1, is_check=True)[0]["warnings"][0]
+    assert "Restart no node" in hosts.reload(1, cluster={"override": "db"})[0]["warnings"][0]
+
+
+def test_mistakes_on_all_hosts_change_nothing(hosts):
+    hosts.give_own_names()
+    hosts.require_refusal("would expect the common name", *ALL)
+    for change, reason in (
+        (SERVER_ONLY, "clientAuth"),
+        ({"address": "db.test"}, "cover"),
+        ({"ends_days": -0.5}, "expired"),
+    ):
+        hosts.renew(*ALL, **change)
+        hosts.require_refusal(reason, *ALL)
+
+
+def test_with_one_fork_a_mistake_costs_one_node(hosts):
+    hosts.give_own_names()
+    assert [bool(result.get("failed")) for result in hosts.reload(*ALL, forks=1)] == [False, True, True]
+
+
+@pytest.mark.parametrize(
+    ("third", "reason"), [({}, "would not trust the CA"), ({**CHANGES["second-ca"], **SERVER_ONLY}, "does not reload")]
+)
+def test_a_mistake_on_one_host_stops_a_new_ca_on_the_others(hosts, third, reason):
+    hosts.renew(1, 2, **CHANGES["second-ca"])
+    hosts.renew(3, **third)
+    assert [reason in result["msg"] for result in hosts.reload(*ALL)[:2]] == [True, True]
+
+
+def test_the_peers_are_asked_again_after_the_last_reload(hosts):
+    def spoil(number):
+        hosts.renew(number, common_name=f"node{number}")
+
+    for result in hosts.reload(*ALL, meanwhile=spoil):
+        assert (result["changed"], result["codes"]) == (True, ["certificate-denied"])
+
+
+@pytest.mark.parametrize("batches", [[ALL], [[1], [2], [3]]], ids=["together", "serial"])
+@pytest.mark.parametrize("damage", ["names", "usages", pytest.param("expiry", marks=pytest.mark.slow)])
+def test_bad_certificates_can_be_repaired(hosts, damage, batches):
+    ends = time.time() + 6
+    if damage == "names":
+        hosts.give_own_names()
+    else:
+        hosts.renew(*ALL, **(SERVER_ONLY if damage == "usages" else {"ends_days": 5 / 86400}))
+    hosts.hang_up(*ALL)
+    until("they have expired", lambda: damage != "expiry" or time.time() > ends)
+    hosts.renew(*ALL)
+    assert peer_trial.ask(hosts.look(1), restarts=False)["conflicts"]
+    for batch in batches:
+        assert not list_failures(hosts.reload(*batch, batch=len(batch)))
+    assert not peer_trial.ask(hosts.look(1), restarts=False)["conflicts"]
