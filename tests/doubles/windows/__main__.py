@@ -7,6 +7,7 @@ import argparse
 import os
 import signal
 import sys
+import threading
 from pathlib import Path
 
 from tests.doubles.windows import services
@@ -28,7 +29,10 @@ def main() -> int:
         parser.error("the environment variable LAB_WINDOWS_PASSWORD has no password")
     address, _colon, port = options.listen.rpartition(":")
     machine = Machine(options.folder.resolve(), options.drives)
-    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM, signal.SIGINT})
+    # A handler, because the services would inherit a blocked signal, and could not be stopped.
+    ended = threading.Event()
+    for number in (signal.SIGTERM, signal.SIGINT):
+        signal.signal(number, lambda *_frame: ended.set())
     try:
         server = WindowsServer((address, int(port)), machine, options.user, password)
     except OSError as error:
@@ -36,7 +40,7 @@ def main() -> int:
         return 1
     with server:
         print(f"tests.doubles.windows: listening on {options.listen}", flush=True)
-        signal.sigwait({signal.SIGTERM, signal.SIGINT})
+        ended.wait()
     services.end_all(machine)
     return 0
 

@@ -111,6 +111,8 @@ def test_one_process_stands_in_for_one_machine(tmp_path: pathlib.Path) -> None:
     try:
         assert process.stdout
         assert process.stdout.readline() == f"tests.doubles.windows: listening on {NET}.40:5985\n"
+        status = pathlib.Path(f"/proc/{process.pid}/task").glob("*/status")
+        assert all(f"SigBlk:\t{0:016}" in path.read_text() for path in status), "its services would inherit the mask"
         command = [sys.executable, str(ROOT / "tests/doubles/windows/ssh"), "-o", "Port=5985", f"{NET}.40", "exit"]
         assert subprocess.run(command, capture_output=True, check=False, timeout=30).returncode == 1
     finally:
