@@ -162,6 +162,8 @@ class WindowsService:
         self._steps = states.choose_steps(state, is_up=found.state == services.RUNNING, runs=found.runs)
         self._staged = self._read_staged_files()
         self._files = self._read_files(state, self._staged)
+        if state == "absent" and not self._is_node and found.state is not None and not found.settings.is_deleted:
+            self._require_program()
         self._result.warnings += self._files.planned.warnings
         self._node_files = WindowsNodeFiles(self._host, self._files.planned, self._peers, self._opened)
         self.admission = make_admission(self._host, self._params, self._peers, self._node_files)
@@ -345,7 +347,6 @@ class WindowsService:
         if not found.settings.is_deleted and self._is_node:
             self._change(services.delete(self._name))
         elif not found.settings.is_deleted:
-            self._require_program()
             self._change(services.uninstall(self._program, self._name))
         self._wait_until_gone("it was uninstalled, but still exists")
 

@@ -60,6 +60,7 @@ RECOVERS = [" ".join(words) for words in services.set_recovery("es")]
 INSTALL = services.install(PROGRAM, "es", CONFIG)
 UNINSTALL = ran(*services.uninstall(PROGRAM, "es"))
 IS_THERE = kind(PROGRAM, "FILE")
+REMOVABLE = {"absent": [IS_THERE]}
 PARAMS: dict[str, t.Any] = {
     **{"name": "es", "kind": "manager", "state": "started", "provider": "auto", "enabled": None, "version": "3.4.0"},
     **{"executable": PROGRAM, "config": CONFIG, "timeout": 10.0, "arguments": [], "environment": {}, "user": None},
@@ -396,7 +397,14 @@ def test_a_service_that_has_exited_by_itself_is_disabled_by_a_stop() -> None:
 @pytest.mark.parametrize("stays", ["STOP_PENDING", "RUNNING"])
 def test_a_stop_that_does_not_end_fails_and_nothing_follows_it(clock: list[float], wanted: str, stays: str) -> None:
     checked = [IS_THERE] if wanted == "restarted" else []
-    steps = [*ALONE, *checked, DISABLE, ran(*services.stop("es"), out="2186", code=2), *again(look(stays))]
+    steps = [
+        *REMOVABLE.get(wanted, ()),
+        *ALONE,
+        *checked,
+        DISABLE,
+        ran(*services.stop("es"), out="2186", code=2),
+        *again(look(stays)),
+    ]
     with (
         Scripted(*RUNS, *steps) as there,
         pytest.raises(ServiceError, match=f"it is {stays} and not STOPPED .timeout: 10 s.; .* 2: 2186"),
@@ -440,6 +448,7 @@ def test_a_stop_of_a_member_is_refused_where_the_cluster_cannot_be_asked(
     steps = [
         *RUNS[:3],
         *files,
+        *REMOVABLE.get(wanted, ()),
         *([] if must else WITH_NODE),
         *([IS_THERE] if wanted == "restarted" and not must else []),
     ]
@@ -471,7 +480,7 @@ def test_what_is_stopped_as_a_manager_has_to_be_one(
     if wanted == "restarted" and config is None:
         return
     files = [NO_NODES] if config else []
-    steps = [*RUNS[:3], *files, processes(*rows)]
+    steps = [*RUNS[:3], *files, *REMOVABLE.get(wanted, ()), processes(*rows)]
     with Scripted(*steps) as there, pytest.raises(ServiceError, match=f"{told}.*Nothing was stopped"):
         bring(there, wanted, config=config, cluster=override)
     assert there.commands == []
@@ -943,3 +952,15 @@ def test_a_rollback_reads_the_old_file_as_the_old_version_does(
     with pytest.raises(ServiceError, match=r"24\.10\.6 runs again"):
         upgrade(host, upgrade={"from": "24.10.6", "executable": PROGRAMS[OLD], "files": [FILE], "revive": True})
     assert (host.services["es"], str(ask.call_args.args[0].endpoint)) == (Service(), "10.0.0.1:2113")
+
+
+@pytest.mark.parametrize(("program", "told"), [(None, "executable is missing"), (PROGRAM, "does not exist")])
+def test_a_manager_that_cannot_be_removed_is_not_stopped(
+    monkeypatch: pytest.MonkeyPatch, program: str | None, told: str
+) -> None:
+    there = ServiceHost(monkeypatch)
+    there.services["es"] = Service(line=PROGRAM)
+    task = {**PARAMS, "state": "absent", "executable": program, "config": None}
+    with pytest.raises(ServiceError, match=told):
+        service.WindowsService(there, task).bring_to("absent", None)
+    assert there.events == []
