@@ -15,6 +15,7 @@ import re
 import typing as t
 from dataclasses import replace
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     GossipError,
     HostError,
@@ -24,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
+    acl,
     command,
     foreign,
     nssm,
@@ -262,8 +264,27 @@ class Replacement(WindowsService):
         self._result.seen = permitted.wait_until_back(self._other.explain_exit)
 
     def _ask_version(self, program: str) -> str:
-        """Return the version that a program prints; empty if it is gone, or prints none."""
-        output = self._host.run(program, "--version").output if self._host.kind_of(program) == FILE else ""
+        """Return the version of a program; empty if it is gone, or tells none.
+
+        The program would run as an administrator, so it is asked only if its properties do not have the version.
+        """
+        if self._host.kind_of(program) != FILE:
+            return ""
+        stated = re.match(r"\d+\.\d+\.\d+", self._host.say(script.query_version(program), where=program).value)
+        if stated and server_traits.is_supported(stated[0]):
+            return stated[0]
+        for path in (program, ntpath.dirname(program)):
+            if acl.may_local_service_change(
+                self._host.ask(script.query_permissions(path), expected="SDDL", where=path)
+            ):
+                raise ServiceError(
+                    "the program must be run to find its version, but other accounts than administrators can change it",
+                    where=path,
+                    hint="Nothing was stopped. Check the program, and remove their permission to write there",
+                )
+        # From 26.0 on, even this opens the node's log and deletes old log files.
+        quiet = ["--disable-log-file"] if ntpath.basename(program).lower() == "kurrentdb.exe" else []
+        output = self._host.run(program, "--version", *quiet).output
         found = re.search(r"version (\d+\.\d+\.\d+)", output)
         return found[1] if found else ""
 

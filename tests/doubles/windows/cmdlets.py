@@ -159,6 +159,9 @@ def _local_time(_machine: Machine) -> dict[str, t.Any]:
 STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
     **data_files.STATIC,
     ("system.io.file", "exists"): lambda machine, path: _has_file(machine, path),
+    ("system.diagnostics.fileversioninfo", "getversioninfo"): lambda machine, path: {
+        "productversion": machine.get(path).decode()
+    },
     ("system.io.directory", "exists"): lambda machine, path: machine.look_up(path).is_dir(),
     ("system.environment", "systemdirectory"): lambda _machine: SYSTEM_DIRECTORY,
     ("system.io.directory", "getfiles"): lambda machine, path: [

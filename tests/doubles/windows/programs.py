@@ -41,7 +41,7 @@ def run(machine: Machine, program: str, arguments: list[str]) -> Done:
     if base != word:
         if not machine.path(program).is_file():
             raise Refused(texts.NOT_A_PROGRAM[machine.setting("locale")].format(program))
-        known = _installer if base == INSTALLER else _tell_version if arguments == ["--version"] else None
+        known = _installer if base == INSTALLER else None
     if known is None:
         raise NotUnderstood(f"the program {program!r}")
     time.sleep(machine.setting("delay_s").get(base, 0))
@@ -455,10 +455,6 @@ def _schtasks(machine: Machine, _program: str, arguments: list[str]) -> Done:
     del stored[arguments[2]]
     machine.write("tasks", stored)
     return Done()
-
-
-def _tell_version(machine: Machine, program: str, _arguments: list[str]) -> Done:
-    return Done(0, f"EventStore version {machine.get(program).decode()}.0 (HEAD/0, Unknown)\r\n")
 
 
 def _copy_tree(machine: Machine, _program: str, arguments: list[str]) -> Done:

@@ -109,6 +109,10 @@ function EsAcl($path) {
     'ES1:SDDL:' + (Get-Acl -LiteralPath $path -ErrorAction Stop).Sddl
 }
 
+function EsVersion($path) {
+    'ES1:VERSION:' + [Diagnostics.FileVersionInfo]::GetVersionInfo($path).ProductVersion
+}
+
 function EsFree($drive) {
     'ES1:FREE:' + (New-Object IO.DriveInfo($drive)).AvailableFreeSpace
 }

@@ -214,6 +214,11 @@ def query_permissions(path: str) -> str:
     return f"EsAcl {_quote_path(path)}"
 
 
+def query_version(path: str) -> str:
+    """Ask for the product version in the properties of a program, without running it, as ``VERSION``."""
+    return f"EsVersion {_quote_path(path)}"
+
+
 def query_sid(account: str) -> str:
     """Ask for the ``SID`` of an account that the host or its domain knows."""
     return f"EsSid {literal(check_text(account, where='user'))}"

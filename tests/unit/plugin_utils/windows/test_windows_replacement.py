@@ -221,3 +221,13 @@ def test_a_node_in_memory_moves_without_a_database(host: Host) -> None:
     for state in ("started", "started", "stopped"):
         assert host.exchange(state)["changed"]
         host.services["es"].state = "STOPPED"
+
+
+def test_a_program_without_a_stated_version_runs_only_if_it_is_protected(host: Host) -> None:
+    host.set_taken_over()
+    host.answers["EsVersion"] = "VERSION:0.0.0.0"
+    host.permissions[f"c:\\es\\{OLD}"] = "D:(A;OICI;FA;;;LS)"
+    host.refuse("stopped", "other accounts than administrators can change it")
+    host.permissions[f"c:\\es\\{OLD}"] = "D:(A;OICI;FA;;;BA)"
+    host.exchange("stopped")
+    assert host.events[0] == "--version --disable-log-file"

@@ -83,6 +83,7 @@ class ServiceHost(MemoryHost):
             return super().run_program(program, *arguments)
         if verb == "--version":
             self._get(program)
+            self.events.append(" ".join(arguments))
             return Ran(0, "version " + program.split("\\")[-2])
         if verb == "query":
             return self._query(program, self.services.get(name.rpartition("\\")[2]))
@@ -146,6 +147,9 @@ class ServiceHost(MemoryHost):
 
     def _es_process(self, *_filter: str) -> str:
         return "PROCESS:800 2030-01-01T00:00:00"
+
+    def _es_version(self, path: str) -> str:
+        return "VERSION:" + path.split("\\")[-2] + "+0a1b2c"
 
     def _es_processes(self) -> str:
         return "PROCESSES:" + base64.b64encode(f"800 1 {self.services['es'].line}".encode()).decode()
