@@ -7,7 +7,14 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import JOINING, STOPPING
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import (
+    JOINING,
+    MASTERS,
+    REPLICA,
+    SLAVES,
+    STOPPING,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ALLOWED_LAG_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 
 if t.TYPE_CHECKING:
@@ -70,7 +77,7 @@ class Progress:
 
     def lines(self, cluster: ClusterView, now: float) -> list[str]:
         """Return one line for each node of the endpoints that is not in sync."""
-        return [self._describe(cluster, node, now) for node in cluster.asked if node not in cluster.in_sync]
+        return [self._describe(cluster, node, now) for node in cluster.asked if not _has_arrived(cluster, node)]
 
     def _describe(self, cluster: ClusterView, node: ServerView, now: float) -> str:
         text = f"{node.name} is {node.state if node.answers else 'not up yet'}"
@@ -85,3 +92,11 @@ class Progress:
         if rate <= 0:
             return f"{text}, no progress for {now - began:.0f} s"
         return f"{text}, {format_byte_size(rate)}/s, about {lag / rate:.0f} s left"
+
+
+def _has_arrived(cluster: ClusterView, node: ServerView) -> bool:
+    if node.view and node.view.answer.status == 401:  # its gossip is closed, so only /info tells
+        return node.view.state in (*MASTERS, *SLAVES, REPLICA)
+    if node.answers and node.state == REPLICA:
+        return (cluster.lag_bytes(node) or 0) <= ALLOWED_LAG_BYTES
+    return node in cluster.in_sync

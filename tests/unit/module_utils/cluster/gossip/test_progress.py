@@ -8,7 +8,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import view
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.progress import Progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
+from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node, status
 
 
 def behind(position: int) -> view.ClusterView:
@@ -39,3 +39,14 @@ def test_only_those_that_are_not_in_sync_are_told_of():
 )
 def test_sizes(number, text):
     assert format_byte_size(number) == text
+
+
+@pytest.mark.parametrize(("position", "lines"), [(10**9, 0), (0, 1)])
+def test_a_replica_is_shown_only_while_it_is_behind(position, lines):
+    words = cluster_of(f"Master at={10**9}", f"Slave at={10**9}", f"ReadOnlyReplica at={position}")
+    assert len(Progress().lines(view.ClusterView([node(n, words) for n in (1, 2, 3)], 3), 0.0)) == lines
+
+
+def test_with_closed_gossip_the_state_in_info_decides():
+    views = [node(n, status(401), state) for n, state in enumerate(("Leader", "Follower", "CatchingUp"), start=1)]
+    assert Progress().lines(view.ClusterView(views, 3), 0.0) == ["n3 is CatchingUp"]
