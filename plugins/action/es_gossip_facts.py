@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
     gather,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.progress import Progress
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
@@ -48,23 +49,37 @@ class ActionModule(HostAction):
     def query_from(self) -> object:
         return router.CONTROLLER if self._task.args.get("from") == "controller" else super().query_from()
 
-    def _name_hosts(self) -> None:
-        """Fill in the host of each endpoint in the task's arguments, and warn of those that remain unknown."""
+    def _ask_for_operator(self) -> Result:
+        """Query the endpoints of an operator's task, and name the host of each server, also of those that are found."""
         arguments = self._task.args
         given = arguments["cluster"] if isinstance(arguments.get("cluster"), dict) else arguments
         if not given.get("endpoints"):
-            return
+            return self._ask()
         asked_from = self.target if arguments.get("from") == "target" else ""
-        given["endpoints"] = self._complete(given["endpoints"], asked_from=asked_from)
+        named = self._complete(given["endpoints"], asked_from)
+        given["endpoints"] = named.endpoints
+        result = self._ask()
+        gossip = result.get("ansible_facts", {}).get("es_gossip")
+        if gossip and len(gossip["views"]) != len(named.endpoints):
+            named = self._name_servers(gossip, asked_from)
+        _warn_of_unclear(named)
+        return result
 
-    def _complete(self, endpoints: t.Any, *, asked_from: str) -> t.Any:
-        found = endpoint_hosts.complete(endpoints, self.variables, asked_from=asked_from, keeps_labels=True)
-        if found.unclear:
-            Display().warning(
-                f"Do not compare the key host in es_gossip with inventory_hostname, because {'; '.join(found.unclear)}."
-                f" {endpoint_hosts.ADVICE}"
-            )
-        return found.endpoints
+    def _name_servers(self, gossip: dict[str, t.Any], asked_from: str) -> endpoint_hosts.Completed:
+        servers = [*gossip["members"], *gossip["managers"]]
+        internal = {server["address"]: server["internal"] for server in servers}
+        entries = [
+            {"address": view["address"], "host": view["host"], "internal": internal.get(view["address"])}
+            for view in gossip["views"]
+        ]
+        named = self._complete(entries, asked_from)
+        hosts = {entry["address"]: entry["host"] for entry in named.endpoints}
+        for server in filter(None, [*servers, *gossip["views"], gossip["master"]]):
+            server["host"] = hosts.get(server["address"], server["host"])
+        return named
+
+    def _complete(self, endpoints: t.Any, asked_from: str) -> endpoint_hosts.Completed:
+        return endpoint_hosts.complete(endpoints, self.variables, asked_from=asked_from, keeps_labels=True)
 
     def _ask_from_node(self) -> Result:
         """Let the host list the endpoints of its node's cluster, name their hosts, and let it query them."""
@@ -79,16 +94,21 @@ class ActionModule(HostAction):
         listed = self.run_step("es_servers", {"gossip": {**params, "host": self.target}, **secret})
         if listed.get("failed"):
             return listed
-        endpoints = self._complete(listed["endpoints"], asked_from=self.target)
+        named = self._complete(listed["endpoints"], self.target)
+        _warn_of_unclear(named)
+        endpoints = named.endpoints
         for entry in endpoints:
             del entry["internal"]  # it has served to find the host
         return self.run_step("es_servers", {"gossip": {**params, "endpoints": endpoints}, **secret})
 
     def act(self) -> Result:
         if self._task.args.get("endpoints") is None and self._task.args.get("cluster") is None:
-            return self._ask_from_node()
-        if not is_ours(self._task):  # the plan names every host
-            self._name_hosts()
+            return _warn_of_unknown_quorum(self._ask_from_node())
+        if is_ours(self._task):  # the plan names every host, and the playbook reports the problems
+            return self._ask()
+        return _warn_of_unknown_quorum(self._ask_for_operator())
+
+    def _ask(self) -> Result:
         params = query.expand_cluster_option(self.validate_argument_spec(ARGUMENT_SPEC, **query.RULES)[1])
         if params["from"] != "controller":
             self.retire_dead_connection()
@@ -112,6 +132,22 @@ class ActionModule(HostAction):
             return build_not_met_result(error, params["fail"])
         except EventStoreError as error:
             return {"failed": True, "msg": str(error)}
+
+
+def _warn_of_unclear(named: endpoint_hosts.Completed) -> None:
+    if named.unclear:
+        Display().warning(
+            f"Do not compare the key host in es_gossip with inventory_hostname, because {'; '.join(named.unclear)}. "
+            f"{endpoint_hosts.ADVICE}"
+        )
+
+
+def _warn_of_unknown_quorum(result: Result) -> Result:
+    """Add a warning, because a task that depends on has_quorum would be skipped in silence."""
+    for problem in result.get("ansible_facts", {}).get("es_gossip", {}).get("problems", ()):
+        if problem["code"] == QUORUM_UNKNOWN and not result.get("failed"):
+            result.setdefault("warnings", []).append(f"has_quorum is false, but {problem['text']}. {problem['hint']}")
+    return result
 
 
 def _name_address_options(plan: Plan) -> dict[str, str]:

@@ -25,15 +25,19 @@ description:
 options:
   endpoints:
     description:
-      - The servers to query, if O(cluster) is not given. List all nodes, because only nodes that answer count towards
-        the quorum. The plan of P(eventstore.cluster.es_plan#filter) contains such a list.
+      - The servers to query, if O(cluster) is not given. Give all nodes, the cluster's DNS name with a port, or one or
+        more managers. The plan of P(eventstore.cluster.es_plan#filter) contains a list of all servers.
+      - If all endpoints are managers, the module also queries the servers that they list. Set O(cluster_size) then,
+        because gossip forgets a node 30 minutes after its failure.
+      - Only nodes that answer count towards the quorum. If too few were queried to tell, the module warns, and reports
+        the problem C(quorum-unknown).
       - Each is a string C(HOST:PORT), or a dictionary with C(address) and optionally C(name) (for messages),
         C(host), C(kind), C(internal), C(server_name) and C(cluster_size).
       - C(host) is the name of the server's host in the inventory. The facts repeat it, so that a condition can compare
         it with C(inventory_hostname). By default it is the one host that has the address, according to the inventory,
         gathered facts or DNS. If there is none or several, C(host) stays empty and the module warns.
-      - C(address) is the HTTP address, the external one if a node has two. Its host is an IP address or the name of one
-        server.
+      - C(address) is the HTTP address, the external one if a node has two. A name with several IP addresses stands for
+        all of them, unless the entry has C(name), C(host) or C(internal).
       - C(kind) is C(database) or C(manager). By default it is detected from the response.
       - C(internal) is the address that identifies a server in gossip, up to 5.x the internal HTTP address and later the
         advertised one. Set it if it might not appear in any response, for example for a node that may be down.
@@ -84,7 +88,7 @@ options:
       - V(none) polls once and never fails because of the cluster's state. Some advice is harmful if it is wrong
         (C(several-masters), C(cluster-size-one), C(gossip-not-ready), C(master-silent)). Before it gives such advice,
         the module keeps polling for a few seconds to see whether the problem persists.
-      - V(answered) requires that every endpoint answers.
+      - V(answered) requires that every given endpoint answers.
       - V(quorum) requires RV(ansible_facts.es_gossip.has_quorum).
       - V(healthy) requires RV(ansible_facts.es_gossip.healthy).
       - V(steady) requires a stable cluster. It is healthy, and since the previous poll there was no election, and no
@@ -210,6 +214,14 @@ EXAMPLES = r"""
   run_once: true
   register: seen
   failed_when: seen.ansible_facts.es_gossip.watched.two_masters | length > 0
+
+# The cluster's DNS name works too, such as cluster1.eventstore.local:30778.
+- name: Wait for the quorum of a manager's cluster
+  eventstore.cluster.es_gossip_facts:
+    endpoints: [192.168.1.11:30778]
+    cluster_size: 3
+    until: quorum
+  run_once: true
 """
 
 RETURN = r"""
@@ -230,7 +242,8 @@ ansible_facts:
       type: dict
       contains:
         has_quorum:
-          description: Whether one leader and enough nodes in sync with it answer and agree.
+          description: Whether one leader and enough nodes in sync with it answer and agree. It is also V(false) if the
+            quorum is unknown.
           type: bool
         healthy:
           description: Whether the cluster has quorum, all answers agree, and RV(ansible_facts.es_gossip.problems)

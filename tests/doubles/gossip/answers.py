@@ -61,6 +61,27 @@ def manager(number: int, gossip: Answer) -> view.View:
     return view.read(target, gossip, None)
 
 
+class Network:
+    """Nodes in these states, each with a manager. ``ask`` replaces ``query.ask``; ``faults`` are by address or host."""
+
+    def __init__(self, states: dict[str, str]) -> None:
+        self.words = {**states, **{f"{ip}/manager": "Manager" for ip in states}}
+        self.faults: dict[str, Result] = {}
+
+    def ask(self, targets: t.Sequence[view.Target], *_how: object) -> list[view.View]:
+        return [self._answer(target) for target in targets]
+
+    def _answer(self, target: view.Target) -> view.View:
+        ip, port = target.address
+        is_manager = port in (30777, 30778)
+        state = self.words.get(f"{ip}/manager" if is_manager else ip, "dead")
+        fault = self.faults.get(str(target.address)) or self.faults.get(ip)
+        if fault or "dead" in state:
+            return view.read(target, fault or REFUSED, None)
+        gossip = ok(picture.body(picture.picture(f"{ip}:{30777 if is_manager else 2112}", self.words)))
+        return view.read(target, gossip, None if is_manager else info(state.split()[0]))
+
+
 def replay(frames: t.Iterable[tuple[float, dict[str, t.Any]]]) -> t.Iterator[tuple[float, view.ClusterView]]:
     """Recorded sweeps of three nodes and their managers: what changed since the last one, n1 to m3 as in a script.
 

@@ -11,17 +11,18 @@ from ansible.plugins.shell import powershell, sh
 
 from ansible_collections.eventstore.cluster.plugins.action import es_gossip_facts
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from tests.doubles.gossip.answers import HEALTHY, REFUSED, node
+from tests.doubles.gossip.answers import HEALTHY, REFUSED, Network, node
 
 ENDPOINTS = ["10.0.0.1:2113"]
+FROM_HOST = {"views": [{"address": ENDPOINTS[0]}], "problems": []}
 
 
 @pytest.fixture
 def run(monkeypatch):
     """Run the action; returns its result and the mock of ``_execute_module``."""
 
-    def run(args, *, windows=False, check=False, views=None):
-        monkeypatch.setattr(query, "ask", lambda *_arguments: views or [node(number, HEALTHY) for number in (1, 2, 3)])
+    def run(args, *, windows=False, check=False, views=None, ask=None, hostvars=None):
+        monkeypatch.setattr(query, "ask", ask or (lambda *_arguments: views or [node(n, HEALTHY) for n in (1, 2, 3)]))
         task = MagicMock(action="eventstore.cluster.es_gossip_facts", async_val=0, args=args, check_mode=check)
         connection = MagicMock(
             transport="winrm" if windows else "ssh", spec=["transport", "_shell", "has_native_async"]
@@ -36,8 +37,8 @@ def run(monkeypatch):
             shared_loader_obj=MagicMock(),
         )
         action._load_name = task.action  # by the plugin loader; ansible-core before 2.19 needs it
-        module = action._execute_module = MagicMock(return_value={"ansible_facts": {"es_gossip": "from the host"}})
-        return action.run(task_vars={"inventory_hostname": "node1"}), module
+        module = action._execute_module = MagicMock(return_value={"ansible_facts": {"es_gossip": FROM_HOST}})
+        return action.run(task_vars={"inventory_hostname": "node1", "hostvars": hostvars or {}}), module
 
     return run
 
@@ -67,7 +68,7 @@ def test_only_a_linux_host_can_do_without_endpoints(run, args, windows):
 
 def test_from_target_runs_the_module(run):
     result, module = run({"endpoints": ENDPOINTS, "from": "target"})
-    assert result["ansible_facts"]["es_gossip"] == "from the host"
+    assert result["ansible_facts"]["es_gossip"] == FROM_HOST
     module.assert_called_once()
 
 
@@ -130,3 +131,18 @@ def test_without_endpoints_the_host_lists_them_and_then_asks_them(monkeypatch):
     listing, asking = sent
     assert (listing["host"], listing["endpoints"]) == ("node1", None)
     assert asking["endpoints"] == [{"address": "a:2113", "host": "node1"}, {"address": "b:2113", "host": "node2"}]
+
+
+def test_the_servers_behind_a_manager_get_their_hosts(run):
+    hostvars = {f"node{n}": {"ansible_host": f"10.0.0.{n}"} for n in (1, 2, 3)}
+    result, _module = run({"endpoints": ["10.0.0.2:30778"]}, ask=Network(HEALTHY).ask, hostvars=hostvars)
+    gossip = result["ansible_facts"]["es_gossip"]
+    assert gossip["master"]["host"] == "node1"
+    assert [member["host"] for member in gossip["members"]] == list(hostvars)
+    assert not result.get("warnings")
+
+
+def test_an_unknown_quorum_is_a_warning(run, capsys):
+    result, _module = run({"endpoints": ENDPOINTS}, ask=Network(HEALTHY).ask)
+    told = " ".join([*result.get("warnings", ()), *capsys.readouterr().err.split()])
+    assert "only 1 of 3 nodes were queried" in told

@@ -11,6 +11,7 @@ from dataclasses import replace
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import (
     default_password,
     election,
+    expansion,
     query,
     replica_lag,
     view,
@@ -96,9 +97,10 @@ def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) ->
     _refuse_numbers(params)
     access = params.get("access") or read_access(params)
     with sweep.Sweeper(access) as sweeper:
-        facts = _gather(params, targets, sweeper, tell)
+        look = _Observer(expansion.expand_names(targets, params["timeout"]), params, sweeper)
+        facts = _gather(params, look, tell)
     if params["try_default_password"] and facts["master"]:
-        master = next(target for target in targets if str(target.address) == facts["master"]["address"])
+        master = next(target for target in look.targets if str(target.address) == facts["master"]["address"])
         tried = default_password.check_default_password(master, access.context if access else None, params["timeout"])
         facts["problems"] += [problem.facts() for problem in tried]
     return facts
@@ -120,13 +122,8 @@ def read_access(params: t.Mapping[str, t.Any]) -> sweep.Access | None:
     return sweep.Access(tls.build_context_from_path(params["tls"]["ca"]), user, password)
 
 
-def _gather(
-    params: t.Mapping[str, t.Any],
-    targets: t.Sequence[view.Target],
-    sweeper: sweep.Sweeper,
-    tell: Tell,
-) -> GossipFacts:
-    until, look = params["until"], _Observer(targets, params, sweeper)
+def _gather(params: t.Mapping[str, t.Any], look: _Observer, tell: Tell) -> GossipFacts:
+    until = params["until"]
     if until == "none":
         longest_s = max(params["watch"], look.election_s) + 2 * CONFIRM_AFTER_S
         return wait_until(look, look.is_over, timeout_s=longest_s).last
@@ -151,6 +148,9 @@ def _gather(
         raise ConditionNotMet(
             "\n".join([first, *format_problem_lines(waited.last["problems"]), *happened]), waited.last
         )
+    if until == "answered" and expansion.has_only_managers(look.cluster):
+        look.may_expand = True
+        return look()
     return waited.last
 
 
@@ -188,7 +188,9 @@ class _Observer:
 
     def __init__(self, targets: t.Sequence[view.Target], params: t.Mapping[str, t.Any], sweeper: sweep.Sweeper) -> None:
         self._sweeper = sweeper
-        self._targets = targets
+        self.targets = list(targets)
+        self.may_expand = params["until"] != "answered"  # which waits only for the given endpoints
+        self._began_with_managers = False
         self._params = params
         self._watch = Watch()
         self.cluster = view.ClusterView((), 1)
@@ -198,13 +200,24 @@ class _Observer:
         self.election_s = election.LONGEST_S if params["await_election"] else 0.0
 
     def __call__(self) -> GossipFacts:
-        views = query.ask(self._targets, self._params["timeout"], self._sweeper)
-        self.cluster = cluster = view.ClusterView(views, self._params["cluster_size"])
+        self.cluster = cluster = self._expand(self._ask())
         now = time.monotonic()
         self._watch.add(cluster, now)
         self.advance.add(cluster, now)
         facts = report(cluster, self._doubts, now, self._meter, self._params.get("replicas") or 0)
         return {**facts, "watched": self._watch.facts()}
+
+    def _ask(self) -> view.ClusterView:
+        views = query.ask(self.targets, self._params["timeout"], self._sweeper)
+        return view.ClusterView(views, self._params["cluster_size"])
+
+    def _expand(self, cluster: view.ClusterView) -> view.ClusterView:
+        """Ask the servers that the given managers list, too. While a cluster starts, each sweep can add some."""
+        self._began_with_managers |= self.may_expand and expansion.has_only_managers(cluster)
+        if not self._began_with_managers:
+            return cluster
+        asked, self.targets = self.targets, expansion.add_members(cluster)
+        return cluster if asked == self.targets else self._ask()
 
     def is_over(self, facts: GossipFacts) -> bool:
         """Tell whether the cluster was watched for long enough, and no problem is left that may be over in a moment."""

@@ -37,7 +37,34 @@ QUORUM_UNKNOWN = "quorum-unknown"
 def check_has_quorum(cluster: ClusterView) -> Findings:
     """Report a lost quorum, or why the answers do not show whether there is one."""
     if not cluster.has_quorum:
-        yield _report_untrusted_majority(cluster) or _report_unreached_majority(cluster) or _report_lost_quorum(cluster)
+        unknown = _report_untrusted_majority(cluster) or _report_unreached_majority(cluster)
+        yield unknown or _report_too_few_asked(cluster) or _report_lost_quorum(cluster)
+
+
+def _report_too_few_asked(cluster: ClusterView) -> Problem | None:
+    """Report an unknown quorum if the nodes that were not queried could make one."""
+    asked = [node for node in cluster.asked if _may_vote(node)]
+    unasked = min(cluster.cluster_size - len(asked), _count_unasked_voters(cluster))
+    in_sync = sum(bool(node.own and node.own.is_in_sync) for node in asked)
+    if unasked > 0 and len(cluster.claimants) <= 1 and in_sync + unasked >= cluster.quorum_size:
+        reason = f"only {len(asked)} of {cluster.cluster_size} nodes were queried" if asked else "no voter was queried"
+    elif len(cluster.views) == 1 and not cluster.size_is_given and not any(each.answers for each in cluster.servers):
+        reason = "the only endpoint does not answer"
+    else:
+        return None
+    return Problem(
+        QUORUM_UNKNOWN,
+        f"whether the cluster has quorum is not known: {reason}",
+        "Set endpoints to all nodes, to the cluster's DNS name, or to running managers only",
+    )
+
+
+def _count_unasked_voters(cluster: ClusterView) -> int:
+    """Count the voters that were not queried, and may be in sync."""
+    listed = [node for node in cluster.nodes if not node.target and _may_vote(node)]
+    if cluster.master:  # which knows its followers
+        return sum(node.is_alive for node in listed)
+    return max(len(listed), cluster.cluster_size - len(cluster.asked))
 
 
 def _report_untrusted_majority(cluster: ClusterView) -> Problem | None:
@@ -58,6 +85,8 @@ def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
     """Report an unknown quorum if a majority cannot be reached at all, and at most replicas with a leader answer."""
     unreached = [node for node in cluster.asked if node.view and node.view.answer.is_unreached]
     has_gossip = any(view.gossip for view in cluster.views) and not _are_voters_hidden(cluster)
+    if not any(node.own for node in cluster.nodes) and sum(n.is_seen_alive for n in unreached) >= cluster.quorum_size:
+        has_gossip = False  # only managers answer, and they reach the nodes
     if len(unreached) < cluster.quorum_size or has_gossip:
         return None
     detours = dict.fromkeys(node.view.answer.detour for node in unreached if node.view and node.view.answer.detour)
@@ -185,7 +214,7 @@ def check_has_leader(cluster: ClusterView) -> Findings:
             f"DiscoverViaDns, ClusterDns and ClusterGossipPort, on {join_names(node.place for node in answering)}",
         )
         return
-    if cluster.claimants or not answering or _are_voters_hidden(cluster):
+    if cluster.claimants or not answering or _are_voters_hidden(cluster) or _report_too_few_asked(cluster):
         return
     text = f"no node reports itself as leader: {states}"
     yield Problem("no-master", text, _advise_on_election(cluster, voters, len(answering) - len(voters)))

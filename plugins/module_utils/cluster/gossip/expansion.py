@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds the servers behind an address that stands for a whole cluster: its DNS name, or a manager."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
+    DATABASE,
+    MANAGER,
+    ClusterView,
+    Target,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import (
+    Endpoint,
+    is_any,
+    is_ip,
+    rank_address,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
+
+
+def expand_names(targets: t.Sequence[Target], timeout_s: float) -> list[Target]:
+    """Replace each name that has several addresses with one target for each, unless it is said to be one server."""
+    named = [each for each in targets if not (is_ip(each.address.host) or each.name or each.host or each.internal)]
+    with ThreadPoolExecutor(names.MAX_THREADS) as pool:
+        expanded = dict(zip(named, pool.map(lambda target: _expand_name(target, timeout_s), named)))
+    given = {target.address: target for target in targets}
+    found: dict[Endpoint, Target] = {}
+    for target in targets:
+        for each in expanded.get(target, [target]):
+            found.setdefault(each.address, given.get(each.address, each))
+    return list(found.values())
+
+
+def _expand_name(target: Target, timeout_s: float) -> list[Target]:
+    name, port = target.address
+    every: list[str] = []
+    with contextlib.suppress(OSError):  # the query reports it
+        every = sorted(set(names.lookup(name, timeout_s)), key=rank_address)
+    ips = [ip for ip in every if ":" not in ip] or every
+    if len(ips) <= 1:
+        return [target]
+    return [replace(target, address=Endpoint(ip, port), server_name=target.server_name or f"{name},{ip}") for ip in ips]
+
+
+def has_only_managers(cluster: ClusterView) -> bool:
+    """Tell whether a manager answers, and no target is known to be a database node."""
+    if any(node.member or node.answers or (node.target and node.target.kind) for node in cluster.asked):
+        return False
+    return any(manager.answers for manager in cluster.managers)
+
+
+def add_members(cluster: ClusterView) -> list[Target]:
+    """Return the targets of a sweep that began with managers, and the servers that their gossip adds."""
+    ports = {manager.target.address.port for manager in cluster.managers if manager.target}
+    targets = []
+    for view in cluster.views:
+        is_silent_manager = not view.gossip and not view.target.kind and view.target.address.port in ports
+        targets.append(replace(view.target, kind=MANAGER) if is_silent_manager else view.target)
+    # A host that was replaced stays listed as dead for 30 minutes.
+    is_whole = cluster.size_is_given and sum(node.is_alive for node in cluster.nodes) >= cluster.cluster_size
+    for server in cluster.servers:
+        member = server.member
+        if server.target or not member or (not server.is_alive and (is_whole or member.is_manager)):
+            continue
+        address = member.key if is_any(member.external_http.host) else member.external_http
+        if not is_any(address.host) and all(address != target.address for target in targets):
+            targets.append(Target(address, kind=MANAGER if member.is_manager else DATABASE, internal=member.key))
+    return targets
