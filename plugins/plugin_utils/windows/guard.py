@@ -124,7 +124,7 @@ class Claimed(permission.ClusterPermission):
                 f"not stopped: {self._host.name} cannot connect to another node ({attempt.text}), so that another "
                 "controller could stop a node at the same time",
                 f"Allow TCP between the nodes from source ports {ROOT_PORTS[0]} to {ROOT_PORTS[-1]}. If no one else "
-                f"can stop a node now, skip all checks with the cluster's name: override: {self._peers.name}",
+                f"can stop a node now, skip all checks with the option cluster: {{override: {self._peers.name}}}",
                 self._where,
             )
             return ServiceError.of(problem)

@@ -228,3 +228,25 @@ class Registration:
 
     def _make_error(self, problem: str) -> ServiceError:
         return ServiceError(problem, where=self._name, hint="Connect as an administrator")
+
+
+class KeptRegistration(Registration):
+    """The settings of a service that the task only names. It changes the start mode, and nothing else."""
+
+    def __init__(
+        self, host: WindowsHost, server: servers.Server, params: t.Mapping[str, t.Any], result: states.Outcome
+    ) -> None:
+        super().__init__(host, server, params, result)
+        before, enabled = server.found.settings.start_mode, params["enabled"]
+        if (before in services.AUTOMATIC and enabled is not False) or (before == services.MANUAL and not enabled):
+            self._mode = before
+
+    def _keeps_launch(self) -> bool:
+        return True
+
+    def warnings(self, program: str) -> list[str]:  # noqa: ARG002 -- there is no plan to differ from
+        return []
+
+    def keep(self, *, is_to_run: bool) -> None:
+        if is_to_run and self._server.found.settings.start_mode not in ("", self._mode):
+            self._set_mode(self._mode)

@@ -142,21 +142,36 @@ class Server:
             return Files(effective, written, {self._config: _make_node(effective)})
         nodes: dict[str, Node] = {}
         with contextlib.suppress(EventStoreError):  # the manager itself says what is wrong with its file
-            for path in self._list_node_configs(effective, written):
+            for path in filter(None, (entry.config for entry in self._read_watchdog(effective, written))):
                 nodes[path] = _make_node(self._read_options("database", current(path), VERSIONS[-1], written))
         return Files(effective, written, nodes)
 
-    def _list_node_configs(self, effective: layers.Effective, written: dict[str, str]) -> list[str]:
-        """Return the configuration files of the nodes that the manager starts."""
+    def read_nodes(self, manager: layers.Effective) -> list[layers.Effective]:
+        """Return the options of each node, with its arguments in the watchdog file; raise ConfigError for a bad one."""
+        nodes = []
+        for entry in self._read_watchdog(manager, {}):
+            path = entry.config or ""
+            text = self._read_text(path, {}) if path else ""
+            if text is None:
+                raise ConfigError("the configuration file is missing", where=path, hint="Nothing was changed")
+            options = option_set("database", VERSIONS[-1])
+            nodes.append(
+                layers.effective(options, file=text or None, file_name=path, environment={}, arguments=entry.arguments)
+            )
+        return nodes
+
+    def _read_watchdog(self, effective: layers.Effective, written: dict[str, str]) -> list[watchdog.Entry]:
+        """Return the nodes that the manager starts."""
         path = effective.value("WatchdogConfig") if effective.value("EnableWatchdog") else None
         if not path:
             return []
         text = self._read_text(path, written)
         if text is None:
             raise ConfigError("the list of the database nodes is missing", where=path)
-        found = [entry.config for entry in watchdog.parse(text, where=path) if entry.config]
+        entries = watchdog.parse(text, where=path)
+        found = [entry.config for entry in entries if entry.config]
         self._host.prefetch(*(script.read_file(file) for file in found if not self._host.knows(script.read_file(file))))
-        return found
+        return entries
 
     def _read_text(self, path: str, written: dict[str, str]) -> str | None:
         found = self._host.look(path)

@@ -1,0 +1,204 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds the cluster of a manager from gossip: its own, that of its nodes, or that of its seeds. For Linux and Windows.
+
+The files may have changed since the start, so the seeds count only if the running servers do not list enough nodes.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import time
+import typing as t
+from dataclasses import dataclass
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import discovery, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import Comeback
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+
+TIMEOUT_S = readiness.ANSWER_TIMEOUT_S
+Params = t.Mapping[str, t.Any]
+
+
+@dataclass(frozen=True)
+class Manager:
+    """What a host knows of its manager. ``options`` (None if unreadable) and ``nodes`` are those of the next start.
+
+    ``running``: the nodes that run now. ``listening``: the addresses that the manager holds.
+    ``is_remote``: the queries come from outside the cluster's internal network, as those of the controller do.
+    """
+
+    options: Effective | None
+    nodes: t.Sequence[Effective]
+    running: conditions.Stop
+    listening: t.Collection[Endpoint] = ()
+    is_remote: bool = False
+
+    @property
+    def planned(self) -> conditions.Stop:
+        """The nodes of the next start."""
+        known = tuple(addresses.list_known_addresses(node.by_name) for node in self.nodes)
+        size = max((int(node.value("ClusterSize")) for node in self.nodes), default=None)
+        return conditions.Stop(self.running.service, known, size)
+
+
+class ManagerCluster:
+    """The cluster of a manager, as it is when this is made. ``size``: the ClusterSize to count by, 0 if unknown."""
+
+    def __init__(self, manager: Manager) -> None:
+        self._manager = manager
+        own = manager.running if manager.running.nodes else manager.planned
+        expected = own.cluster_size or manager.planned.cluster_size or 0
+        self._cluster = view.ClusterView([]) if own.cluster_size == 1 or not own.nodes else _ask(manager, expected)
+        self._nodes = _list_nodes(self._cluster)
+        self._own = [node for node in conditions.find_stopped_nodes(self._cluster, own) if node.member]
+        self._is_single = own.cluster_size == 1 or (expected == 1 and self._shows_single_node())
+        self.size = own.cluster_size or max(expected, len(self._nodes))
+
+    def _shows_single_node(self) -> bool:
+        return len(self._nodes) <= 1 and any(
+            node.claims_master and node.view and view.lets_gossip_hang(node.view) for node in self._cluster.nodes
+        )
+
+    def _is_in_cluster(self) -> bool:
+        in_sync = [node for node in self._own if node.is_alive and node.member and node.member.is_in_sync]
+        return self._is_single or len(in_sync) >= len(self._manager.running.nodes or self._manager.nodes)
+
+    def describe(self, params: Params, *, is_running: bool) -> dict[str, t.Any]:
+        """Return the result of the step ``discover``."""
+        return {
+            "changed": False,
+            "kind": view.MANAGER,
+            "version": params["version"] or "",
+            "cluster": self._describe_cluster(params),
+            "is_leader": any(node.is_alive and node.member and node.member.is_master for node in self._own),
+            "is_running": is_running,
+            "is_in_cluster": is_running and self._is_in_cluster(),
+            "uptime_s": None,
+            "needs_password": True,
+        }
+
+    def make_option(self, params: Params) -> dict[str, t.Any] | None:
+        """Return the option ``cluster`` for the checks; None if no other node is known, which refuses a stop."""
+        cluster = self._describe_cluster(params)
+        if self._is_single:  # which has no quorum to keep
+            return {"override": cluster["name"], **cluster}
+        return cluster if cluster["endpoints"] or cluster.get("override") else None
+
+    def _describe_cluster(self, params: Params) -> dict[str, t.Any]:
+        """Return the option ``cluster``; what the task gives wins."""
+        given = {key: value for key, value in (params["cluster"] or {}).items() if value is not None}
+        endpoints = self._list_endpoints((params["as_node"] or {}).get("host", ""))
+        found = {"name": params["name"], "endpoints": endpoints, "cluster_size": self.size or None}
+        return {**found, **given}
+
+    def _list_endpoints(self, host: str) -> list[dict[str, str]]:
+        if len(self._nodes) <= 1:
+            return []
+        endpoints = {}
+        for server in sorted(self._cluster.servers, key=lambda server: server.key):
+            if member := server.member:
+                address = member.external_http if self._manager.is_remote else member.key
+                kind = view.MANAGER if member.is_manager else view.DATABASE
+                entry = {"address": str(address), "internal": str(member.key), "kind": kind}
+                endpoints[address] = {**entry, "host": host} if server in self._own else entry
+        return list(endpoints.values())
+
+    def find_restart_obstacles(self) -> t.Iterator[str]:
+        """Report the changes in the files with which a running node would not be seen to rejoin its cluster."""
+        planned = self._manager.planned
+        if self.size > 1 and planned.cluster_size == 1:
+            yield f"its node is one of {self.size}, but would start as a cluster of one; set ClusterSize: {self.size}"
+        keys = [addresses.find_gossip_address(node.by_name, lists_clients=False) for node in self._manager.nodes]
+        for node in self._own:
+            if not any(key == node.key or (is_any(key.host) and key.port == node.key.port) for key in keys):
+                yield (
+                    f"it runs the node {node.key}, which its files no longer start; correct them, or use state: "
+                    "stopped, and then state: started"
+                )
+
+
+def wait_until_caught_up(
+    own: conditions.Stop,
+    find_peers: t.Callable[[], Peers | None],
+    wait_s: float,
+    problem: t.Callable[[], str],
+    work: t.Callable[[], float],
+) -> list[str]:
+    """Wait for the started nodes as after a restart. The first host of a stopped cluster cannot: return a warning."""
+    if not own.nodes or own.cluster_size == 1:
+        return []
+    peers: Peers | None = None
+    watch = Watch(address for known in own.nodes for address in known)
+
+    def look() -> view.ClusterView:
+        nonlocal peers
+        cluster = peers.sweep() if peers else view.ClusterView([])
+        asked = [node for node in conditions.find_stopped_nodes(cluster, own) if node.target]
+        if not cluster.master or len(asked) < len(own.nodes):  # gossip lists a node only once it has started
+            peers = find_peers() or peers
+        watch.add(cluster, time.monotonic())
+        return cluster
+
+    look()
+    if not wait_until(lambda: look().master, bool, timeout_s=wait_s).ok or not peers:
+        return [f"{own.service} was started, but its cluster has no leader yet"]
+    Comeback(own, (), look, watch, stall_s=peers.stall_s, calm_s=peers.calm_s).wait(peers.name, problem, work)
+    return []
+
+
+def _list_nodes(cluster: view.ClusterView) -> list[view.ServerView]:
+    """List the database nodes that gossip has, dead or alive."""
+    return [node for node in cluster.nodes if node.member]
+
+
+def _ask(manager: Manager, size: int) -> view.ClusterView:
+    """Ask the manager, then its nodes, and then the seeds, until the answers list a whole cluster."""
+    views: list[view.View] = []
+    for targets in _list_sources(manager):
+        for answer in query.ask([each for each in targets if not is_any(each.address.host)], TIMEOUT_S):
+            # A server can answer at two addresses.
+            is_known = answer.own and any(each.own and each.own.key == answer.own.key for each in views)
+            if (answer.gossip or answer.state) and not is_known:
+                views.append(answer)
+        if len(_list_nodes(view.ClusterView(views))) >= max(size, 2):
+            break
+    return view.ClusterView(views)
+
+
+def _list_sources(manager: Manager) -> t.Iterator[list[view.Target]]:
+    def locate(options: Effective) -> Endpoint:
+        ports = addresses.list_http_ports(options.by_name)
+        return addresses.choose_query_address(options.by_name, ports[-1 if manager.is_remote else 0])
+
+    configured = [manager.options] if manager.options else []
+    own = [address for address in manager.listening if not is_any(address.host)] or list(map(locate, configured))
+    yield [view.Target(address, kind=view.MANAGER) for address in own]
+    yield [view.Target(locate(node)) for node in manager.nodes]
+    seeds: set[Endpoint] = set()
+    for options in (*configured, *manager.nodes):
+        seeds.update(_list_seeds(options))
+    if manager.is_remote and manager.options:  # a firewall may leave only the external port open
+        internal, external = (manager.options.value(name) for name in ("IntHttpPort", "ExtHttpPort"))
+        seeds |= {Endpoint(seed.host, external) for seed in seeds if seed.port == internal}
+    yield [view.Target(seed, kind=view.MANAGER) for seed in sorted(seeds)]
+
+
+def _list_seeds(options: Effective) -> list[Endpoint]:
+    with contextlib.suppress(EventStoreError):
+        if not options.value("DiscoverViaDns"):
+            return [Endpoint.parse(str(seed)) for seed in options.value("GossipSeed") or ()]
+        nameservers = options.by_name.get("Nameservers") or ()
+        found = discovery.resolve(options.value("ClusterDns"), nameservers=nameservers, timeout_s=TIMEOUT_S)
+        return [Endpoint(ip, options.value("ClusterGossipPort")) for ip in found]
+    return []

@@ -1,0 +1,123 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The work of es_service on Windows for a task that only names the service of a manager, which stays as it is."""
+
+from __future__ import annotations
+
+import ntpath
+import typing as t
+from dataclasses import replace
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import command, network
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import manager_cluster
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS, make_peers
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registration import KeptRegistration
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import (
+    Params,
+    WindowsService,
+    refuse_unsupported,
+)
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+
+
+def accepts(host: WindowsHost, params: Params) -> bool:
+    """Tell whether the task leaves the definition to an installed service, and that service runs a manager."""
+    if params["kind"] == "database" or not states.may_be_installed(params):
+        return False
+    found = servers.Server(host, params).again()
+    if found.state is None and not params["kind"]:
+        hint = "Check the name with Get-Service. To install the service, add the options kind, executable and config"
+        raise ServiceError("this host has no such service", where=params["name"], hint=hint)
+    return command.is_server(found.settings.program, is_node=False) and not found.settings.is_deleted
+
+
+def run(host: WindowsHost, params: Params) -> dict[str, t.Any]:
+    """Return the result of a task that ``accepts`` has accepted."""
+    line = servers.Server(host, params).again().settings.program
+    named = command.parse_config(line)
+    config = params["config"] or (named if ntpath.isabs(named) else None)
+    if not config and params["state"] != "stopped":
+        problem = "the command line of the service has no absolute path of the manager's configuration file"
+        raise ServiceError(problem, where=params["name"], hint="Nothing was changed. Add the option config")
+    completed = {
+        **params,
+        "kind": "manager",
+        "executable": command.parse_program(line),
+        "config": config,
+        "version": params["version"] or VERSIONS[-1],  # which has the options of all versions with managers
+        "writable": [],
+    }
+    refuse_unsupported(completed)
+    service = InstalledManager(host, completed)
+    if params["step"] == states.DISCOVER:
+        return service.describe(params)
+    return service.bring_to(params["state"], service.connect(service.cluster))
+
+
+class InstalledManager(WindowsService):
+    """An installed manager and its ``cluster``. Making it changes nothing."""
+
+    def __init__(self, host: WindowsHost, params: Params) -> None:
+        super().__init__(host, params)
+        self._server.prefetch("restarted", self._program)
+        self._server.read()
+        self._registration = KeptRegistration(host, self._server, params, self._result)
+        self._manager = self._read_manager()
+        self.cluster = manager_cluster.ManagerCluster(self._manager)
+
+    def _read_manager(self) -> manager_cluster.Manager:
+        server, state = self._server, self._params["state"]
+        starts = state == "restarted" or (state == "started" and not server.found.runs)
+        files = server.files(required=starts)
+        try:
+            nodes = server.read_nodes(files.effective) if files.effective else []
+        except EventStoreError:
+            if starts:
+                raise
+            nodes = []
+        manager = manager_cluster.Manager(files.effective, nodes, Stop(self._name, ()), is_remote=True)
+        if not server.found.runs:
+            return manager
+        running = server.running(files)
+        # An argument in the watchdog file can override the ClusterSize of a node's file.
+        size = running.cluster_size if running.cluster_size == manager.planned.cluster_size else None
+        held = network.find_held_endpoints(server.found.pid or 0, servers.find_listeners(self._host))
+        return replace(manager, running=Stop(self._name, tuple(running.addresses.values()), size), listening=held)
+
+    def describe(self, params: Params) -> dict[str, t.Any]:
+        return self.cluster.describe(params, is_running=self._server.found.runs)
+
+    def connect(self, cluster: manager_cluster.ManagerCluster) -> Peers | None:
+        return make_peers({**self._params, "cluster": cluster.make_option(self._params)})
+
+    def find_running_nodes(self) -> Stop:
+        return replace(super().find_running_nodes(), cluster_size=self._manager.running.cluster_size)
+
+    def find_obstacles(self, occasion: Occasion) -> list[str]:
+        problems = super().find_obstacles(occasion)
+        if occasion is Occasion.RESTART and not (self._peers and self._peers.override):
+            problems += self.cluster.find_restart_obstacles()
+        return problems
+
+    def begin(self, result: states.Outcome, permitted: Permission) -> None:
+        super().begin(result, permitted)
+        if result.seen or self._host.check_mode:
+            return
+        started = replace(self._manager, running=Stop(self._name, ()), listening=())
+        result.warnings += manager_cluster.wait_until_caught_up(
+            started.planned,
+            lambda: self.connect(manager_cluster.ManagerCluster(started)),
+            (self._params["cluster"] or {}).get("wait", ARGUMENTS["cluster"]["options"]["wait"]["default"]),
+            self._explain_exit,
+            self._watch_work(),
+        )
