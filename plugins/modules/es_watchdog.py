@@ -11,8 +11,10 @@ version_added: 1.0.0
 description:
   - Writes the list of the nodes that a manager starts and keeps running. The file has one line for each node, with C(#)
     and the command line of the node.
+  - The manager reads this file at its start. Set C(WatchdogConfig) in the manager's configuration to O(path), with
+    M(eventstore.cluster.es_config), and start or restart the manager with M(eventstore.cluster.es_service).
   - Refuses arguments that the file cannot express, relative configuration paths, and two nodes with the same
-    configuration. The server itself does not refuse a second process on the same database.
+    configuration. The server itself does not always refuse a second process on the same database.
 extends_documentation_fragment:
   - ansible.builtin.files
   - eventstore.cluster.attributes

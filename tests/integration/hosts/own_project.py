@@ -103,19 +103,19 @@ def with_the_modules() -> None:
     command = ("deploy_on_linux.yml", "-e", f"archive={archive} checksum={checksum}")
     play(*command)
     assert set(changed(play(*command)).values()) == {0}
-    _installed, start, restart, _modern, _reload, stop = EXAMPLES["es_service"]
-    query, on_followers, can_lose, steady, _over_tls, watch = EXAMPLES["es_gossip_facts"]
+    _installed, copy, start, restart, _windows, _modern, _reload, stop = EXAMPLES["es_service"]
+    query, on_followers, can_lose, steady, _over_tls, watch, of_manager = EXAMPLES["es_gossip_facts"]
 
     before = list_starts("es-cluster1")
     for host in ADDRESSES:
         on(host, "echo 'StatsPeriodSec: 99' >>/etc/eventstore/database.yaml")
-    play_own(tasks=[start, restart])
+    play_own(tasks=[copy, start, restart])
     assert before.isdisjoint(list_starts("es-cluster1"))
 
-    said = play_own(tasks=[steady, query, on_followers, can_lose, watch, on_followers])
+    said = play_own(tasks=[steady, query, on_followers, can_lose, watch, on_followers, of_manager, on_followers])
     assert has_full_cluster("192.168.1")
     followers = [host for host, address in ADDRESSES.items() if "slave" in curl(f"http://{address}:2113/info")[1]]
-    assert list_followers(said) == sorted(followers * 2)
+    assert list_followers(said) == sorted(followers * 3)
     assert "WARNING" not in said
 
     play_own(tasks=[stop], vars={"stop_cluster": "cluster1"})
@@ -158,7 +158,7 @@ def with_the_roles() -> None:
     assert "ignored-variable" not in said
 
     (leader,) = set(ADDRESSES).difference(followers)
-    tasks = [*EXAMPLES["es_service"][2:4], EXAMPLES["es_gossip_facts"][4]]
+    tasks = [*EXAMPLES["es_service"][5:7], EXAMPLES["es_gossip_facts"][4]]
     said = play_own(hosts=leader, tasks=tasks, vars={"vaulted_password_of_ops": OPS})
     assert "is the leader in place of" in said
     assert "follower" in ask_over_tls(f"{leader}.example.org", "/info")[1].lower()

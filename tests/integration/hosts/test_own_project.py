@@ -21,4 +21,4 @@ def test_the_examples_work_as_they_are_printed(story: str) -> None:
 
 
 def test_the_stories_leave_out_no_example() -> None:
-    assert (len(EXAMPLES["es_service"]), len(EXAMPLES["es_gossip_facts"])) == (6, 6), "add it to own_project.py"
+    assert (len(EXAMPLES["es_service"]), len(EXAMPLES["es_gossip_facts"])) == (8, 7), "add it to own_project.py"
