@@ -29,9 +29,9 @@ def test_a_python_that_is_too_new_is_refused_before_anything_is_installed(tmp_pa
     for folder in ("scripts", "requirements"):
         (tmp_path / folder).mkdir()
     (tmp_path / "requirements/run.txt").touch()
-    (tmp_path / "sitecustomize.py").write_text("import ensurepip, sys; sys.version_info = (3, 14, 0)")
+    (tmp_path / "sitecustomize.py").write_text("import ensurepip, sys; sys.version_info = (3, 15, 0)")
     environment = {"PATH": "/usr/bin:/bin", "PYTHON": sys.executable, "PYTHONPATH": str(tmp_path)}
     command = [shutil.copy(SCRIPT, tmp_path / "scripts"), "run"]
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
-    assert (done.returncode, "No Python 3.11 to 3.13" in done.stderr) == (1, True)
+    assert (done.returncode, "No Python 3.11 to 3.14" in done.stderr) == (1, True)
     assert not (tmp_path / ".venv").exists()

@@ -27,7 +27,7 @@ from ansible.utils.collection_loader._collection_finder import _AnsibleCollectio
 
 ROOT = Path(__file__).resolve().parents[3]
 CACHE = ROOT / ".cache" / "compiled"
-# That of requirements/dev.txt. Any other packs its modules and compiles its templates itself, as it does for a user.
+# The pin for Python 3.11 to 3.13. Any other packs its modules and compiles its templates itself, as for a user.
 PINNED_CORE = "2.19."
 
 
