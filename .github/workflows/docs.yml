@@ -3,8 +3,6 @@
 ---
 name: docs
 "on":
-  push:
-    branches: [main]
   workflow_dispatch:
 permissions:
   contents: read

@@ -4,8 +4,6 @@
 ---
 name: real server
 "on":
-  push:
-    branches: [main]
   schedule:
     - cron: "41 4 * * 2"
   workflow_dispatch:

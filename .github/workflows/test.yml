@@ -11,7 +11,7 @@ permissions:
   contents: read
 jobs:
   test:
-    runs-on: ubuntu-24.04 # later images have Python 3.14, which the pinned ansible-core does not support
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
@@ -21,7 +21,7 @@ jobs:
       - uses: actions/setup-python@v7
         with:
           python-version: "3.13" # for the newest ansible-core
-      # Only root can make the machines, and networks in which the tests do not meet each other.
+      # Only root can make the machines.
       - run: sudo env "PATH=$PATH" .ci/run
   without-root: # as a reader of the README runs the tests; root can write to read-only files
     runs-on: ubuntu-24.04
@@ -48,7 +48,7 @@ jobs:
           - {core: "2.18", python: "3.11"}
           - {core: "2.20", python: "3.12"}
           - {core: "2.21", python: "3.13"}
-          - {core: "2.22", python: "3.13"}
+          - {core: "2.22", python: "3.14"}
     steps:
       - uses: actions/checkout@v7
         with:
@@ -113,7 +113,7 @@ jobs:
       - run: sudo tests/doubles/hosts/install
       - run: sudo systemd-run --scope env LAB_HOSTS_REQUIRED=1 make ${{ matrix.target }}
   ubuntu: # the slow tests do the same on Debian
-    if: github.event_name != 'pull_request'
+    if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:

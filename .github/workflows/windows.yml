@@ -3,8 +3,6 @@
 ---
 name: windows
 "on":
-  push:
-    branches: [main]
   schedule:
     - cron: "53 4 * * 3"
   workflow_dispatch:
