@@ -45,6 +45,7 @@ def play(tmp_path: pathlib.Path) -> Play:
             "ANSIBLE_NOCOLOR": "1",
             "ANSIBLE_CALLBACK_PLUGINS": str(PLUGINS),
             "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
+            "ANSIBLE_REMOTE_TEMP": str(tmp_path / "home/tmp"),
             "PWD": str(tmp_path),
         }
         return subprocess.run(

@@ -30,6 +30,7 @@ def play(site: Site, playbook: str, *arguments: str) -> list[str]:
             "ANSIBLE_CONFIG": str(config),
             "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
             "ANSIBLE_HOME": str(site.folder / "controller"),
+            "ANSIBLE_REMOTE_TEMP": str(site.folder / "controller/tmp"),
             "ANSIBLE_NOCOLOR": "1",
         },
         capture_output=True,

@@ -36,7 +36,7 @@ def _only_own_processes(monkeypatch):
 
 @pytest.fixture(autouse=True)
 def _only_loopback() -> t.Iterator[None]:
-    """Fail a test that connects to another computer. Without root, tests share the network of their user."""
+    """Fail a test that connects to another computer. Without namespaces, tests share the network of their user."""
     connect, outside = socket.socket.connect, []
 
     def connect_locally(connection: socket.socket, address: t.Any) -> None:

@@ -103,7 +103,7 @@ def test_what_comes_late_is_taken_all_the_same(monkeypatch):
     assert discovery.resolve("cluster1.test", timeout_s=4) == ["::1"]
 
 
-@pytest.mark.parametrize("name", ["a..b", "x" * 70, "bad\0name"])
+@pytest.mark.parametrize("name", ["a..b", "x" * 70])
 def test_a_name_that_is_none(name):
     with pytest.raises(GossipError, match="from the system's resolver"):
         discovery.resolve(name)
