@@ -23,7 +23,7 @@ clean: # Stop the lab and remove everything that make has made
 	@rm -rf .lab .venv .cache .ansible dist .coverage tests/output tests/integration/inventory changelogs/.plugin-cache.yaml
 	@find . -type d \( -name __pycache__ -o -name .mypy_cache -o -name .ruff_cache -o -name .pytest_cache -o -name .hypothesis \) -prune -exec rm -rf {} +
 
-test: # The quick checks: linters, types, unit tests, one deployment and one roll
+test: # The quick checks: linters, types and most unit tests
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py $(T)
 
@@ -48,11 +48,11 @@ test-matrix: # Unit and integration tests on every supported ansible-core
 
 rolling: # Try every way to lose a quorum with a play, which es_service must refuse; takes many minutes
 	@scripts/venv dev
-	@.venv/bin/python -m pytest tests/rolling -n 3 --dist load
+	@scripts/apart .venv/bin/python -m pytest tests/rolling -n 3 --dist load
 
 simulate: # Play COUNT random histories of recovery, from SEED on
 	@scripts/venv dev
-	@.venv/bin/python -m tests.simulation --seed "$${SEED:-0}" --count "$${COUNT:-100}" $(ARGS)
+	@scripts/apart .venv/bin/python -m tests.simulation --seed "$${SEED:-0}" --count "$${COUNT:-100}" $(ARGS)
 
 mutate: # Mutate the changed code that can destroy data, and list what no test notices; ARGS=--help tells more
 	@scripts/venv dev
@@ -76,7 +76,7 @@ bench: # Run the benchmarks in tests/bench
 
 fuzz: # Feed every parser 100,000 mutated inputs; takes an hour
 	@scripts/venv dev
-	@FUZZ=100000 .venv/bin/python -m pytest -q -n 2 tests/unit/test_fuzz.py
+	@FUZZ=100000 scripts/apart .venv/bin/python -m pytest -q -n 2 tests/unit/test_fuzz.py
 
 docs: # Build the documentation site
 	@scripts/venv dev

@@ -47,8 +47,13 @@ KILLS = " ".join(
         "restore/staging/test_in_place.py::test_a_run_killed_before_any_change_is_finished_by_the_next",
     )
 )
-NOT_QUICK = f"{TOOLS} {REPOSITORY} {ALERTS}".replace("tests/", "--ignore tests/")
-NOT_QUICK += KILLS.replace("tests/", " --deselect tests/")
+# The unit tests that write and read whole databases. They take longer than all others together.
+RECOVERY = (
+    "tests/unit/module_utils/database tests/unit/module_utils/recovery tests/unit/promises "
+    "tests/unit/action/test_restore_steps.py"
+)
+NOT_RECOVERY = REPOSITORY.replace("tests/", "--ignore tests/") + KILLS.replace("tests/", " --deselect tests/")
+NOT_QUICK = f"{TOOLS} {RECOVERY} {REPOSITORY} {ALERTS}".replace("tests/", "--ignore tests/")
 # With the vendor's server all plays are new, and each that is left out says why.
 OTHER_PLAYS = "-rs" if os.environ.get("ARCHIVE") else f"--deselect {ROLL} --ignore {LIFE_CYCLE}"
 OLDEST_CORE, NEWEST_CORE = "2.16", "2.22"
@@ -63,6 +68,7 @@ CHECKS = {
     "changelog": "python scripts/clean_tree.py antsibull-changelog lint",
     "types": "mypy",
     "unit": f"{PYTEST} tests/unit {NOT_QUICK} -n 2 --dist worksteal --durations 5",
+    "recovery": f"{PYTEST} {RECOVERY} {NOT_RECOVERY} --durations 5",
     "roll": f"{PYTEST} {ROLL}",
     "simulation": f"{PYTEST} tests/simulation",
     "crash": f"{PYTEST} tests/crash {KILLS}",
@@ -80,20 +86,41 @@ CHECKS = {
     "integration": f"{PYTEST} tests/integration {IN_FILES} -n 4",
     "plays": f"{PYTEST} tests/plays {OTHER_PLAYS} {IN_FILES} -n 3",
 }
-# What a check needs first, and with the network.
-PREPARATIONS = {"oldest-core": f"scripts/core_venv {OLDEST_CORE}", "newest-core": f"scripts/core_venv {NEWEST_CORE}"}
+# What a check installs first, with the network. The check itself runs in scripts/apart.
+PREPARATIONS = {
+    "oldest-core": f"scripts/core_venv {OLDEST_CORE}",
+    "newest-core": f"scripts/core_venv {NEWEST_CORE}",
+    "sanity": f"{CHECKS['sanity']} --prime-venvs",
+}
+# This check builds its machines' file system with the network, and then isolates itself in tests/doubles/hosts/box.
+IN_THE_BOX = "machines"
 CORES = ("oldest-core", "newest-core")
 # Stages, the cheapest first. The checks of one run two at once, so that one computes while the other waits for nodes.
-QUICK = (("lint", "format"), ("types", "yaml", "complexity", "shell", "licences", "changelog"), ("unit", "roll"))
+# A check that is alone in its stage shows its progress.
+QUICK = (("lint", "format"), ("types", "yaml", "complexity", "shell", "licences", "changelog"), ("unit",))
 REST = (
-    ("machines", "repository", *CORES, "crash", "ansible-lint", "docs", "alerts", "tools", "simulation", "galaxy"),
+    # The long checks begin first, so that no core is idle at the end of the stage.
+    (
+        "machines",
+        "recovery",
+        "repository",
+        *CORES,
+        "crash",
+        "ansible-lint",
+        "roll",
+        "docs",
+        "alerts",
+        "tools",
+        "simulation",
+        "galaxy",
+    ),
     ("integration",),
     ("plays",),
 )
 # It only computes, so it runs beside the stages of REST, in the time that they leave while they wait for nodes.
 FILLER = "sanity"
 # The unit tests sync and delete so many small files that a disk costs minutes.
-IN_MEMORY = ("unit", "repository", "crash", "alerts", "tools")
+IN_MEMORY = ("unit", "recovery", "repository", "crash", "alerts", "tools")
 
 
 def main() -> int:
@@ -103,6 +130,8 @@ def main() -> int:
         print(f"There is no check {', '.join(unknown)}. There are: {', '.join(CHECKS)}", file=sys.stderr)
         return 2
     summary: list[str] = []
+    if not has_namespaces():
+        summary.append("The checks shared this computer's network, because scripts/apart cannot make namespaces here.")
     if names:
         stages = [[name for name in stage if name in names] for stage in (*QUICK, (FILLER,), *REST)]
         failed = run_stages(filter(None, stages), summary)
@@ -116,6 +145,11 @@ def main() -> int:
     return int(failed)
 
 
+@functools.cache
+def has_namespaces() -> bool:
+    return subprocess.call([APART, "--possible"]) == 0
+
+
 def run_stages(stages: t.Iterable[t.Sequence[str]], summary: list[str]) -> bool:
     """Run stages until a check of one has failed; whether one has."""
     return any(run_paired(stage, summary) if len(stage) > 1 else run(stage[0], summary) for stage in stages)
@@ -125,7 +159,7 @@ def run_paired(names: t.Sequence[str], summary: list[str]) -> bool:
     """Run checks two at once, each shown when it has ended; whether one has failed."""
     print(f"\n== {', '.join(names)}: two at once", flush=True)
     # Both run one test, with fixed addresses.
-    would_collide = set(CORES) <= set(names) and subprocess.call([APART, "--possible"]) != 0
+    would_collide = set(CORES) <= set(names) and not has_namespaces()
     with ThreadPoolExecutor(1 if would_collide else 2) as pool:
         return any(list(pool.map(lambda name: run(name, summary, at_its_end=True), names)))
 
@@ -140,7 +174,7 @@ def run(name: str, summary: list[str], *, at_its_end: bool = False) -> bool:
     show = lines.append if at_its_end else functools.partial(print, end="", flush=True)
     status, last_line = execute(shlex.split(PREPARATIONS[name]), show) if name in PREPARATIONS else (0, "")
     if not status:
-        prefix = [APART] if "pytest" in CHECKS[name] else []
+        prefix = [] if name == IN_THE_BOX else [APART]
         if name in IN_MEMORY:
             prefix.append("--in-memory")
         status, last_line = execute([*prefix, *shlex.split(CHECKS[name])], show)

@@ -101,6 +101,25 @@ def test_test_all_fails_if_one_check_does_also_beside_the_stages(failing: str, m
     assert ("plays" in ran) == (failing != "machines")
 
 
+@pytest.mark.parametrize("check", sorted(set(checks.CHECKS) - {"machines"}))
+def test_only_the_installation_of_a_check_has_the_network(check: str, monkeypatch) -> None:
+    commands = []
+    monkeypatch.setattr(checks, "execute", lambda command, _show: commands.append(command) or (0, ""))
+    checks.run(check, [])
+    installations = [shlex.join(command) for command in commands if command[0] != checks.APART]
+    assert installations == ([checks.PREPARATIONS[check]] if check in checks.PREPARATIONS else [])
+    assert commands[-1][0] == checks.APART
+
+
+def test_what_one_check_leaves_out_another_runs() -> None:
+    left_out, named = set(), set()
+    for words in map(shlex.split, checks.CHECKS.values()):
+        for before, word in zip(words, words[1:]):
+            (left_out if before in ("--ignore", "--deselect") else named).add(word)
+    assert checks.ALERTS in left_out
+    assert left_out <= named
+
+
 def test_the_oldest_core_is_the_one_that_the_collection_requires() -> None:
     assert f'requires_ansible: ">={checks.OLDEST_CORE}.0"' in (ROOT / "meta/runtime.yml").read_text("utf-8")
 
