@@ -2,5 +2,8 @@
 # The vendor page's Example 1: a manager and a database node on each of three machines, one interface, a DNS name.
 # make test-all runs this scenario. Check mode is in the others.
 ---
+ansible:
+  playbooks:
+    verify: verify.yml
 scenario:
   test_sequence: [create, prepare, converge, idempotence, verify, destroy]

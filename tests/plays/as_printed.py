@@ -25,6 +25,7 @@ import yaml
 from tests.doubles.hosts.company import (
     ADDRESSES,
     DOMAIN,
+    HERE,
     HOME,
     JUMP,
     NODES,
@@ -34,6 +35,7 @@ from tests.doubles.hosts.company import (
     Company,
     on,
     run,
+    serve_storage,
 )
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")
@@ -152,7 +154,20 @@ def check_deployment(output: str) -> None:
     assert "02:30" in output
     for host in ADDRESSES:
         assert re.search(r"02:30:00 UTC.*backup", on(host, "systemctl list-timers"))
-        assert on(host, "grep -rls secret-of- /etc /opt /var/log /var/lib/eventstore || true") == ""
+    check_leftovers()
+
+
+def check_leftovers(*with_secrets: str) -> None:
+    """Check that no temporary files are left, and that each host has secrets only in these files and in its key."""
+    search = "grep -rlsF --devices=skip --exclude-dir=proc --exclude-dir=sys -f - / || true"
+    for host in ADDRESSES:
+        assert on(host, "find /home /root /tmp /var/tmp -name 'ansible[-_]*'") == ""
+        found = on(host, search, f"secret-of-\n{SUDO_PASSWORD}\n").split()
+        assert sorted(found) == sorted(with_secrets), found
+        key = on(host, "find /etc/eventstore -name node.key").strip()
+        found = on(host, search, on(host, f"sed -n 12p {key}")).split()
+        assert found == [key], found
+    assert [*HOME.glob(".ansible/tmp/*"), *HOME.glob("tmp*")] == []
 
 
 def follow_deployment_guide(venv: str) -> None:
@@ -200,13 +215,36 @@ def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
     return {**times, "14:10": read_clock()}
 
 
-def follow_readme_and_undo_guide(venv: str) -> None:
-    """Deploy from the installed tarball, make a mistake, and undo it in each way."""
-    reader = Reader(read_readme_inventory(), venv)
+def follow_readme(reader: Reader) -> str:
+    """Deploy from the installed tarball, and return the command that runs site."""
     section = README.partition("## Deploy a new cluster")[2].partition("\n## ")[0].rpartition("```")[2]
     typed = re.findall(r"^    (?!eventstore_\w+:)(\S.*)", section, re.MULTILINE)  # not the optional variables
     outputs = [reader.enter(command) for command in typed]
     check_deployment(outputs[-1])
+    return str(typed[-1])
+
+
+def follow_readme_with_a_repository(venv: str) -> None:
+    """Deploy, and add the README's backup repository, on storage in the box."""
+    reader = Reader(read_readme_inventory(), venv)
+    site = follow_readme(reader)
+    for host in ADDRESSES:
+        install = f"{HERE}/machine exec {host} sh -c 'cat >/usr/bin/rclone; chmod 755 /usr/bin/rclone'"
+        run("sh", "-c", f'{install} <"$(command -v rclone)"')
+    (printed,) = re.findall(r"^    eventstore_backup_repository:.*\n(?:    .*\n)*", README, re.MULTILINE)
+    storage = {**serve_storage(HOME.with_name("storage")), "bearer_token": "secret-of-the-storage"}
+    own = {"eventstore_backup_remotes": {"store": storage}, "vault_backup_passphrase": "secret-of-the-backups"}
+    reader.write("group_vars/all.yml", yaml.safe_dump(yaml.safe_load(printed) | own))
+    reader.enter(site)
+    check_leftovers("/etc/eventstore/repository.json")
+    found = run("grep", "-rl", "--devices=skip", "secret-of-", HOME).split()
+    assert sorted(found) == [str(HOME / name) for name in ("group_vars/all.yml", "typed", "vault-password")], found
+
+
+def follow_readme_and_undo_guide(venv: str) -> None:
+    """Deploy, make a mistake, and undo it in each way."""
+    reader = Reader(read_readme_inventory(), venv)
+    follow_readme(reader)
 
     reader.environment |= {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # as the README advises for the guides
     commands = read_commands(UNDO)
@@ -227,9 +265,14 @@ def follow_readme_and_undo_guide(venv: str) -> None:
     assert "$tb" in (HOME / "metadata.jsonl").read_text()
     assert [read_types(node) for node in NODES] == [{"OrderPlaced"}] * 3
     assert read_types(f"{JUMP}:2113", "secret-of-staging") == {"OrderPlaced"}
+    check_leftovers()
 
 
-STORIES = {"readme-and-undo": follow_readme_and_undo_guide, "deployment": follow_deployment_guide}
+STORIES = {
+    "readme-and-undo": follow_readme_and_undo_guide,
+    "readme-with-repository": follow_readme_with_a_repository,
+    "deployment": follow_deployment_guide,
+}
 
 if __name__ == "__main__":
     STORIES[sys.argv[1]](sys.argv[2] if len(sys.argv) > 2 else "/run/ansible")

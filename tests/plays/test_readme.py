@@ -10,6 +10,7 @@ import hashlib
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -32,6 +33,7 @@ def run(command: list[str], directory: Path) -> subprocess.CompletedProcess[str]
     environment["PATH"] = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
     environment["PWD"] = str(directory)
     environment["ANSIBLE_HOME"] = str(directory / ".ansible")
+    environment["ANSIBLE_REMOTE_TEMP"] = str(directory / ".ansible/tmp")
     environment["ANSIBLE_NOCOLOR"] = "1"
     return subprocess.run(
         command,
@@ -77,6 +79,8 @@ def test_the_deployment_guide_has_the_cluster_of_the_readme() -> None:
 @pytest.mark.slow  # minutes each; the first test and test_first_deployment.py are the fast ones
 @pytest.mark.parametrize("story", STORIES)
 def test_the_commands_work_as_printed(story: str) -> None:
+    if story == "readme-with-repository" and not shutil.which("rclone"):
+        pytest.skip("needs rclone")
     status = in_a_box("-m", "tests.plays.as_printed", story)
     if status == 77:
         pytest.skip("this computer cannot make machines with OpenSSH")
