@@ -80,12 +80,32 @@ def check_all_machines(
         # Another version may need a library that the last one did not.
         counted = (*BEFORE_A_START, "no-runtime") if last_version == plan["version"] else BEFORE_A_START
         found = [problem for problem in found if problem["code"] in counted]
+    if _all_run_planned_version(gossip, plan):
+        found = [_advise_to_repair_service(problem, plan["version"]) for problem in found]
     if not other_version:
         found += check_running_versions(gossip, plan)
         found += (problem.facts() for problem in encryption.check_tls_change(plan, looks))
     if not sizes_change:
         found += (problem.facts() for problem in _check_sizes(gossip, plan, looks, writes_files=not only_version))
     return [_advise_on_both_versions(problem, gossip, plan, looks) for problem in found]
+
+
+def _all_run_planned_version(gossip: Facts, plan: Plan) -> bool:
+    """Tell whether every node says so itself: preflight_last_version turns off the check on all hosts."""
+    running = set()
+    for member in gossip.get("members", ()):
+        if member["es_version"] and is_release(member["es_version"], plan["version"]) and member["answers"]:
+            running.add(member["name"])
+    return all(each["name"] in running for each in plan["endpoints"] if each["kind"] == "database")
+
+
+def _advise_to_repair_service(problem: ProblemFacts, version: str) -> ProblemFacts:
+    """Reword the problem of a service that names another version than its node runs. Its subject is that version."""
+    if problem["code"] != versions.OTHER_VERSION or "subject" not in problem:
+        return problem
+    text = f"all nodes run {version}, as planned, but a service of this host would start {problem['subject']}"
+    repair = Remedy("To correct the service", Playbook("site", {"preflight_last_version": version}))
+    return Problem(problem["code"], text, "Nothing was changed", problem["where"], [repair]).facts()
 
 
 def _advise_on_both_versions(

@@ -52,9 +52,8 @@ def compare_last_versions(found: t.Mapping[str, str], version: str) -> t.Iterato
             continue
         hint, remedies = advise_on_other_version(last, version)
         hint += f". If you know that the data have version {version}, set preflight_last_version to it with -e"
-        yield Problem(
-            OTHER_VERSION, f"{service} last ran {last}, but eventstore_version is {version}", hint, "", remedies
-        )
+        text = f"{service} last ran {last}, but eventstore_version is {version}"
+        yield Problem(OTHER_VERSION, text, hint, remedies=remedies, subject=last)
 
 
 def advise_on_other_version(found: str, planned: str) -> tuple[str, list[Remedy]]:

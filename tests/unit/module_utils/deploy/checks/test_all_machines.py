@@ -11,6 +11,9 @@ from ansible_collections.eventstore.cluster.plugins.filter.es_machine_problems i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import all_machines
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import (
+    compare_last_versions,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.routes import list_restore_commands
 
 es_machine_problems = FilterModule().filters()["es_machine_problems"]
@@ -157,3 +160,12 @@ def test_the_stop_before_a_restore_leaves_out_the_lost_hosts() -> None:
     restore = Playbook("restore", {"stop_cluster": "orders", "lost": "es2,es3"})
     _dry_run, stop, _restore = list_restore_commands(restore, "26.1.2", "26.0.4")
     assert str(stop).endswith(" --limit '!es2,!es3'`")
+
+
+@pytest.mark.parametrize("answering", [(1, 2, 3), (1, 2)])
+def test_a_unit_with_a_version_that_never_ran_is_corrected_only_if_every_node_says_so(answering):
+    members = [{"name": f"node{n}/database", "es_version": "4.1.1.0", "answers": True} for n in answering]
+    look = {"problems": [each.facts() for each in compare_last_versions({"es-cluster1": "4.1.4"}, PLAN["version"])]}
+    (problem,) = all_machines.check_all_machines({"members": members}, PLAN, {"node3": look})
+    repair = str(Playbook("site", {"preflight_last_version": PLAN["version"]}))
+    assert (repair in problem["hint"], "last ran" in problem["text"]) == (3 in answering, 3 not in answering)
