@@ -3,7 +3,7 @@
 # Gives each node the role that the inventory has for it. To move to a second site, exchange eventstore_role of the two sites, and run this. While the voters
 # answer, one voter and one replica swap at a time, and no acknowledged event is lost. With --check it shows the last event of each node, and the steps. After
 # an interruption, run it again. When a lost site is back, run it without lost: its data go aside, and its nodes become replicas. From 20.6 on, on Linux.
-#   eventstore_admin_password         of eventstore_admin_user, for nodes with certificates, because there is one switchover
+#   eventstore_admin_password         for the switchover; without it, the node's certificate is used
 #   -e lost=<hosts>                   the machines of a site that is lost; the replicas go on without them, behind a fence
 #   -e stop_cluster=<cluster name>    required after a loss, and for the return
 #   -e fence=firewall, -e fence=network   after a loss, if neither a new common name nor another port can be the fence
