@@ -17,7 +17,8 @@
     status_group: "{{ ansible_play_name.split() | last }}"
     status_missing: "{{ groups | eventstore.cluster.es_group_problems(status_group, ansible_play_hosts_all)
       or lookup('eventstore.cluster.es_command', 'status').problems }}"
-    status_planning: "{{ {'problems': status_missing, 'endpoints': []} if status_missing else groups[status_group] | eventstore.cluster.es_plan(hostvars) }}"
+    status_planning: "{{ {'problems': status_missing, 'endpoints': []} if status_missing else groups[status_group] | eventstore.cluster.es_plan(hostvars)
+      | eventstore.cluster.es_plan_for('status', ansible_play_hosts_all) }}"
     status_plan: "{{ lookup('eventstore.cluster.es_once', 'status_planning') }}"
     preflight_plan: "{{ status_plan }}" # not a fact, so that no later play takes a plan with problems
     # Most inventory errors leave the addresses usable, and an operator who has just removed a dead host still needs to see the cluster.

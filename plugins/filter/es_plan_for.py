@@ -7,9 +7,11 @@ import typing as t
 
 from ansible.utils.display import Display
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import unmanaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import undeployed, unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import support
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import detach_problems
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
 
 DOCUMENTATION = r"""
@@ -19,6 +21,7 @@ short_description: Internal - Check that a playbook can run on the platforms of 
 description:
   - Adds a problem to the plan if the play has Windows hosts, and the playbook does not run on Windows.
   - For playbook site, also adds the reasons why the cluster cannot have its continuous backup.
+  - Turns the problems into a warning if all are about settings that the playbook does not deploy.
 positional: _input, playbook, hosts, lost
 options:
   _input:
@@ -67,9 +70,19 @@ def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str], lost: t.Seque
         # A backup matters most while a host is down, and one voter fewer in the inventory leaves the quorum as it is.
         Display().warning("{text}. {hint}".format_map(plan["problems"][0]))
         plan = {**plan, "problems": []}
+    if plan["problems"] and undeployed.can_leave_problems(plan, playbook):
+        plan = _leave_problems(plan, playbook)
     if playbook == "site":
         plan = {**plan, "problems": [*plan["problems"], *plan.get("continuous_backup_problems", ())]}
     return {**plan, "problems": [refusal.facts()]} if refusal else plan
+
+
+def _leave_problems(plan: Plan, playbook: str) -> Plan:
+    """Warn of the problems. With ``deployed_for``, a role in a later play plans again, and refuses them."""
+    heading = "The inventory has settings that playbook site would refuse. This run does not deploy them:"
+    Display().warning("\n".join([heading, *format_problem_lines(plan["problems"])]))
+    usable: Plan = detach_problems(plan)[0]
+    return {**usable, "problems": [], "undeployed_problems": plan["problems"], "deployed_for": playbook}
 
 
 class FilterModule:

@@ -53,6 +53,31 @@ def test_stop_and_start_find_the_nodes_where_they_are_deployed(site: Site) -> No
     assert site.files() == files
 
 
+def test_mistakes_that_are_not_deployed_stop_only_a_deployment(site: Site) -> None:
+    mistakes = {
+        "eventstore_database_options": {"StatsPeriodSek": 5, "ChunksCacheSize": "1GiB"},
+        "eventstore_scavenge_schedule": "0 4 * * 0",
+        "eventstore_backup_schedule": "30 2 * * *",
+        "eventstore_continuous_backup": "always",
+        "eventstore_archive_checksum": "sha256:to-do",
+    }
+    pending, files = ("-e", json.dumps(mistakes)), site.files()
+    for command in (["playbooks/status.yml"], ["playbooks/backup.yml"], STOP, ["playbooks/start.yml"]):
+        done = site.play(*command, *pending)
+        assert done.returncode == 0, done.stdout + done.stderr
+        assert done.stderr.count("StatsPeriodSek") == 1, done.stderr
+    tasks = [
+        {"import_role": {"name": "eventstore.cluster.quorum"}},
+        {"import_role": {"name": "eventstore.cluster.services", "tasks_from": "state"}},
+        {"debug": {"msg": "before the deployment"}},
+        {"import_role": {"name": "eventstore.cluster.services"}},
+    ]
+    play = site.folder / "roles.yml"
+    play.write_text(json.dumps([{"hosts": "eventstore", "gather_facts": False, "tasks": tasks}]))
+    assert "wrong-option" in site.refused(str(play), *pending).partition("before the deployment")[2]
+    assert site.files() == files
+
+
 def test_the_configuration_gets_another_directory_only_with_data_that_were_compared(site: Site) -> None:
     site.done("playbooks/stop.yml", "--limit", "node2")
     (site.lab / "node2/data/log-history").write_text(f"{'0' * 32} original 24.10.4\n")  # as of another disk

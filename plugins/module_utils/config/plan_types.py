@@ -158,6 +158,7 @@ class _OfPlaybook(t.TypedDict, total=False):
     sets_upgrade_pause: bool  # internal; only if another source than the command line has that option
     deployed_for: str  # the playbook for which directories, addresses and roles were taken from the machines
     continuous_backup_problems: list[ProblemFacts]  # only playbook site refuses these
+    undeployed_problems: list[ProblemFacts]  # internal; the playbook has only warned of these, and must not deploy
 
 
 class Plan(_OfPlaybook):

@@ -4,3 +4,5 @@
   ansible.builtin.include_role:
     name: eventstore.cluster.services
     tasks_from: of_kind
+  vars:
+    __preflight_like: "{{ '' if services_redefine is defined else 'start' }}"

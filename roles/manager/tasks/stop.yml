@@ -6,3 +6,4 @@
     tasks_from: of_kind
   vars:
     services_state: stopped
+    __preflight_like: stop

@@ -23,7 +23,8 @@ argument_specs:
   state:
     short_description: Start, stop or restart the services of one host
     description: Does not write any configuration, and leaves an installed unit as it is, unless the C(write) entry point has replaced the configuration earlier
-      in the run. Refuses a stop or restart that would break quorum. A restart finishes when the nodes are in sync and have caught up.
+      in the run. A restart also applies C(eventstore_environment), but no other version.
+      Refuses a stop or restart that would break quorum. A restart finishes when the nodes are in sync and have caught up.
     options:
       services_state:
         description: The desired state, as for M(eventstore.cluster.es_service). V(started) does not restart a running service, even if a restart is pending.

@@ -3,6 +3,9 @@
 
 from __future__ import annotations
 
+import jinja2.nativetypes
+import yaml
+
 from tests.unit.playbooks.yaml_tasks import PLAYBOOKS, ROOT, TASKS, list_tasks
 
 # Playbook -> the parts of a service that any of its starts may change. An upgrade and a take-over also change it with
@@ -42,3 +45,10 @@ def test_only_these_playbooks_deploy_the_configuration_and_the_services_together
             if task.module == "es_machine" and "'files'" in parts and "'services'" in parts:
                 found.add(path.stem)
     assert found == WRITE_THE_CONFIGURATION
+
+
+def test_the_public_entry_point_applies_the_environment_only_at_a_restart() -> None:
+    task = yaml.safe_load((ROOT / "roles/services/tasks/state.yml").read_text())[-1]
+    parts = jinja2.nativetypes.NativeTemplate(task["vars"]["services_redefine"])
+    found = [parts.render(services_state=state) for state in ("started", "stopped", "restarted")]
+    assert found == [[], [], ["environment"]]

@@ -339,7 +339,8 @@ def _check_roles(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     for server in _list_servers(plan, "database") if plan["cluster_size"] == 1 else ():
         if server.role != "voting":
             hint = "Configure three voting hosts, or set eventstore_leaving: true for this one"
-            yield Problem("no-start", "a cluster of one voter cannot have a replica", hint, server.label)
+            text = "a cluster of one voter cannot have a replica"
+            yield Problem("no-start", text, hint, server.label, subject="ReadOnlyReplica")
     archivers = [server.label for server in _list_servers(plan, "database") if server.role == "archiver"]
     if len(archivers) > 1:
         text = f"{' and '.join(archivers)} are archivers, but a cluster can have only one"

@@ -23,9 +23,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translate_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import name_options_variable
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.starts import (
+    KONTROL_PLANE_SWITCHES,
+    PLANNED,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
 
 VARIABLE = "eventstore_environment"
+# The options that say where a server and its data are, and what its part in the cluster is.
+LOCATING = PLANNED | {"Db", "MemDb", "ClusterSize", "ReadOnlyReplica", "Insecure", *KONTROL_PLANE_SWITCHES}
 COMMAND_LINE_ONLY = {
     "Config": "the server ignores it there (measured on 3.4.0)",
     **dict.fromkeys(("Help", "Version", "WhatIf"), "the server would only print, and exit"),
@@ -47,20 +53,42 @@ def read_options(
     try:
         checked = checks.check(options, given, refuse_unknown=False)
     except ConfigError as error:
-        problems.append(Problem("wrong-option", error.problem, f"Fix it in {variable}", place))
-        return {}, notes
+        locating, wrong = _read_locating_options(options, given, windows=variables.windows)
+        problems.append(Problem("wrong-option", error.problem, f"Fix it in {variable}", place, subject=wrong))
+        return locating, notes
     problems += [Problem("unknown-option", why, f"Fix it in {variable}", place) for why in checked.unknown.values()]
     for name, value in checked.values.items():
         if name in COMMAND_LINE_ONLY:
             text = f"{name} cannot be in a file: {COMMAND_LINE_ONLY[name]}"
             problems.append(Problem("wrong-option", text, f"Remove {name} from {variable}", place))
         option = options.find(name)
-        wrong = option and option.path and value and explain_bad_path(str(value), windows=variables.windows)
-        if wrong:
-            problems.append(Problem("wrong-option", f"{name} {wrong}", f"Fix it in {variable}", place))
+        if option and (wrong := _check_path(option, value, windows=variables.windows)):
+            problems.append(Problem("wrong-option", f"{name} {wrong}", f"Fix it in {variable}", place, subject=name))
     # Of unknown ones nothing is known, their type neither, and the plan cannot be used.
     known = (name for name in checked.values if options.find(name) or name not in checked.unknown)
     return {name: plain(checked.values[name]) for name in known}, notes
+
+
+def _check_path(option: Option, value: object, *, windows: bool) -> str:
+    return explain_bad_path(str(value), windows=windows) if option.path and value else ""
+
+
+def _read_locating_options(
+    options: OptionSet, given: t.Mapping[str, t.Any], *, windows: bool
+) -> tuple[dict[str, t.Any], str]:
+    """Return the options in ``LOCATING`` and ""; or no options, and the name of one of them that is wrong."""
+    found: dict[str, t.Any] = {}
+    for name, value in given.items():
+        option = options.find(str(name))
+        if option is None or option.name not in LOCATING:
+            continue
+        if option.name in found or _check_path(option, value, windows=windows):
+            return {}, option.name
+        try:
+            found[option.name] = plain(checks.check_value(option, value, options.traits))
+        except ValueError:
+            return {}, option.name
+    return found, ""
 
 
 def check_environment(inventory: t.Sequence[HostVariables]) -> list[Problem]:

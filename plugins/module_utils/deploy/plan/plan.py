@@ -37,6 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan imp
     names,
     requested_version,
     starts,
+    undeployed,
     unmanaged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import check_single_cluster
@@ -72,7 +73,8 @@ def plan(
 
     ``with_leaving``: the machines that leave have their nodes in it, too, which are not counted in any case.
     ``limited``: the hosts that --limit leaves, which matter only for advice.
-    ``problems`` has all that is wrong. If a variable cannot be read, ``hosts`` and ``endpoints`` are empty.
+    ``problems`` has all that is wrong. ``hosts`` and ``endpoints`` are empty if a variable that locates the nodes
+    cannot be read.
     """
     if not machines:
         raise TopologyError(
@@ -108,7 +110,7 @@ def plan(
     }
     if wrong_versions:
         problems = wrong_versions
-    elif not any(problem.code in ("wrong-value", "not-cluster-wide", "several-clusters") for problem in problems):
+    elif not any(map(_prevents_planning, problems)):
         _fill(made, inventory, problems, with_leaving)
         for host, machine in made["hosts"].items():
             machine["is_address_found"] = bool(machines[host].get(names.FOUND))
@@ -122,6 +124,12 @@ def plan(
             made["continuous_backup_problems"] = obstacles
     made["problems"] = [problem.facts() for problem in problems]
     return made
+
+
+def _prevents_planning(problem: Problem) -> bool:
+    if problem.code == "wrong-value":
+        return undeployed.is_needed_to_plan(problem.subject)
+    return problem.code in ("not-cluster-wide", "several-clusters")
 
 
 def _fill(made: Plan, inventory: list[HostVariables], problems: list[Problem], with_leaving: bool) -> None:

@@ -309,7 +309,12 @@ def read_machine(host: str, variables: t.Mapping[str, t.Any], problems: list[Pro
     others = list(_find_other_versions_variables(given, values))
     version = values["eventstore_version"]
     own_problems += (
-        Problem("unknown-variable", f"{place} is for 20.6 and later, but eventstore_version is {version}", "Remove it")
+        Problem(
+            "unknown-variable",
+            f"{place} is for 20.6 and later, but eventstore_version is {version}",
+            "Remove it",
+            subject=versions.NAME,
+        )
         for place, name in others
         if not _MANAGERS[name]
     )
@@ -417,7 +422,9 @@ def _check_names(prefix: str, given: t.Iterable[str], known: t.Collection[str]) 
         if name not in known:
             meant = find_nearest_variable(str(name), known)
             hint = f"Write {meant}" if meant else "Rename your own variables to another prefix"
-            yield Problem("unknown-variable", f"{prefix}{name} is not a variable of this collection", hint)
+            yield Problem(
+                "unknown-variable", f"{prefix}{name} is not a variable of this collection", hint, subject=meant
+            )
 
 
 def _read(name: str, spec: Spec, value: t.Any, windows: bool, problems: list[Problem], place: str) -> t.Any:
@@ -431,7 +438,7 @@ def _read(name: str, spec: Spec, value: t.Any, windows: bool, problems: list[Pro
     if not problem:
         read_quantity = _QUANTITIES.get(name.removeprefix(PREFIX))
         return read_quantity(value) if read_quantity else value
-    problems.append(Problem("wrong-value", f"{place} {problem}", _advise(spec, value, check)))
+    problems.append(Problem("wrong-value", f"{place} {problem}", _advise(spec, value, check), subject=name))
     return spec.get("default")
 
 

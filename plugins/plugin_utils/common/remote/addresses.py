@@ -67,7 +67,7 @@ def explain_problems(problems: t.Iterable[ProblemFacts], unclear: t.Mapping[str,
     """Return the problems of a plan, with the reasons from ``complete`` in place of "address is not set"."""
     return [
         unclear[problem["where"]].facts()
-        if problem["where"] in unclear and problem.get("subject") == ADDRESS
+        if problem["where"] in unclear and problem["code"] == "wrong-value" and problem.get("subject") == ADDRESS
         else problem
         for problem in problems
     ]

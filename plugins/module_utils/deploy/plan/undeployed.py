@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Decide which mistakes in the inventory a playbook can leave for later, because it does not deploy them.
+
+A mistake that is not listed here stops every playbook. It makes doubtful which nodes the cluster has, where they and
+their data are, or whether one of them may stop.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, options, starts
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import PREFIX
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+
+_STARTING = ("start", "recover")
+_USING_BACKUPS = ("backup", "backups", "inspect")
+# These need the plan only to find the nodes.
+FINDING_NODES = (
+    *(*_STARTING, *_USING_BACKUPS, "status", "stop", "move_leader"),
+    *("users", "definitions", "replay_parked", "fetch_logs", "support_bundle"),
+)
+# These read more of the plan, or delete files. They too leave the nodes' settings alone, and so need no licence key.
+KEEPING_SETTINGS = (
+    *("restore", "repair", "patch", "scavenge", "remove", "clean_logs", "certificates", "renew_certificates"),
+    *("backup_export", "backup_import", "backup_verify", "verify_data", "drift"),
+)
+
+# A node would start with these mistakes, but not as planned, so es_service would not refuse such an environment.
+_HARMFUL_AT_A_START = ("config-variable", "dev-mode", "environment-wins", "wrong-option")
+_OF_SETTINGS = (
+    *(*_HARMFUL_AT_A_START, "unknown-option", "environment-ignored", "environment-value", "no-start", "no-licence"),
+    *("dns-unplanned", "cluster-dns", "gossip-port", "seeds-ignored", "foreign-seed", "no-seed", "own-seed"),
+    *("http-prefix", "gossip-hidden", "watchdog-off", "watchdog-elsewhere", "no-managers"),
+    *("archiver-twice", "archive-unset", "checksum-missing"),
+)
+# Variables without their prefix: those that none of FINDING_NODES acts on, and those of _USING_BACKUPS.
+_UNUSED_VARIABLES = (
+    *("archive", "archive_checksum", "keep_versions", "rclone_archive", "rclone_archive_checksum", "turn"),
+    *("exporter_port", "firewall_clients", "verify_rate", "scavenge_backup", "scavenge_verify"),
+    *("backup_schedule", "backup_verify_schedule", "certificates_schedule", "scavenge_schedule", "verify_schedule"),
+    *("continuous_backup", "backup_drill_dir", "backup_heartbeat"),
+)
+_BACKUP_PREFIX = "backup_"
+
+
+def is_needed_to_plan(variable: str) -> bool:
+    """Tell whether the nodes cannot be found if this variable has a wrong value."""
+    name = variable.removeprefix(PREFIX)
+    return name not in _UNUSED_VARIABLES and not name.startswith(_BACKUP_PREFIX)
+
+
+def can_leave_problems(plan: Plan, playbook: str) -> bool:
+    """Tell whether a playbook can work despite all problems of a plan."""
+    if not plan["hosts"] or plan.get("is_unmanaged"):  # there, the options describe the node as it runs
+        return False
+    codes = {problem["code"] for problem in plan["problems"]}
+    if playbook in KEEPING_SETTINGS:
+        return codes == {"no-licence"}
+    if playbook not in FINDING_NODES or _has_kontrol_plane(plan):
+        return False
+    if playbook in _STARTING and codes.intersection(_HARMFUL_AT_A_START) and _start_applies_environment(plan):
+        return False
+    return all(_can_leave(problem, playbook) for problem in plan["problems"])
+
+
+def _can_leave(problem: ProblemFacts, playbook: str) -> bool:
+    code, subject = problem["code"], problem.get("subject", "")
+    if code not in ("wrong-value", "unknown-variable"):
+        return code in _OF_SETTINGS and subject not in options.LOCATING
+    if code == "unknown-variable" and not subject:  # it resembles no variable that has an effect
+        return True
+    if playbook in _USING_BACKUPS:  # the default of eventstore_backup_keep would delete backups
+        return subject.removeprefix(PREFIX) in _UNUSED_VARIABLES
+    return not is_needed_to_plan(subject)
+
+
+def _has_kontrol_plane(plan: Plan) -> bool:
+    """Look for its switches here too, because the plan does not check a server that has another problem."""
+    for machine in plan["hosts"].values():
+        for node in machine["nodes"]:
+            settings = licence.read_planned_settings(plan["version"], node)
+            if any(settings.is_on(switch) for switch in starts.KONTROL_PLANE_SWITCHES):
+                return True
+    return False
+
+
+def _start_applies_environment(plan: Plan) -> bool:
+    """Tell whether a start gives a node variables from the inventory. Only a unit of systemd keeps its own."""
+    for machine in plan["hosts"].values():
+        is_without_unit = plan["provider"] == "process" or machine["platform"] == "windows"
+        if is_without_unit and any(node["environment"] for node in machine["nodes"]):
+            return True
+    return False
