@@ -253,14 +253,15 @@ codes:
     remedy: >-
       Correct each cause that the message names, and run the playbook again.
   certificate-denied:
-    severity: [preflight]
+    severity: [preflight, refusal]
     meaning: >-
-      A node would start with the certificate in `eventstore_certificates`, but the other nodes would reject it, so it
+      A node would start with the certificate in `eventstore_certificates` or on its host, but the other nodes would reject it, so it
       would run outside the cluster. The certificate lacks a name or a key usage, has the wrong common name, or has a
       weak key or signature. With [certificate-refused], the node would not even start.
     remedy: >-
       Get a certificate that corrects what the message names, and run the playbook again. For a missing name, you can
-      instead set `eventstore_advertise_host` to a name that the certificate covers.
+      instead set `eventstore_advertise_host` to a name that the certificate covers. In your own playbook, correct the
+      files, and run `es_service` with `state: reloaded` on all hosts.
 
   certificate-ends:
     severity: [unhealthy]
@@ -323,9 +324,9 @@ codes:
       Check the clocks of both hosts. If they are right, install a certificate that is valid now.
 
   certificate-refused:
-    severity: [preflight]
+    severity: [preflight, refusal]
     meaning: >-
-      A node would not start with the files in `eventstore_certificates`. A file cannot be read, the key does not fit,
+      A node would not start with the files in `eventstore_certificates` or on its host. A file cannot be read, the key does not fit,
       the chain or the common name is wrong, or a certificate is outside its validity period. With [certificate-denied],
       the node would start and the others would reject it.
     remedy: >-

@@ -10,7 +10,12 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Playbook, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    EventStoreError,
+    Playbook,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import (
     format_restart_line,
@@ -34,7 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.refusals import is_ours
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import advice, roll
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import advice, reloads, roll
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.corrupt_leader import list_corrupt
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.restart_progress import show_progress
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import Rank, join_queue, lock_stops
@@ -72,9 +77,10 @@ class ActionModule(HostAction):
 
     _windows: WindowsHost | None = None
     _found_endpoints: t.Sequence[t.Any] = ()
+    _found_kind: str | None = None
 
     def run_on_posix(self) -> Result:
-        if self._task.args.get("kind") != "manager":  # which the exporter is
+        if not self._is_manager:  # which the exporter is
             unmanaged.refuse(self, "es_service")
         self.shows_progress = self._task.args.get("start_empty") is True  # which verifies the whole log
         return self._run_with_advice(self._build_arguments())
@@ -90,6 +96,15 @@ class ActionModule(HostAction):
     @property
     def _restarts(self) -> bool:
         return self._state == "restarted" or bool(self._task.args.get("replaces"))
+
+    @property
+    def _is_roll(self) -> bool:
+        """Whether a failure must keep the task's other hosts from restarting. The playbooks see to that themselves."""
+        return self._restarts and not is_ours(self._task)
+
+    @property
+    def _is_manager(self) -> bool:
+        return (self._found_kind or self._task.args.get("kind")) == "manager"
 
     def _list_endpoints(self) -> list[t.Any]:
         return list(self._found_endpoints) or super()._list_endpoints()
@@ -118,7 +133,12 @@ class ActionModule(HostAction):
 
     def _run(self, arguments: Result) -> Result:
         if self._windows:
-            return self._run_from_here(self._windows, arguments)
+            try:
+                return self._run_from_here(self._windows, arguments)
+            except EventStoreError as error:
+                if not (self._is_roll and self._windows.commands) or self._task.check_mode:
+                    raise
+                return {**error.facts(), "failed": True, "changed": True}
         wrap_async = self._task.async_val and not self.connection.has_native_async
         return self.run_module(dict(arguments), wrap_async=wrap_async)  # Ansible adds to the dictionary
 
@@ -129,10 +149,19 @@ class ActionModule(HostAction):
             complete_definition,
             make_peers,
         )
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import reload, replacement, service
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import (
+            installed,
+            reload,
+            replacement,
+            service,
+        )
 
         params = self._make_reader(arguments).read_arguments(ARGUMENTS, **RULES)
-        complete_definition(params, "On Windows, a service is not started or stopped by its name alone")
+        if installed.accepts(host, params):
+            return installed.run(host, params)
+        complete_definition(params, "On Windows, only a manager is started or stopped by its name alone")
+        if params["step"] == DISCOVER:
+            return {"changed": False}
         service.refuse_unsupported(params)
         if params["state"] == "reloaded":
             return reload.reload(host, params)
@@ -173,9 +202,12 @@ class ActionModule(HostAction):
 
     def _run_exclusively(self, arguments: Result) -> Result:
         """Run the module, and let no other play of this user stop a node of the cluster meanwhile."""
+        if self._state == "reloaded" and may_be_installed(arguments) and not (self._windows or self._task.async_val):
+            roster = reloads.Roster.of(self._task, self.variables, self._own_host)
+            return reloads.reload(self._run, arguments, roster, is_check=bool(self._task.check_mode))
         if not (self._restarts or self._state in STOPS):
             return self._run(arguments)
-        if self._windows or not may_be_installed(arguments):
+        if not may_be_installed(arguments):
             return self._stop(arguments, is_as_node=False)
         return self._stop_installed(arguments)
 
@@ -188,6 +220,7 @@ class ActionModule(HostAction):
                 return found
             if "cluster" not in found:
                 return self._stop(arguments, is_as_node=False)
+            self._found_kind = found.get("kind")
             self._found_endpoints = endpoints = self._name_after_hosts(found["cluster"]["endpoints"])
             arguments = _add_discovered(_complete_cluster(arguments, endpoints=endpoints), found)
             rank = _choose_rank(found)
@@ -253,9 +286,8 @@ class ActionModule(HostAction):
                 "task without async; it prints the progress of a restarted node."
             )
         arguments = _complete_cluster(arguments, owner=self._owner)
-        is_roll = restarts and not is_ours(self._task)  # the playbooks handle their failures themselves
         with lock_stops(given, self._owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
-            if is_roll:
+            if self._is_roll:
                 self._make_roll(arguments).refuse_if_ended()
             canary = during.enter_context(make_pulse(given, operator)) if restarts and operator.has_canary else None
             try:
@@ -267,7 +299,7 @@ class ActionModule(HostAction):
                 return refusal.result
             if restarts:  # a node that is stopped for good makes no progress
                 during.enter_context(show_progress(given, self._own_host))
-            result = self._restart(arguments) if is_roll else self._run(arguments)
+            result = self._restart(arguments) if self._is_roll else self._run(arguments)
             handed = self._read_handed_over(result, arguments, operator, handed)
             warnings = handed.after(result)
             if warnings:
@@ -278,7 +310,7 @@ class ActionModule(HostAction):
     def _run_step(self, step: str, arguments: Result) -> Result:
         """Run a step of the module that changes nothing. On Windows, that is a dry run of the task."""
         if self._windows:
-            return self._run_from_here(type(self._windows)(self, self.host, True), arguments)
+            return self._run_from_here(type(self._windows)(self, self.host, True), {**arguments, "step": step})
         return self.run_module({**arguments, "step": step})
 
     def _rehearse(self, arguments: Result) -> bool:
@@ -296,7 +328,7 @@ class ActionModule(HostAction):
     # -- with the node's certificate -----------------------------------------------------------------------------------
 
     def _needs_certificate(self, cluster: t.Mapping[str, t.Any], operator: Operator) -> bool:
-        is_node_on_linux = not self._windows and self._task.args.get("kind") != "manager"
+        is_node_on_linux = not self._windows and not self._is_manager
         return is_node_on_linux and not operator.is_accepted(cluster)
 
     def _leave_to_host(self, arguments: Result, operator: Operator) -> tuple[Result, HandedOver]:
@@ -352,7 +384,7 @@ class ActionModule(HostAction):
     def _warn_of_skipped(self, result: Result, arguments: Result, reason: str) -> Result:
         """Tell the author of a task why a node from 20.6 on was stopped as if it were not the leader."""
         was_stopped = result.get("changed") and not result.get("failed")
-        if not (reason and was_stopped) or arguments.get("kind") == "manager" or is_ours(self._task):
+        if not (reason and was_stopped) or self._is_manager or is_ours(self._task):
             return result
         if not (arguments.get("version") and server_traits.traits(str(arguments["version"])).managers):
             result.setdefault("warnings", []).append(f"{self.target}: {reason}")

@@ -18,7 +18,7 @@ def may_be_installed(arguments: t.Mapping[str, t.Any]) -> bool:
     """Tell whether the arguments of a task leave it to the installed unit to say what the service is."""
     defines = any(arguments.get(option) for option in ("executable", "wrapper", "replaces", "upgrade", "start_empty"))
     state = arguments.get("state") or "started"
-    if defines or arguments.get("kind") == "manager" or state in ("installed", "absent"):
+    if defines or state in ("installed", "absent"):
         return False
     return not (state == "stopped" and arguments.get("kind") and arguments.get("cluster"))
 

@@ -43,6 +43,7 @@ class Reader(t.NamedTuple):
             if isinstance(working, Remedy):
                 remedies.append(working.facts())
         corrected = {**failure, "msg": text, "remedies": remedies}
+        corrected.pop("exception", None)  # from 2.19 on, Ansible would print the original message from it
         if not remedies:
             del corrected["remedies"]
         return corrected

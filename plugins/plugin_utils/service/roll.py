@@ -14,7 +14,7 @@ import typing as t
 
 from ansible import constants
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import name_locks
@@ -60,9 +60,7 @@ class Roll:
         """Make the restart, and record a failure for the other hosts. A refusal leaves the record as it is."""
         try:
             result = restart()
-        except ServiceError as error:  # on Windows
-            if "not-back" in error.codes:
-                self._record(_FAILED)
+        except (ServiceError, ConfigError):  # a refusal on Windows
             raise
         except BaseException:  # a lost connection, or the task's timeout
             self._record(_UNKNOWN)

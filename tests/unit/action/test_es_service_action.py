@@ -399,7 +399,6 @@ def handle(turn: Turn, host: str, answer: t.Any, **found: object) -> dict[str, t
         NOT_BACK,
         {"failed": True, "msg": "MODULE FAILURE"},
         AnsibleConnectionFailure("lost"),
-        ServiceError("on Windows", codes=["not-back"]),
     ],
 )
 def test_a_node_that_is_not_seen_to_come_back_ends_the_roll(turn: Turn, failure: object, is_running: bool) -> None:
@@ -418,6 +417,18 @@ def test_the_roll_goes_on_after_a_refusal_in_another_cluster_and_after_a_success
     handle(turn, "es1", NO_MAJORITY)
     assert handle(turn, "es2", DONE)["failed"]
     assert handle(turn, "es1", DONE) == handle(turn, "es2", DONE) == DONE
+
+
+@pytest.mark.parametrize(("commands", "second"), [([], "exited"), (["sc.exe stop es"], "because es on es1 failed")])
+def test_on_windows_only_a_failure_after_a_change_ends_the_roll(
+    turn: Turn, monkeypatch: pytest.MonkeyPatch, commands: list[str], second: str
+) -> None:
+    monkeypatch.setattr(ActionModule, "_run_step", lambda *_given: {**FOUND, "kind": "manager", "needs_password": True})
+    monkeypatch.setattr(ActionModule, "_run_from_here", MagicMock(side_effect=ServiceError("exited")))
+    for host, message in (("es1", "exited"), ("es2", second)):
+        turn.variables["inventory_hostname"] = host
+        action = turn.make("restarted", executable=None, cluster=None)
+        assert message in action.on_windows(SimpleNamespace(commands=commands))["msg"]
 
 
 def test_a_stopped_node_waits_for_no_one(turn: Turn) -> None:
@@ -449,7 +460,7 @@ def test_only_a_node_that_this_run_has_started_with_its_files_can_do_without_its
 def test_the_advice_for_a_handler_needs_no_plan(turn: Turn, remedy: Remedy, advice: str) -> None:
     error = ServiceError("refused", hint=Peers({"name": "es"}).advise_override(), remedies=[remedy])
     turn.variables["ansible_inventory_sources"] = ["hosts.yml"]
-    result = handle(turn, "es1", {"failed": True, **error.facts()})
+    result = handle(turn, "es1", {"failed": True, "exception": str(error), **error.facts()})
     assert advice in result["msg"]
     assert not any(word in str(result) for word in ("ansible-playbook", "'playbook'", "stop_cluster", "new_cluster"))
 
