@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What the two-line handler costs, beside the same restart with every option spelt out.
+"""What the two-line handler costs, beside the same restart with every option spelt out, and with new certificates.
 
-``python tests/bench/handler.py``; exit 1 over a bar. Three nodes with TLS run on hosts with systemd, and the two forms
+``python tests/bench/handler.py``; exit 1 over a bar. Three nodes with TLS run on hosts with systemd, and the forms
 take turns. Where machines cannot be made it says why and measures nothing.
 """
 
@@ -22,6 +22,7 @@ sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 from tests.integration.hosts.existing_cluster import Cluster
 
 VERSION, ROUNDS, BAR = "26.0.3", 3, 1.25
+RENEWED_BAR = 1.1
 
 
 def main() -> int:
@@ -45,10 +46,17 @@ def inside() -> int:
         cluster={"name": "orders", "cluster_size": 3, "endpoints": endpoints, "tls": {"ca": "ca.crt"}},
     )
     spelt_out["vars"] = {"eventstore_admin_password": "changeit"}
-    forms = {"handler": cluster.make_task("restarted"), "spelt out": spelt_out}
+    forms = {
+        "handler": cluster.make_task("restarted"),
+        "renewed": cluster.make_task("restarted"),
+        "spelt out": spelt_out,
+    }
     runs: dict[str, list[tuple[float, int]]] = {name: [] for name in forms}
     for _round in range(ROUNDS):
         for name, task in forms.items():
+            if name == "renewed":
+                for host, ip in cluster.hosts.items():
+                    cluster.give_certificate(host, ip, f"{host}.example.test")
             runs[name].append(measure(cluster, task))
     medians = {}
     for name, measured in runs.items():
@@ -56,7 +64,10 @@ def inside() -> int:
         print(f"{name:10} {medians[name]:5.1f} s  elections {[elections for _seconds, elections in measured]}")
     ratio = medians["handler"] / medians["spelt out"]
     print(f"{ratio:.2f} x (bar {BAR:g} x, and one election)")
-    return int(ratio > BAR or any(elections != 1 for _seconds, elections in runs["handler"]))
+    renewed = medians["renewed"] / medians["handler"]
+    print(f"{renewed:.2f} x with renewed certificates (bar {RENEWED_BAR:g} x, and one election)")
+    counts = {elections for _seconds, elections in runs["handler"] + runs["renewed"]}
+    return int(ratio > BAR or renewed > RENEWED_BAR or counts != {1})
 
 
 def measure(cluster: Cluster, task: dict[str, t.Any]) -> tuple[float, int]:
