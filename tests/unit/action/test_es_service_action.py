@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordinati
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import reload, replacement, service
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import installed, reload, replacement, service
 from tests.doubles import certificates
 
 REPORT = {"warnings": [], "cost": "", "elections": 0, "moved": "", "lines": [], "needs_password": False}
@@ -283,6 +283,7 @@ def test_on_windows_a_stop_takes_the_lock_and_asks_the_cluster_too(turn: Turn, m
         action = turn.make(state, kind="database", executable="C:/es.exe", config="C:/a.yaml", **more)
         return action.on_windows(MagicMock())
 
+    monkeypatch.setattr(installed, "accepts", lambda *_given: False)
     monkeypatch.setattr(service, "refuse_unsupported", lambda _params: turn.done.append("validation"))
     monkeypatch.setattr(service, "WindowsService", make_service("own"))
     monkeypatch.setattr(replacement, "Replacement", make_service("replacement"))
