@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd, unit_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from tests.crash.changes import check_cuts, read
@@ -46,7 +46,9 @@ def test_a_service_stays_installed_and_stays_removed(disks: Disks, link: Path) -
     for is_present in (True, False):
 
         def install(is_present: bool = is_present) -> None:
-            systemd.SystemdProvider(NODE).install(Outcome(), present=is_present, enabled=is_present, check_mode=False)
+            unit_files.SystemdProvider(NODE).install(
+                Outcome(), present=is_present, enabled=is_present, check_mode=False
+            )
 
         check_cuts(disks, install, lambda: read(unit))
         assert (unit.exists(), link.is_symlink()) == (is_present, is_present)

@@ -14,7 +14,11 @@ from pathlib import Path
 import psutil
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
+    exit_reasons,
+    systemd,
+    unit_files,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from tests.integration.lab.nodes import until
 
@@ -219,7 +223,7 @@ def test_a_unit_that_a_killed_run_has_written_is_loaded_by_the_next(place, world
         raise KeyboardInterrupt
 
     with monkeypatch.context() as patch:
-        patch.setattr(systemd.SystemdProvider, "_systemctl", kill)
+        patch.setattr(unit_files.SystemdProvider, "_systemctl", kill)
         with pytest.raises(KeyboardInterrupt):
             place.run(args, "installed")
     assert former not in unit.read_text()
@@ -277,7 +281,7 @@ def test_a_service_that_ends_at_once_is_told_with_the_journal(place):
 def test_the_last_words_of_a_process_are_not_those_of_its_successor(place, world):
     """Which prints hundreds of lines of options at once."""
     pid = place.run(place.database(provider="systemd"))["pid"]
-    provider = systemd.SystemdProvider(Definition("es-database", "database"))
+    provider = unit_files.SystemdProvider(Definition("es-database", "database"))
     os.kill(pid, signal.SIGKILL)
     until("it has ended", lambda: not psutil.pid_exists(pid) or "(zombie)" in Path(f"/proc/{pid}/status").read_text())
     assert "it says hello" in provider.output()
@@ -355,7 +359,7 @@ def test_the_output_ends_with_the_newest_lines(world, monkeypatch, version, is_l
     monkeypatch.setenv("FAKE_SYSTEMD_VERSION", version)
     lines = [f"line {number}" for number in range(1000)]
     (world.path / "journal").write_text("\n".join(lines))
-    provider = systemd.SystemdProvider(Definition("es-database", "database"))
+    provider = unit_files.SystemdProvider(Definition("es-database", "database"))
     if is_listening:
         provider.listen()
     assert provider.output().splitlines() == lines[-300:]
@@ -365,7 +369,7 @@ def test_the_output_ends_with_the_newest_lines(world, monkeypatch, version, is_l
 @pytest.mark.parametrize(("status", "reason"), [("143", "it was stopped by SIGTERM before it answered"), ("0", "")])
 def test_an_exit_that_systemd_does_not_log_is_explained(monkeypatch, status, reason):
     monkeypatch.setenv("FAKE_SYSTEMD_STATUS", status)
-    output = systemd.SystemdProvider(Definition("es-database", "database")).output()
+    output = unit_files.SystemdProvider(Definition("es-database", "database")).output()
     assert exit_reasons.read(output).reason == reason
 
 

@@ -59,7 +59,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.linked_index import warn_of_linked_index
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import start_failures, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
+    start_failures,
+    systemd,
+    unit_files,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, lost_log, process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
@@ -212,7 +216,7 @@ def _find_misread_paths(machine: InspectedMachine) -> Problems:
         if os.path.expandvars(path) != path:
             text = f"Ansible would read the directory {path} as {os.path.expandvars(path)}, and the server as it is"
             yield Problem("path-misread", text, "Plan a directory without a $ in its name")
-    problem = systemd.find_path_problem(_locate_executable(machine)) if systemd.runs(machine["provider"]) else ""
+    problem = unit_files.find_path_problem(_locate_executable(machine)) if systemd.runs(machine["provider"]) else ""
     if problem and not machine["manager"]:
         yield Problem("path-misread", problem, "Set eventstore_root to a directory without this character")
 

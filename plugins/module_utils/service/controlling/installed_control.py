@@ -38,7 +38,7 @@ if t.TYPE_CHECKING:
 _IN_TWO_STEPS = "use state: stopped, and then state: started"
 
 
-class InstalledProvider(systemd.SystemdProvider):
+class InstalledProvider(systemd.UnitProvider):
     """A unit that may start its node through a script, and that other units may depend on."""
 
     def __init__(self, definition: Definition) -> None:

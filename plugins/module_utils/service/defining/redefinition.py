@@ -18,7 +18,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd, unit_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, unit_start
@@ -53,7 +53,7 @@ def check(running: ServiceProcesses, *, start_empty: bool) -> list[str]:
     texts = {path: foreign_unit.read_text(path) for path in (Path(fragment), *drop_ins)}
     installed = systemd.read_installed_command(definition.name)
     old = _read_launch(running.previous or running, texts, installed, {}, Path)
-    planned = {**texts, own: systemd.unit(definition, None, is_drop_in=is_drop_in)}
+    planned = {**texts, own: unit_files.unit(definition, None, is_drop_in=is_drop_in)}
     new = _read_launch(running, planned, definition.argv, definition.environment, running.current)
 
     lost = _list_lost(old, new)

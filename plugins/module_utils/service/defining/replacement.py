@@ -41,7 +41,7 @@ AssertPathExists=/taken-over-by-the-collection-eventstore.cluster
 _HELD = "# Put on hold with it: "
 
 
-class OthersProvider(systemd.SystemdProvider):
+class OthersProvider(systemd.UnitProvider):
     """A unit that this collection did not write and does not change: only whether it can start is changed."""
 
     def __init__(self, definition: Definition) -> None:

@@ -43,7 +43,7 @@ def _read_output(machine: InspectedMachine, service: ServicePlan, kind: str) -> 
 
     definition = Definition(service["service"], kind, run_dir=Path(machine["run_dir"]))
     try:
-        return (systemd.SystemdProvider if systemd.runs(machine["provider"]) else daemon.ProcessProvider)(
+        return (systemd.UnitProvider if systemd.runs(machine["provider"]) else daemon.ProcessProvider)(
             definition
         ).output()
     except EventStoreError:  # without permission to read it, nothing is known

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.reading import read_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_service_entries
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd, unit_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import planned
@@ -59,9 +59,9 @@ def deploy(machine: t.Any, *, enabled: bool = True) -> None:
         lines = [f"# --config {node['config']}\n" for node in machine["nodes"]]
         Path(machine["manager"]["watchdog"]["path"]).write_text("".join(lines))
     for unit in build_service_entries(machine):
-        command = systemd.quote_command([unit["executable"], "--config", unit["config"], *unit["arguments"]])
+        command = unit_files.quote_command([unit["executable"], "--config", unit["config"], *unit["arguments"]])
         (systemd.UNITS / f"{unit['name']}.service").write_text(f"{systemd.MARK}[Service]\nExecStart={command}\n")
-        (systemd.UNITS / f"{unit['name']}.env").write_text(systemd.render_environment(unit["environment"]))
+        (systemd.UNITS / f"{unit['name']}.env").write_text(unit_files.render_environment(unit["environment"]))
         if enabled:
             (systemd.UNITS / f"multi-user.target.wants/{unit['name']}.service").touch()
 
@@ -210,7 +210,7 @@ def bare(tmp_path: Path) -> t.Any:
 
 def install(service: str, *command: str) -> None:
     (systemd.UNITS / f"{service}.service").write_text(
-        f"{systemd.MARK}[Service]\nExecStart={systemd.quote_command(command)}\n"
+        f"{systemd.MARK}[Service]\nExecStart={unit_files.quote_command(command)}\n"
     )
 
 

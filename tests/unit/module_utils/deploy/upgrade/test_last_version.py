@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks i
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import _infer_from_software
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import kept, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import kept, systemd, unit_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 
 PYTHON = "/opt/python/3.11.2/bin/python3"
@@ -114,7 +114,7 @@ def test_the_unit_of_systemd(machine, of_package, tmp_path, monkeypatch):
         path.write_text("[Service]\nExecStart=/usr/4.0.3/eventstored\n")
         path = tmp_path / f"{definition.name}.service.d" / systemd.DROP_IN
         path.parent.mkdir()
-    path.write_text(systemd.unit(definition, None, is_drop_in=of_package))
+    path.write_text(unit_files.unit(definition, None, is_drop_in=of_package))
     assert systemd.read_installed_command(definition.name) == list(definition.argv)
     assert last_version.read_last_versions({**machine, "provider": "systemd"}) == {definition.name: "3.4.0"}
     path.unlink()

@@ -300,7 +300,7 @@ def package(monkeypatch, tmp_path):
 
     monkeypatch.setattr(systemd, "UNITS", tmp_path)
     monkeypatch.setattr(systemd, "show", lambda _unit, *names: dict.fromkeys(names, "loaded"))
-    monkeypatch.setattr(systemd.SystemdProvider, "_systemctl", lambda _self, *words: asked.append(" ".join(words)))
+    monkeypatch.setattr(systemd.UnitProvider, "_systemctl", lambda _self, *words: asked.append(" ".join(words)))
     monkeypatch.setattr(programs, "run", program)
     monkeypatch.setattr(replacement.vendor, "program", lambda: "apt-get")
     definition = Definition(name="eventstore", kind="database", argv=("/usr/bin/eventstored",))

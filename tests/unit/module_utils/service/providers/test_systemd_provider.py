@@ -14,9 +14,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
+    exit_reasons,
+    systemd,
+    unit_files,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.systemd import SystemdProvider
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.unit_files import SystemdProvider
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 
 NODE = Definition("es", "database", ("/opt/100%/node", "$a b"))
@@ -141,7 +145,7 @@ def test_only_a_directive_of_the_process_requires_a_restart(
     host: Systemd, monkeypatch: pytest.MonkeyPatch, line: str, restarts: bool
 ) -> None:
     monkeypatch.setattr(procfs, "started_at", {7: 200.0}.get)
-    host.unit.write_text(systemd.unit(NODE, None) + line)
+    host.unit.write_text(unit_files.unit(NODE, None) + line)
     os.utime(host.unit, (100, 100))
     assert len(SystemdProvider(NODE).reasons(7)) == restarts
     host.install()
@@ -210,9 +214,9 @@ def test_the_output_is_that_of_the_process_that_has_exited(
 def test_a_unit_has_only_the_directives_that_its_service_needs(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(accounts, "open_home", lambda _user: "/home/es")
     manager = replace(NODE, kind="manager", traits=traits("24.10.4"), run_dir=Path("/srv"))
-    assert "ExecReload" not in systemd.unit(manager, None)
-    assert "ExecStartPre" not in systemd.unit(NODE, None)
-    assert "/home/es" not in systemd.unit(replace(NODE, writable=("/db",), traits=traits("20.10.6")), None)
+    assert "ExecReload" not in unit_files.unit(manager, None)
+    assert "ExecStartPre" not in unit_files.unit(NODE, None)
+    assert "/home/es" not in unit_files.unit(replace(NODE, writable=("/db",), traits=traits("20.10.6")), None)
 
 
 def test_a_file_that_was_emptied_may_have_affected_the_process(host: Systemd, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.systemd import (
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.unit_files import (
     quote_command,
     render_environment,
     unit,

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import unit_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_start
 
 PROGRAM = "/usr/bin/eventstored"
@@ -37,7 +37,7 @@ def test_other_units_start_no_node(line: str) -> None:
 
 def test_the_files_of_variables_win_and_an_empty_directive_forgets_the_earlier_ones(tmp_path: Path) -> None:
     value = 'a "b" $c \\d `e`'
-    (tmp_path / "a.env").write_text(systemd.render_environment({"ODD": value}))
+    (tmp_path / "a.env").write_text(unit_files.render_environment({"ODD": value}))
     (tmp_path / "b.env").write_bytes(b"# DB=/comment\r\nDB='/new'\r\n")
     lines = {"Environment": ["GONE=1", "", "DB=/old KEPT=1"], "EnvironmentFile": ["-/absent", f"{tmp_path}/*.env"]}
     assert unit_start.read(lines).environment == {"DB": "/new", "KEPT": "1", "ODD": value}
