@@ -11,8 +11,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PATTERNS = (
     "plugins/module_utils/database/**/*.py",
     "plugins/module_utils/recovery/**/*.py",
-    "plugins/module_utils/service/starting/*.py",
-    "plugins/module_utils/service/stopping/*.py",
+    "plugins/module_utils/service/**/*.py",
     "plugins/plugin_utils/recovery/*.py",
 )
 _WITHOUT_DECISIONS = ("__init__.py", "messages.py")

@@ -375,6 +375,23 @@ def test_a_package_of_the_restore_imports_only_earlier_ones() -> None:
     assert wrong == []
 
 
+def test_a_package_of_the_service_area_imports_only_earlier_ones() -> None:
+    rules = ["states", "stopping", "starting", "request"]
+    packages, service = [*rules, "providers", "running", "units", "controlling", "defining"], "module_utils.service."
+
+    def rank(name: str) -> int:
+        package, dot, _file = name.removeprefix(service).partition(".")
+        return packages.index(package) if dot or package in rules else len(packages)  # an entry point
+
+    wrong = []
+    for name, others in modules().items():
+        if name.startswith(service):
+            wrong += [
+                f"{name} imports {other}" for other in others if other.startswith(service) and rank(other) > rank(name)
+            ]
+    assert wrong == []
+
+
 # Ansible sends all that a module imports, and the machine compiles it at each task. These modules run in each play.
 RARELY_USED = {"recovery", "deploy.reports", "host.windows"}
 _PLAN, _CHECKS, _ADMIN = "deploy.plan", "deploy.checks", "cluster.admin"

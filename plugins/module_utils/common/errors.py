@@ -298,6 +298,8 @@ class EventStoreError(Exception):
     ``codes``: of the problems that it stands for; a message ends with them. ``remedies`` are appended to ``hint``.
     """
 
+    has_changed = False  # it is no refusal: a service has been stopped or started
+
     def __init__(
         self,
         problem: str,
@@ -326,7 +328,8 @@ class EventStoreError(Exception):
     def facts(self) -> dict[str, t.Any]:
         """Return the result of a task that fails with this error. It has the key ``remedies`` only if there are any."""
         remedies = {"remedies": [remedy.facts() for remedy in self.remedies]} if self.remedies else {}
-        return {"msg": str(self), "codes": list(self.codes), **remedies}
+        changed = {"changed": True} if self.has_changed else {}
+        return {"msg": str(self), "codes": list(self.codes), **remedies, **changed}
 
     def __str__(self) -> str:
         text = f"{self.where}: {self.problem}" if self.where else self.problem

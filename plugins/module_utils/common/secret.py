@@ -33,6 +33,9 @@ _KNOWN = {
     "enabletrustedauth": False,
     "logfailedauthenticationattempts": False,
 }
+_DIRECTORIES = ("PWD", "OLDPWD", "CREDENTIALS_DIRECTORY")  # of a shell and of systemd
+# An option or a variable with its value, inside one word of a command, as after sh -c or env.
+_IN_WORD = re.compile(r"""(?<![^\s;&'"])(-[\w:-]+(?:=| +(?![ -]))|\w+=)("[^"]*"|'[^']*'|[^\s;&|]+)""")
 _PREFIXED = re.compile("(?:EVENTSTORE_|KURRENTDB_)(.+)", re.IGNORECASE)
 
 
@@ -116,6 +119,8 @@ def collect_secrets(
     values = [*split_secrets(options or {})[1].values()]
     for name, value in (environment or {}).items():
         prefixed = _PREFIXED.fullmatch(name)
+        if name in _DIRECTORIES:
+            continue
         if tells_of_secret(name) or (prefixed and is_secret_option(prefixed[1])):
             values.append(value)
     found = {str(item) for value in values for item in (value if isinstance(value, (list, tuple)) else [value])}
@@ -161,7 +166,9 @@ def _mask_word(word: str, secrets: t.Container[str]) -> str:
     if word in secrets:
         return MASK
     name, _equals, value = word.partition("=")
-    return f"{name}={MASK}" if value in secrets else word
+    if value in secrets:
+        return f"{name}={MASK}"
+    return _IN_WORD.sub(lambda found: found[1] + MASK if tells_of_secret(found[1].strip(" =")) else found[0], word)
 
 
 def strip_credentials(url: str) -> str:

@@ -26,6 +26,12 @@ class DiscreetModule(AnsibleModule):
     Values that are too common to be masked everywhere, as no_log does, are masked where the arguments are shown.
     """
 
+    written: t.Collection[str] = ()  # the options that the task itself has
+
+    def _load_params(self) -> None:
+        super()._load_params()
+        self.written = {name for name, value in self.params.items() if value is not None}
+
     def secrets(self) -> set[str]:
         """Return the values that are masked wherever they turn up."""
         return secret.collect_task_secrets(self.params)

@@ -33,7 +33,7 @@ def _complete(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     unit = installed.find_only_node()
     with contextlib.suppress(OSError):
         os.chdir(unit.start.directory)  # the node resolves the relative paths of its options there
-    _version, found = installed.examine(unit)
+    found = installed.discover(unit, installed.find_version(unit, of_next_start=False))
     if not found.endpoints:
         problem = "the database node of this host does not answer, and its configuration names no other node"
         raise ServiceError(problem, hint="Set the option endpoints or cluster")

@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import kept
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 
@@ -80,7 +81,8 @@ class Registration:
     def _keeps_launch(self) -> bool:
         """Tell whether the task leaves the command line and the account of an installed server as they are."""
         line = self.launch.line
-        if not kept.keeps_anything(self._params) or not command.is_server(line, is_node=self._server.is_node):
+        keeps_anything = kept.keeps_anything(Request.parse(self._params))
+        if not keeps_anything or not command.is_server(line, is_node=self._server.is_node):
             return False
         if self._server.is_node and not command.parse_config(line):  # a run was interrupted after sc.exe create
             return False

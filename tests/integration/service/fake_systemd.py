@@ -102,6 +102,8 @@ def properties(unit: str, state: dict) -> dict[str, str]:
         "ActiveState": active[0],
         "SubState": active[1],
         "MainPID": str(pid),
+        "Result": "success",
+        **dict.fromkeys(("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo", "UpheldBy"), ""),
         "ExecMainStatus": os.environ.get("FAKE_SYSTEMD_STATUS", "0"),
         "NeedDaemonReload": "yes" if loaded and on_disk and on_disk["written"] > loaded["written"] else "no",
         "FragmentPath": loaded["fragment"] if loaded else "",

@@ -296,7 +296,7 @@ def test_a_service_that_systemd_is_about_to_start_again_is_started(place, world)
     world.calls()
     again = place.run(args)
     assert again["changed"]
-    assert world.calls() == ["systemctl start es-database.service"]
+    assert world.calls() == ["systemctl daemon-reload", "systemctl start es-database.service"]
     assert again["answer"]["state"] == "master"
 
 

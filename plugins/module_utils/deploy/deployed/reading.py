@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
     NODE_EXECUTABLE,
     parse_command_version,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, server_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged
 
 
@@ -119,7 +119,7 @@ def _list_installed(machine: InspectedMachine, services: t.Sequence[str]) -> t.I
             commands.setdefault(path.stem, list(pid_file.argv))
     prefix = read_service_name(machine)
     for service, command in commands.items():
-        config = process_tree.parse_config_argument(command)
+        config = server_start.parse_config_argument(command)
         if not config:  # the job of a timer
             continue
         if NODE_EXECUTABLE in command:
@@ -128,14 +128,14 @@ def _list_installed(machine: InspectedMachine, services: t.Sequence[str]) -> t.I
             yield from _list_watched_nodes(manager)
         elif not any(word.endswith(".pyz") for word in command[:2]):  # else the exporter
             is_ours = service == f"{prefix}-{Path(config).stem}"
-            arguments = process_tree.skip_program(command)
+            arguments = server_start.skip_program(command)
             yield _Start("database", config, service, command, arguments, is_ours, service in units)
 
 
 def _list_watched_nodes(manager: _Start) -> t.Iterator[_Start]:
     """Yield the nodes that a manager starts."""
     try:
-        effective = process_tree.read_effective((), manager.config, {}, "manager")
+        effective = server_start.Start().guess_options(manager.config, "manager")
         path = effective.value("WatchdogConfig") if effective else ""
         entries = watchdog.parse(file_text.read_if_exists(path) or "") if path else []
     except EventStoreError:  # the nodes of the plan are still found by their files

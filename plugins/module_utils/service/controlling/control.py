@@ -10,16 +10,20 @@ import os
 import signal
 import typing as t
 from dataclasses import replace
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     EventStoreError,
     Playbook,
+    Remedy,
     ServiceError,
+    Shell,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import mask_command
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import obstacles, order, reload
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.clients import Clients
@@ -28,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
     lost_log,
+    opened,
     process_tree,
     readiness,
 )
@@ -36,6 +41,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node, permission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_needs, unit_start
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
@@ -80,6 +86,8 @@ class Control:
         self._start_empty = start_empty
         self._main: int | None = None
         self._restarts = False
+        self._size: int | None = None  # the ClusterSize of the nodes that are stopped
+        self.before: opened.Before | None = None  # until the started node has been compared with it
         self._starts: dict[tuple[str, ...], set[tuple[int, int | None]]] = {}
         known = readiness.get_tls_identity(running.effective) if cluster and running.effective else None
         if cluster and known:
@@ -101,11 +109,16 @@ class Control:
             check_mode=self._check_mode,
         )
 
-    def bring_to(self, state: str) -> Outcome:
+    def bring_to(self, state: str, result: Outcome | None = None) -> Outcome:
         """Bring the service to ``state``, a choice of the option of that name; raise ServiceError if that fails."""
-        result = Outcome()
+        result = result or Outcome()
         with contextlib.nullcontext() if self._check_mode else self._provider.lock(create=state in states.PRESENT):
-            order.bring_to(self, state, result)
+            try:
+                order.bring_to(self, state, result)
+            except EventStoreError as error:
+                if error.has_changed and self.before and self.before.dependants:
+                    result.warnings.append(f"Stopped together with {self.name}: {', '.join(self.before.dependants)}")
+                raise
         return result
 
     # -- order.Service -------------------------------------------------------------------------------------------------
@@ -120,21 +133,46 @@ class Control:
 
     def find_running_nodes(self) -> Stop:
         stop, effective = self.running.nodes(), self.running.effective
-        has_no_endpoints = self._cluster and self._cluster.override and not self._cluster.targets
-        if stop.cluster_size or not (self._restarts and has_no_endpoints and effective):
-            return stop
-        if self._definition.kind == "manager" or effective.value("ClusterSize") > 1:
+        if not effective or not self._must_ask_size(stop):
             return stop
         from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery  # rarely used
 
-        # Its file may have lost the ClusterSize, and only the node itself can be asked.
-        return replace(stop, cluster_size=discovery.discover(self.running.pids(), [effective]).size)
+        found = discovery.discover(self.running.pids(), [effective])
+        size = found.choose_size(stop.cluster_size)
+        return replace(stop, cluster_size=size or (found.size if self._cluster else None))
+
+    def _must_ask_size(self, stop: Stop) -> bool:
+        """Tell whether only its files say that the node is a single one, and the task names no node to ask."""
+        effective, cluster = self.running.effective, self._cluster
+        if not stop.nodes or self._definition.kind == "manager" or not effective:
+            return False
+        if (stop.cluster_size or effective.value("ClusterSize")) > 1:
+            return False
+        if not cluster:  # up to 5.x there are no JSON files, and a single node does not answer gossip
+            return self._definition.is_dotnet
+        return bool(cluster.override) and self._restarts and not (cluster.targets or stop.cluster_size)
 
     def find_obstacles(self, occasion: Occasion) -> list[str]:
         # In check mode an earlier task may bring the certificates, but not before the stop for an operation.
         has_files = not self._may_lack_files or occasion is Occasion.HOLD
         stops = occasion is not Occasion.START
-        return obstacles.find(self.running, stops=stops, check_mode=self._may_lack_files, has_files=has_files)
+        prepares = unit_start.may_prepare_files(self.running.start, is_ours=not self._definition.is_foreign)
+        problems = obstacles.find(
+            self.running, stops=stops, check_mode=self._may_lack_files, has_files=has_files, prepares=prepares
+        )
+        return [*problems, *self._find_missing()]
+
+    def _find_missing(self) -> list[str]:
+        """Report what the unit names and the host lacks. For a stopped node, a unit that it requires may make that."""
+        if self._main is None:
+            return []
+        own = self._definition
+        provided: set[str | None] = set()
+        if not own.is_foreign:
+            provided = {*own.argv, *own.writable, own.directory, str(own.own_dir)}
+            if self._may_lack_files:
+                provided |= {own.user, own.group}
+        return list(unit_needs.find_missing(self.running.start, provided))
 
     def prepare(self, result: Outcome, *, present: bool | None) -> None:  # noqa: ARG002 -- as in order.Service
         """Check that the unit can be made. ``begin`` and ``settle`` write it, when nothing can refuse the task."""
@@ -143,6 +181,7 @@ class Control:
             self._provider.install(Outcome(), present=True, enabled=self._enabled, check_mode=True)
 
     def permit(self, result: Outcome, stop: Stop) -> t.ContextManager[permission.Permission]:
+        self._size = stop.cluster_size
         result.warnings += self._warn_of_scavenges(self.running.pids())
         if self._cluster:
             result.handed_over = as_node.prepare(self._cluster, stop, is_check=self._check_mode)
@@ -151,6 +190,8 @@ class Control:
         return permission.permit(self._cluster, stop, hold_s=hold_s, check_mode=self._check_mode)
 
     def take_down(self, result: Outcome, permitted: permission.Permission) -> None:
+        if not self._check_mode:
+            self._remember(result)
         self.stop(result, permitted.confirm)
         self._starts.clear()
 
@@ -258,8 +299,12 @@ class Control:
         with self._let_in(result):
             if self._check_mode:
                 return
+            if not self._start_empty:
+                self.before = self.before or opened.recall(self._note)
             self._provider.start()
             self._wait_until_ready(result, self._provider.pid(), fresh=True)
+            self._compare_opened(result)
+            self._accept_start(result)
             result.warnings += self.admission.let_in_later()
             self._wait_for_nodes(result)
             self._await_exit_if_corrupt()
@@ -286,6 +331,8 @@ class Control:
         def observe() -> readiness.Readiness | None:
             if ended():
                 return None
+            if fresh:
+                self._compare_opened(result)
             seen = self.running.inspect()
             if fresh and seen.outdated:  # it has read its file only now
                 return replace(seen, problem=seen.outdated)
@@ -423,9 +470,10 @@ class Control:
 
     def _warn_of_scavenges(self, pids: t.Sequence[int]) -> list[str]:
         """Return a warning for each scavenge that a stop interrupts."""
+        command = "" if self._definition.is_foreign else f": {Playbook('scavenge')}"
         return [
             f"{place.name} of {self._definition.name} on {os.uname().nodename} is being scavenged, and its stop "
-            f"interrupts that. Start the scavenge again afterwards: {Playbook('scavenge')}"
+            f"interrupts that. Start the scavenge again afterwards{command}"
             for place in self.running.places()
             if data.is_scavenged(place, pids)
         ]
@@ -471,6 +519,8 @@ class Control:
                 end(found)
         finally:
             signal.alarm(0)  # see Peers
+        if active and self._provider.wait_for_stop(result, lambda: clients.release(alive())):
+            main = None  # what is left, as with KillMode=process, has had no signal yet
         timeout_s = self._definition.timeout_s
         waited = wait_until(observe, is_over, timeout_s=timeout_s)
         if not waited.ok:
@@ -484,6 +534,56 @@ class Control:
         if not waited.ok:
             left = ", ".join(procfs.describe(pid) for pid in waited.last) or self._provider.status()
             raise ServiceError(f"it cannot be stopped: {left}", where=self._definition.name)
+
+    # -- the node before its stop and after its start ------------------------------------------------------------------
+
+    @property
+    def _note(self) -> Path:
+        return self._definition.run_dir / f"{self.name}.before"
+
+    def _remember(self, _result: Outcome) -> None:
+        """Keep what the next start is compared with. A manager compares the data of its nodes itself."""
+        if not self._restarts:
+            return
+        is_compared = self._definition.kind == "database" and not self._start_empty
+        now = opened.read(self.running.pids()) if is_compared else None
+        effective, size = self.running.effective, self._size
+        if size and effective:  # a change that the checks have seen is intended
+            size = effective.value("ClusterSize")
+        self.before = opened.Before(now.directory if now else "", size, self._provider.list_dependants())
+
+    def _compare_opened(self, result: Outcome) -> None:
+        """Once the node has opened a database, stop it if it is not its former self: clients would write to it."""
+        before = self.before
+        now = opened.read(self.running.pids()) if before and self._definition.kind == "database" else None
+        if not before or not now:
+            return
+        fault = opened.find_fault(before, now)
+        if fault and before.is_restart:
+            result.warnings += opened.keep(self._note, before)
+            self.stop(result)
+            raise self._explain_other_node(fault, "It was stopped again")
+        if fault:
+            result.warnings.append(f"{self.name}: {fault}")
+        elif before.is_restart and before.size and now.size not in (None, before.size):
+            result.warnings.append(f"{self.name} has started with ClusterSize {now.size} instead of {before.size}")
+        self._accept_start(result)
+
+    def _explain_other_node(self, fault: str, state: str) -> ServiceError:
+        hint = f"{state}, and clients may have written to it. Correct its start script or its options, and restart it"
+        accept = Remedy("If the change is intended, first", Shell("", f"rm {self._note}"))
+        return ServiceError(fault, where=self.name, hint=hint, remedies=[accept])
+
+    def _accept_start(self, result: Outcome) -> None:
+        """Start the dependants, which could have written to a wrong database until now."""
+        before, self.before = self.before, None
+        if before and before.dependants:
+            try:
+                self._provider.start_dependants(before.dependants)
+            except ServiceError as error:
+                result.warnings.append(f"Units that depend on {self.name} were not started again: {error.problem}")
+        if self._note.exists():
+            notes.remove(self._note)
 
     # -- data --------------------------------------------------------------------------------------------------------
 

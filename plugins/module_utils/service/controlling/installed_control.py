@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import contextlib
-import os
 import time
 import typing as t
 from dataclasses import replace
@@ -15,15 +14,26 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_older_series
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, keyed
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import peer_trial, peer_verdict
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import provide_run_dir
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
+    data,
+    opened,
+    process_tree,
+    readiness,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import Comeback
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, packaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import (
+    foreign_unit,
+    installed,
+    unit_start,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
@@ -39,50 +49,36 @@ _IN_TWO_STEPS = "use state: stopped, and then state: started"
 
 
 class InstalledProvider(systemd.UnitProvider):
-    """A unit that may start its node through a script, and that other units may depend on."""
+    """A unit that may start its node through a script."""
 
     def __init__(self, definition: Definition) -> None:
         super().__init__(definition)
         self.unit = self._state["FragmentPath"] or None
-        self._dependants: list[str] = []
 
     def pid(self) -> int | None:
         """Return the node's own process if there is one: the signal of a reload would end a script."""
         main = super().pid()
-        nodes = [pid for pid in self.members() if packaged.is_node(pid)]
+        nodes = [pid for pid in self.members() if process_tree.is_node(pid)]
         parents = set(map(procfs.parent, nodes))
         return next((pid for pid in nodes if pid not in parents), main)
 
     def reasons(self, pid: int) -> list[str]:  # noqa: ARG002 -- InstalledNode knows all files
         return []
 
-    def stop(self) -> None:
-        units = foreign_unit.find_dependants(self._id)
-        self._dependants = [unit for unit in units if systemd.show(unit, "ActiveState")["ActiveState"] == "active"]
-        super().stop()
-
-    def start(self) -> None:
-        """Start the unit, and those that systemd has stopped with it, as ``systemctl restart`` does."""
-        super().start()
-        if self._dependants:
-            self._systemctl("start", "--no-block", "--", *self._dependants)
-
 
 class InstalledNode(ServiceProcesses):
     """The node of an installed unit. ``found``: what it has said of itself and of its cluster."""
 
-    def __init__(self, definition: Definition, unit: Unit, found: Found, **files: t.Any) -> None:
-        super().__init__(definition, InstalledProvider(definition), **files)
-        self.unit, self.found = unit, found
+    def __init__(
+        self, definition: Definition, unit: Unit, found: Found, *, is_version_known: bool = True, **files: t.Any
+    ) -> None:
+        super().__init__(definition, InstalledProvider(definition), start=unit.start, **files)
+        self.unit, self.found, self.is_version_known = unit, found, is_version_known
 
     def nodes(self) -> Stop:
         stop, found = super().nodes(), self.found
-        size = found.running_size or stop.cluster_size
-        has_gossip = found.answers and (found.answers.gossip or found.answers.lets_gossip_hang)
-        if not size and (has_gossip or found.size > 1):
-            size = found.size
         nodes = (frozenset().union(found.own_addresses, *stop.nodes),) if stop.nodes else ()
-        return replace(stop, nodes=nodes, cluster_size=size or None)
+        return replace(stop, nodes=nodes, cluster_size=found.choose_size(stop.cluster_size))
 
     def find_with_same_files(self) -> list[int]:
         """Leave out the nodes of other units: they can share a file, and differ in their variables or arguments."""
@@ -97,50 +93,47 @@ class InstalledNode(ServiceProcesses):
         return [Path(self.config)] if self.config and pid == self.provider.pid() else []
 
     def find_restart_reasons(self, pid: int) -> list[str]:
-        started = procfs.started_at(pid) or float("inf")
-        home = os.path.dirname(os.path.realpath(self.definition.program))
-        paths = [*self.unit.sources, *map(Path, keyed.list_json_files(self.definition.traits, home))]
-        reasons = super().find_restart_reasons(pid)
-        for path in paths:
-            if procfs.is_later(path, started):
-                reasons.append(f"{path} was written after pid {pid} was started")
-        return reasons
+        json_files = map(Path, keyed.list_json_files(self.definition.traits, self.start.home))
+        changed = unit_start.list_changed([*self.start.files, *self.start.scripts, *json_files], pid)
+        return super().find_restart_reasons(pid) + [
+            f"{path} was written after pid {pid} was started" for path in changed
+        ]
 
 
 class InstalledControl(Control):
-    """``find_peers`` finds the cluster again after a start, when the node itself can be asked."""
+    """``examine`` reads the node and its cluster again after a start, when the node itself can be asked."""
 
     running: InstalledNode
 
     def __init__(
-        self, running: InstalledNode, find_peers: t.Callable[[], tuple[Found, Peers | None]], **given: t.Any
+        self, running: InstalledNode, examine: t.Callable[[], tuple[InstalledNode, Peers | None]], **given: t.Any
     ) -> None:
         super().__init__(running, **given)
-        self._find_peers = find_peers
+        self._examine = examine
+        self._doubts: list[str] = []
+
+    def find_running_nodes(self) -> Stop:
+        return replace(self.running.nodes(), may_repair=self._restarts)
 
     def find_obstacles(self, occasion: Occasion) -> list[str]:
-        problems = super().find_obstacles(occasion)
-        effective = self.running.effective
+        """Report what is certain. What rests on a part of the start that is unknown becomes a warning."""
+        effective, unit = self.running.effective, self.running.unit
         if not effective:
-            return problems
-        if not self._may_lack_files:
-            problems += self._check_access(effective)
+            return self._provider.obstacles(check_mode=self._check_mode)
+        problems, certain = super().find_obstacles(occasion), []
         if occasion is Occasion.RESTART:
-            problems += self._compare_data(effective)
-            problems += self._compare_version()
-            problems += self._compare_membership(effective)
-        return problems
-
-    def _check_access(self, effective: Effective) -> t.Iterator[str]:
-        """Report a certificate or a key that root can read, and the node cannot."""
-        user, group = self._definition.user, self._definition.group
-        for path in (readiness.get_tls_identity(effective) or ())[:2]:
-            if user and path and accounts.is_denied(path, user, group):
-                yield f"the account {user} cannot read {path}; give the file that account's group"
+            problems += [*self._compare_data(effective), *self._compare_membership(effective)]
+            certain = [*self._compare_version(), *self._compare_size(effective)]
+        if problems and unit.has_unknown_change:
+            certain += [*self._provider.obstacles(check_mode=self._check_mode), *self._find_missing()]
+            self._doubts = [problem for problem in problems if problem not in certain]
+            return certain
+        return [*problems, *certain]
 
     def _compare_data(self, effective: Effective) -> t.Iterator[str]:
         place = data.make_place(effective, self.running.config)
-        used = next(filter(None, map(data.used_by, self.running.pids())), None)
+        pending = self._recall_restart()
+        used = pending.directory if pending else next(filter(None, map(data.used_by, self.running.pids())), None)
         if used and data.find_losses(place, None, [used]):
             coming = "in memory" if place.in_memory else f"in {place.db}"
             yield (
@@ -156,11 +149,14 @@ class InstalledControl(Control):
                 f"be unable to open its data; install {answers.version} again"
             )
 
-    def _compare_membership(self, effective: Effective) -> t.Iterator[str]:
-        """Report the changes with which the node would not be seen to rejoin its cluster."""
-        size, answers = self.running.nodes().cluster_size or 1, self.running.found.answers
+    def _compare_size(self, effective: Effective) -> t.Iterator[str]:
+        size = self.running.nodes().cluster_size or 1
         if size > 1 and effective.value("ClusterSize") == 1:
             yield f"it is one of {size} nodes, but would start as a cluster of one; set ClusterSize: {size}"
+
+    def _compare_membership(self, effective: Effective) -> t.Iterator[str]:
+        """Report the changes with which the node would not be seen to rejoin its cluster."""
+        answers = self.running.found.answers
         if not answers or not self._cluster or self._cluster.override:
             return
         contact = readiness.make_contact(effective)
@@ -172,20 +168,115 @@ class InstalledControl(Control):
         if known and key not in known and not is_chosen_by_node:
             yield f"it is known as {self.running.found.own}, but would come back as {key}; {_IN_TWO_STEPS}"
 
+    def permit(self, result: Outcome, stop: Stop) -> t.ContextManager[Permission]:
+        if self._restarts:
+            is_forced = bool(self._cluster and self._cluster.override)
+            only_warns = self._may_lack_files or is_forced or self.running.unit.has_unknown_change
+            result.warnings += peer_verdict.check_restart(
+                peer_trial.ask(self.running, restarts=True), only_warns=only_warns
+            )
+        else:
+            self._doubts += [*self._provider.obstacles(check_mode=self._check_mode), *self._find_missing()]
+        result.warnings += [f"{self.name} may not come back: {doubt}" for doubt in self._doubts]
+        return super().permit(result, stop)
+
+    def ask_peers(self) -> peer_verdict.Verdict | None:
+        """Return what the controller needs to decide on a reload."""
+        return peer_trial.ask_before_reload(self.running)
+
+    @property
+    def _note(self) -> Path:
+        return installed.locate_note(self.name)
+
+    def _recall_restart(self) -> opened.Before | None:
+        """Return the node as it was before a restart that has failed or was interrupted."""
+        before = opened.recall(self._note)
+        return before if before and before.is_restart else None
+
+    def _remember(self, result: Outcome) -> None:
+        """Also write the note: nothing else tells a later run where a foreign node had its data."""
+        super()._remember(result)
+        now, earlier = opened.read(self.running.pids()), opened.recall(self._note)
+        before = self.before or opened.Before(now.directory if now else "", self._size, is_restart=False)
+        if earlier and (not now or (earlier.is_restart and opened.find_fault(earlier, now))):
+            before = replace(earlier, dependants=before.dependants)
+        if earlier:
+            before = replace(before, dependants=sorted({*earlier.dependants, *before.dependants}))
+        self.before = before
+        result.warnings += opened.keep(self._note, before)
+
+    def take_down(self, result: Outcome, permitted: Permission) -> None:
+        had_note = self._note.exists()
+        try:
+            super().take_down(result, permitted)
+        finally:
+            if not permitted.is_confirmed and not had_note:  # it was refused at the last moment
+                notes.remove(self._note)
+
+    def _wait_until_ready(self, result: Outcome, pid: int | None, *, fresh: bool) -> None:
+        if fresh and not (self.running.effective and self.running.start.is_certain):
+            pid = self._wait_for_node(result, pid)
+        super()._wait_until_ready(result, pid, fresh=fresh)
+
+    def _wait_for_node(self, result: Outcome, main: int | None) -> int | None:
+        """Wait until a start that was not known has brought a node, and read that one. Return its process."""
+
+        def has_ended() -> bool:
+            return procfs.start_time(main) is None if main else not self._provider.members()
+
+        timeout_s = self._definition.timeout_s
+        now = wait_until(
+            lambda: opened.read(self._provider.members()), lambda seen: bool(seen) or has_ended(), timeout_s=timeout_s
+        ).last
+        if not now and has_ended():
+            return main  # the caller finds out why
+        if now:
+            self._compare_opened(result)
+            self._read_again()
+        if not now or not self.running.effective:
+            raise self._explain_failure(f"it was started, but ran no node with readable options within {timeout_s:g} s")
+        return self._provider.pid()
+
+    def _read_again(self) -> Peers | None:
+        self.running, peers = self._examine()
+        self.running.provider, self._definition = self._provider, self.running.definition
+        return peers
+
+    def refuse_other_version(self, answer: t.Mapping[str, t.Any]) -> None:
+        if self.running.is_version_known:
+            super().refuse_other_version(answer)
+
+    def _check_running(self, result: Outcome, pid: int) -> None:
+        """Check a node that someone else has started, as systemd does at a boot."""
+        if not self.running.unit.pid and not self._check_mode:  # its script has not started it yet
+            pid = self._wait_for_node(result, pid) or pid
+        super()._check_running(result, pid)
+        before, now = opened.recall(self._note), opened.read(self.running.pids())
+        if before and now and before.is_restart and (fault := opened.find_fault(before, now)):
+            raise self._explain_other_node(fault, "It was left running")
+        if self._check_mode:
+            return
+        self.before = before
+        self._compare_opened(result)
+        member = self.running.found.member
+        # A pending change may be the repair without which the node cannot join.
+        is_pending = result.reload_needed or self.running.find_restart_reasons(pid)
+        if not is_pending and not (member and member.is_master):
+            self._wait_until_in_sync(result, self._read_again(), was_started=False)
+
     def begin(self, result: Outcome, permitted: Permission) -> None:
         super().begin(result, permitted)
         if not result.seen and not self._check_mode:
-            self._wait_until_in_sync(result)
+            self._wait_until_in_sync(result, self._read_again(), was_started=True)
 
-    def _wait_until_in_sync(self, result: Outcome) -> None:
+    def _wait_until_in_sync(self, result: Outcome, peers: Peers | None, *, was_started: bool) -> None:
         """Wait as after a restart, so that the next host can stop. The first node of a stopped cluster cannot."""
-        self.running.found, peers = self._find_peers()
         if not peers or not peers.targets or peers.size <= 1:
             return
         own = self.running.nodes()
         watch = Watch(address for known in own.nodes for address in known)
         if not wait_until(lambda: peers.sweep().master, bool, timeout_s=peers.wait_s).ok:
-            result.warnings.append(f"{self.name} was started, but its cluster has no leader yet")
+            result.warnings.append(f"{self.name} runs, but its cluster has no leader yet")
             return
 
         def look() -> t.Any:
@@ -193,7 +284,7 @@ class InstalledControl(Control):
             watch.add(cluster, time.monotonic())
             return cluster
 
-        comeback = Comeback(own, (), look, watch, stall_s=peers.stall_s, calm_s=peers.calm_s)
+        comeback = Comeback(own, (), look, watch, stall_s=peers.stall_s, calm_s=peers.calm_s if was_started else 0.0)
         comeback.wait(peers.name, self._check_exits, self.measure_work)
 
     def _reload(self, result: Outcome, pid: int | None) -> None:

@@ -7,7 +7,7 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
@@ -79,17 +79,27 @@ def bring_to(service: Service, state: str, result: Outcome) -> None:
             result.change(service.name, "running\n", "stopped\n" if steps.ends else "running, started again\n")
             try:
                 service.take_down(result, permitted)
-            except ServiceError:
+            except ServiceError as error:
+                error.has_changed = permitted.is_confirmed
                 if not permitted.is_confirmed:
                     admission.take_back(newly_held)
                 raise
             result.warnings += permitted.warnings
         elif steps.starts:
             result.change(service.name, "stopped\n", "running\n")
+        _finish(service, state, steps, result, permitted)
+
+
+def _finish(service: Service, state: str, steps: Steps, result: Outcome, permitted: Permission) -> None:
+    """Do what follows the stop, if there was one."""
+    try:
         if state in ("started", "restarted"):
             _bring_up(service, result, permitted, runs=not steps.starts)
         else:
             service.settle(result, state)
+    except EventStoreError as error:
+        error.has_changed = steps.stops or steps.starts
+        raise
 
 
 def _describe_stop(service: Service, steps: Steps) -> Stop:

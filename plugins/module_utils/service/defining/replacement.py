@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, packaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged, program_version
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
@@ -92,8 +92,6 @@ class OthersProvider(systemd.UnitProvider):
 class Others(ServiceProcesses):
     """The node of a service that this collection did not write. Nothing is noted next to its configuration."""
 
-    working_directory = "/"
-
     def places(self) -> list[data.Place]:
         return []
 
@@ -115,18 +113,15 @@ def others(name: str, *, version: str, timeout_s: float) -> Others:
     if service.sharing:
         hint = f"Nothing was stopped. {OWN_SERVICE}"
         raise ServiceError(service.sharing, where="replaces", hint=hint, codes=["shared-service"], remedies=[ADOPT])
-    definition = Definition(
-        name=name, kind="database", argv=service.command, environment=service.environment, timeout_s=timeout_s
-    )
-    running = Others(
+    definition = Definition(name=name, kind="database", argv=tuple(service.start.command or [""]), timeout_s=timeout_s)
+    return Others(
         definition,
         OthersProvider(definition),
         options=option_set("database", version),
         config=service.config,
         effective=service.effective,
+        start=service.start,
     )
-    running.working_directory = service.working_directory
-    return running
 
 
 @dataclass(frozen=True)
@@ -264,7 +259,7 @@ def _refuse_service_without_node(service: Others, *, is_back: bool) -> None:
 
 def _refuse_dependants(old: str, new: str) -> None:
     """Raise ServiceError if systemd would stop other units with the old service: they could not start again."""
-    names = foreign_unit.find_dependants(f"{old}.service")
+    names = systemd.find_dependants(f"{old}.service")
     if names:
         raise ServiceError(
             f"systemd would stop {', '.join(names)} together with it, for good",
@@ -290,15 +285,17 @@ def _describe_last_run(running: ServiceProcesses) -> Run:
     program = command[0] if command else ""
     # The collection installs each version in a directory of its name.
     named = "" if isinstance(running, Others) else _read_directory_version(program)
-    version = answer.get("version") or named or (packaged.ask_version(program) if program else "")
+    version = (
+        answer.get("version")
+        or named
+        or program_version.ask(replace(running.start, command=[program]), next(iter(pids), None))
+    )
     return Run(configured.service, directory, index, version)
 
 
 def _describe_next_run(running: ServiceProcesses) -> Run:
     """Describe the run that a start of the service would bring."""
-    version = (
-        packaged.ask_version(running.definition.program) if isinstance(running, Others) else running.options.version
-    )
+    version = program_version.ask(running.start) if isinstance(running, Others) else running.options.version
     return replace(_describe_configured(running), version=version)
 
 
@@ -307,7 +304,7 @@ def _describe_configured(running: ServiceProcesses) -> Run:
     place = data.make_place(running.effective, running.config) if running.effective else None
     if place is None or place.in_memory:
         return Run(running.definition.name, "", "", "")
-    home = running.working_directory if isinstance(running, Others) else running.definition.directory
+    home = running.start.directory
     return Run(running.definition.name, os.path.join(home, place.db), os.path.join(home, place.index), "")
 
 
@@ -317,7 +314,7 @@ def _read_directory_version(program: str) -> str:
 
 
 def replace_service(
-    own: ServiceProcesses, replaces: str, state: str, **given: t.Any
+    own: ServiceProcesses, replaces: str, state: str, result: Outcome | None = None, **given: t.Any
 ) -> tuple[ServiceProcesses, Outcome]:
     """Let the service run the node of ``replaces`` (``started``), or give it back (``stopped``).
 
@@ -330,9 +327,9 @@ def replace_service(
     given = {**given, "enabled": True}
     previous = Control(old, **given)
     if not old.pids() and new.provider.pid() is not None:  # done before, perhaps by a run that was killed then
-        result = Control(new, **given).bring_to("started")
+        result = Control(new, **given).bring_to("started", result)
         previous.install(result, present=None, enabled=False)
         return new, result
     new.previous = old
     exchange = Replacement(new, previous, old.definition.name, new.definition.name, **given)
-    return new, exchange.bring_to("restarted")
+    return new, exchange.bring_to("restarted", result)

@@ -13,7 +13,7 @@ import contextlib
 import functools
 import os
 import typing as t
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
@@ -33,6 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.opened import Before
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
@@ -70,6 +71,7 @@ class Change(Control):
         """Start the new service. If that fails, roll back or leave it stopped, and raise ServiceError."""
         if self._check_mode:
             return
+        before = self.before and replace(self.before, size=None)
         try:
             self.go(result)
             self.install(result, present=True, enabled=self._enabled)
@@ -77,7 +79,7 @@ class Change(Control):
             self.verify()
             result.seen = permitted.wait_until_back(self.check_crash_loop, self.measure_work)
         except ServiceError as failure:
-            self._roll_back(result, permitted, failure)
+            self._roll_back(result, permitted, failure, before)
 
     def go(self, result: Outcome) -> None:
         """Make the changes that belong between the stop and the start."""
@@ -92,10 +94,13 @@ class Change(Control):
         """Tell whether the service must stay stopped in place of a rollback, and what else to tell the operator."""
         return False, ""
 
-    def _roll_back(self, result: Outcome, permitted: Permission, failure: ServiceError) -> t.NoReturn:
+    def _roll_back(
+        self, result: Outcome, permitted: Permission, failure: ServiceError, before: Before | None
+    ) -> t.NoReturn:
         def revive() -> None:
             self.back(result)
             self._previous.install(result, present=True, enabled=self._enabled)
+            self._previous.before, self.before = before, None
             self._previous.start(result)
             permitted.wait_until_back(self._previous.check_crash_loop, self._previous.measure_work)
 

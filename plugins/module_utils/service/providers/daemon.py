@@ -38,6 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 
 MAX_RECORD_BYTES = 1024 * 1024
@@ -233,18 +234,19 @@ class ProcessProvider(Provider):
         write(self._pid_file, restarter.format_record(record.__dict__), 0o644)
 
 
-def follow_record(params: kept.Params) -> dict[str, t.Any]:
-    """Return the arguments of a task with the command line of the last start, and the account of a running daemon."""
-    record = Record.read(Path(params["run_dir"]) / f"{params['name']}.pid")
+def follow_record(request: Request) -> Request:
+    """Return the request with the command line of the last start, and the account of a running daemon."""
+    record = Record.read(Path(request.run_dir) / f"{request.name}.pid")
     if record is None:
-        return dict(params)
-    if not kept.keeps_command(params["redefine"], is_other_version=kept.is_other_version(params, record.argv)):
-        return dict(params)
-    followed = {**params, **kept.follow_command(params, record.argv)}
+        return request
+    if not kept.keeps_command(request.redefine or (), is_other_version=kept.is_other_version(request, record.argv)):
+        return request
+    followed = kept.follow_command(request, record.argv)
     if os.geteuid() == 0 and record.is_running():
         with contextlib.suppress(OSError):  # it has just exited
             process = os.stat(f"/proc/{record.pid}")
-            followed.update(user=accounts.get_user_name(process.st_uid), group=accounts.get_group_name(process.st_gid))
+            user, group = accounts.get_user_name(process.st_uid), accounts.get_group_name(process.st_gid)
+            return replace(followed, user=user, group=group)
     return followed
 
 

@@ -49,7 +49,7 @@ class Definition:
     traits: server_traits.Traits = field(default_factory=server_traits.Traits)
     reset_connections: bool = False  # of its clients, when it is stopped
     is_foreign: bool = False  # someone else wrote the unit, and may set options in any way
-    keeps_unit: bool = False  # the installed unit is not written again
+    daemon_reload: bool = False  # systemd loads the unit again, even if nothing is started
 
     def __post_init__(self) -> None:
         if not _NAME.fullmatch(self.name):
@@ -144,6 +144,10 @@ class Provider(t.Protocol):
         The diff has no secrets.
         """
 
+    def plan_files(self) -> dict[Path, str]:
+        """Return the texts that ``install`` would give to the files of a unit."""
+        return {}
+
     def status(self) -> str:
         """Return the state of the service in the provider's own words."""
 
@@ -169,6 +173,18 @@ class Provider(t.Protocol):
 
     def stop(self) -> None:
         """Ask the service to stop, without waiting for it."""
+
+    def wait_for_stop(self, result: Outcome, meanwhile: t.Callable[[], object]) -> bool:  # noqa: ARG002
+        """Wait if the provider carries out the whole stop, and tell whether it does. ``meanwhile`` is called often."""
+        return False
+
+    def list_dependants(self) -> list[str]:
+        """Return the running units that a stop takes along."""
+        return []
+
+    def start_dependants(self, units: t.Sequence[str]) -> None:  # noqa: ARG002
+        """Start the units that a stop has taken along, as ``systemctl restart`` does."""
+        return
 
     def cancel_restart(self) -> None:
         """Keep a service stopped that has just exited, and that the provider was about to start again."""

@@ -81,8 +81,8 @@ def read(output: str) -> End:
     if _SURPLUS in output:
         return End(
             "the leader has no place for it: the cluster already has as many voting nodes as ClusterSize of the leader",
-            "Remove a voting node, or set eventstore_role to read_only for this one. To grow the cluster, restart the "
-            "others with the new ClusterSize first",
+            "Remove a voting node, or set ReadOnlyReplica: true (eventstore_role: read_only) for this one. To grow "
+            "the cluster, restart the others with the new ClusterSize first",
             final=True,
         )
     licence = _LICENCE.search(output)

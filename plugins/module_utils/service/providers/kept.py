@@ -9,15 +9,17 @@ take the place of the task's arguments.
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 from pathlib import PurePosixPath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
 
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+
 ALL, VERSION, ENVIRONMENT, DIRECTORIES = "all", "version", "environment", "directories"
 PARTS = (ALL, VERSION, ENVIRONMENT, DIRECTORIES)
 NODE_EXECUTABLE = "--node-executable"
-
-Params = t.Mapping[str, t.Any]
 
 
 class Installed(t.NamedTuple):
@@ -37,12 +39,11 @@ def parse_command_version(command: t.Sequence[str]) -> str:
     return next(filter(parse_release, reversed(PurePosixPath(program).parts[:-1])), "")
 
 
-def keeps_anything(params: Params) -> bool:
+def keeps_anything(request: Request) -> bool:
     """Tell whether a task leaves any part of an installed service as it is."""
-    parts = params.get("redefine")
-    if parts is None or ALL in parts:
+    if request.redefine is None or ALL in request.redefine:
         return False
-    return not (params["upgrade"] or params["replaces"] or params["state"] == "absent")
+    return not (request.upgrade or request.replaces or request.state == "absent")
 
 
 def keeps_command(parts: t.Collection[str], *, is_other_version: bool) -> bool:
@@ -55,43 +56,38 @@ def keeps_command(parts: t.Collection[str], *, is_other_version: bool) -> bool:
     return ENVIRONMENT not in parts
 
 
-def follow_unit(params: Params, unit: Installed) -> dict[str, t.Any]:
-    """Return the arguments with the values of the unit. ``keeps_unit`` is added: whether there is nothing to write."""
-    parts = params["redefine"]
-    followed = {**params, "user": unit.user, "group": unit.group, "keeps_unit": False}
-    if VERSION in parts and is_other_version(params, unit.command):
-        return followed  # another version may need other variables and directories
-    followed.update(follow_command(params, unit.command))
+def follow_unit(request: Request, unit: Installed) -> tuple[Request, bool]:
+    """Return the request with the values of the unit, and whether it changes any part of the unit."""
+    parts = request.redefine or ()
+    followed = replace(request, user=unit.user, group=unit.group)
+    if VERSION in parts and is_other_version(request, unit.command):
+        return followed, True  # another version may need other variables and directories
+    followed = follow_command(followed, unit.command)
     # The library path of an old node follows from its program, unless the task sets it.
-    library_path = {"LD_LIBRARY_PATH": str(PurePosixPath(followed["executable"]).parent)}
-    environment = {str(name): str(value) for name, value in params["environment"].items()}
+    with_library_path = {"LD_LIBRARY_PATH": str(PurePosixPath(followed.executable).parent), **request.environment}
     is_interrupted = unit.has_environment_file != bool(unit.environment)  # between the variables and the unit
-    differs = is_interrupted or unit.environment not in (environment, library_path | environment)
+    differs = is_interrupted or unit.environment not in (request.environment, with_library_path)
     has_new_variables = ENVIRONMENT in parts and differs
-    has_new_directories = DIRECTORIES in parts and set(params["writable"]) != set(unit.writable)
+    has_new_directories = DIRECTORIES in parts and set(request.writable) != set(unit.writable)
     if not has_new_variables:
-        followed["environment"] = dict(unit.environment)
+        followed = replace(followed, environment=unit.environment)
     if not has_new_directories:
-        followed["writable"] = list(unit.writable)
-    followed["keeps_unit"] = not (has_new_variables or has_new_directories)
-    return followed
+        followed = replace(followed, writable=unit.writable)
+    return followed, has_new_variables or has_new_directories
 
 
-def follow_command(params: Params, command: t.Sequence[str]) -> dict[str, t.Any]:
-    """Return the arguments of the task that give this command line; none if es_service has not made it."""
+def follow_command(request: Request, command: t.Sequence[str]) -> Request:
+    """Return the request that gives this command line; the same one if es_service has not made that line."""
     if "--config" not in command[1:-1]:
-        return {}
+        return request
     at = command.index("--config", 1)
-    version = parse_command_version(command) if is_other_version(params, command) else params["version"]
-    return {
-        "executable": command[at - 1],
-        "config": command[at + 1],
-        "arguments": list(command[at + 2 :]),
-        "version": version,
-    }
+    version = parse_command_version(command) if is_other_version(request, command) else request.version
+    return replace(
+        request, executable=command[at - 1], config=command[at + 1], arguments=command[at + 2 :], version=version
+    )
 
 
-def is_other_version(params: Params, command: t.Sequence[str]) -> bool:
+def is_other_version(request: Request, command: t.Sequence[str]) -> bool:
     """Tell whether a command line is known to start another version than the task names."""
-    planned = parse_command_version([params["executable"] or "", *params["arguments"]])
-    return parse_command_version(command) not in ("", planned, params["version"])
+    planned = parse_command_version([request.executable, *request.arguments])
+    return parse_command_version(command) not in ("", planned, request.version)

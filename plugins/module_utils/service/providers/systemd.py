@@ -8,11 +8,13 @@ import contextlib
 import re
 import shlex
 import subprocess
+import tempfile
 import time
 import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError, Shell
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, kept
@@ -33,6 +35,7 @@ DROP_IN = "es_service.conf"
 OURS = "# Written by eventstore.cluster.es_service. "
 MARK = f"{OURS}Changes in this file are lost: use a drop-in.\n"
 OUTPUT_LINES = 300  # the reason for an exit can be far above the last line
+JOB_S = 600.0  # for the dependants and the commands of a unit; a job of systemd has no limit of its own
 
 _ASSIGNMENT = re.compile(r'(?ms)^(\w+)="((?:[^"\\]|\\.)*)"')
 _PROPERTIES = (
@@ -44,9 +47,16 @@ _PROPERTIES = (
     "UnitFileState",
     "ExecMainStatus",
     "NeedDaemonReload",
+    "Result",
 )
 # What `systemctl enable` and `disable` can change, and whether it then starts with the machine.
 _BOOT = {"": False, "disabled": False, "enabled": True, "enabled-runtime": False}
+# systemd stops these units with the unit, or starts the unit again for them.
+_DEPENDANTS = ("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo", "UpheldBy")
+# The verdicts of systemd-analyze verify, which are the same from systemd 239 to 256.
+_VERDICT = re.compile(
+    r"(?m)(?:^|/start: )Unit (\S+) (has a bad unit file setting|failed to load properly|is masked|not found)"
+)
 
 
 def runs(provider: str) -> bool:
@@ -131,6 +141,39 @@ def unit_of(pid: int) -> str:
     return name
 
 
+def find_dependants(unit: str) -> list[str]:
+    """Return the units that cannot run without this one."""
+    return sorted({other for units in show(unit, *_DEPENDANTS).values() for other in units.split()})
+
+
+def verify(unit: str, planned: t.Mapping[Path, str]) -> list[str]:
+    """Report why systemd would not load a unit from the files on disk, or from the ``planned`` ones.
+
+    A daemon-reload would tell too, but once systemd has loaded an invalid unit, it no longer restarts the node.
+    The exit code of verify does not tell: it is also 1 for a missing program of ExecReload, or a mount of /etc/fstab.
+    Its other lines are not passed on, because they can quote a password.
+    """
+    said = ""
+    with contextlib.suppress(OSError, subprocess.TimeoutExpired), tempfile.TemporaryDirectory() as folder:
+        for path, text in planned.items():
+            if path.suffix != ".env":  # which has secrets, and is not judged
+                copy = Path(folder, path.relative_to(UNITS))
+                copy.parent.mkdir(exist_ok=True)
+                copy.write_text(text, "utf-8")
+        # It looks for the unit and its drop-ins in this folder first, and then where systemd does.
+        _code, _output, said = programs.run(["systemd-analyze", "verify", "--man=no", f"{folder}/{unit}"])
+    faults = []
+    for name, fault in _VERDICT.findall(said):
+        # A generator can have made a unit, and verify runs none.
+        if fault != "not found" or (name != unit and show(name, "LoadState")["LoadState"] == "not-found"):
+            reasons = re.findall(rf"(?m)^{re.escape(name)}: (.*)\. Refusing\.$", said)
+            verdict = ": ".join([f"{name} {fault}", *reasons[:1]])
+            faults.append(
+                f"systemd would not start it, because {verdict} ({Shell('', f'systemd-analyze verify /{unit}')})"
+            )
+    return faults
+
+
 class UnitProvider(Provider):
     """One service as a unit, whose jobs systemd does one after the other. It writes none of the unit's files.
 
@@ -145,6 +188,7 @@ class UnitProvider(Provider):
         # Apart from the unit, which everyone may read, as everyone may ask systemd for what the unit itself sets.
         self._environment = UNITS / f"{definition.name}.env"
         self._heard_from: float | None = None
+        self._is_reloaded = False
         self._state = self._show()
         self._of_package = self._belongs_to_others()
         self.unit: str | None = str(self._drop_in if self._of_package else self._own_unit)
@@ -152,15 +196,19 @@ class UnitProvider(Provider):
     def obstacles(self, *, check_mode: bool) -> list[str]:  # noqa: ARG002
         if self._state["LoadState"] == "masked":
             return [f"{self._id} is masked ({Shell('', f'systemctl unmask {self._id}')})"]
-        return []
+        return self._verify()
 
-    def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, check_mode: bool) -> None:  # noqa: ARG002
+    def install(self, result: Outcome, *, present: bool | None, enabled: bool | None, check_mode: bool) -> None:
         is_other = self._note_boot_change(result, enabled)
+        if is_other and (present or not check_mode):  # systemctl enable and disable reload, too
+            self._refuse_invalid()
         if check_mode:
             return
-        if self._state["NeedDaemonReload"] == "yes":
-            self._systemctl("daemon-reload")  # a run was killed after it had written the unit
-            self._state = self._show()
+        if self._definition.daemon_reload or self._state["NeedDaemonReload"] == "yes":
+            faults = self._verify() if self.pid() else []
+            result.warnings += [f"{self._id} was not loaded again: {fault}" for fault in faults]
+            if not faults:
+                self._reload()
         if is_other:
             self._systemctl("enable" if enabled else "disable", self._id)
             atomic.sync_tree(UNITS)  # the links of systemctl
@@ -196,15 +244,39 @@ class UnitProvider(Provider):
 
     def start(self) -> None:
         provide_run_dir(self._definition)
+        if not self._is_reloaded:  # always, because NeedDaemonReload misses a unit's first drop-in
+            self._reload()
         if self._definition.is_dotnet:  # units of release 2.0.0 have a limit of starts
             with contextlib.suppress(ServiceError):  # systemd does not know the unit yet
                 _run("systemctl", "reset-failed", self._id)
         self.listen()
-        self._systemctl("start", self._id)
+        self._systemctl("start", self._id, timeout_s=self._definition.timeout_s + JOB_S)
         self._state = self._show()
 
     def stop(self) -> None:
         self._systemctl("stop", "--no-block", self._id)
+        self._is_reloaded = False
+
+    def wait_for_stop(self, result: Outcome, meanwhile: t.Callable[[], object]) -> bool:
+        """Let systemd stop the dependants and the server, and run the unit's commands, each within its own limit."""
+
+        def is_done() -> bool:
+            meanwhile()
+            return not self.is_active()
+
+        wait_until(is_done, bool, timeout_s=self._definition.timeout_s + JOB_S)
+        if self._state["Result"] == "timeout":
+            result.warnings.append(f"{self._definition.name} did not exit within its TimeoutStopSec and was killed")
+        return True
+
+    def list_dependants(self) -> list[str]:
+        units = [self._id]
+        for unit in units:
+            units += [other for other in find_dependants(unit) if other not in units]
+        return [unit for unit in units[1:] if show(unit, "ActiveState")["ActiveState"] in ("active", "reloading")]
+
+    def start_dependants(self, units: t.Sequence[str]) -> None:
+        _run("systemctl", "start", "--no-block", "--", *units)
 
     def listen(self) -> None:
         self._heard_from = time.time()
@@ -222,6 +294,21 @@ class UnitProvider(Provider):
             lines.append(exit_reasons.EARLY_SIGTERM_LINE)  # systemd does not log an exit that counts as a success
         return "\n".join(lines).strip()
 
+    def _verify(self) -> list[str]:
+        return verify(self._id, self.plan_files())
+
+    def _refuse_invalid(self) -> None:
+        """Raise ServiceError if a reload would load an invalid unit under the running server."""
+        faults = self._verify() if self.pid() else []
+        if faults:
+            hint = "The unit was not changed. Correct it or its drop-ins"
+            raise ServiceError(faults[0], where=self._definition.name, hint=hint, codes=["cannot-start"])
+
+    def _reload(self) -> None:
+        self._systemctl("daemon-reload")
+        self._is_reloaded = True
+        self._state = self._show()
+
     def _belongs_to_others(self) -> bool:
         fragment = self._state["FragmentPath"]
         if fragment in ("", str(self._own_unit)):
@@ -232,25 +319,23 @@ class UnitProvider(Provider):
     def _show(self) -> dict[str, str]:
         return show(self._id, *_PROPERTIES)
 
-    def _systemctl(self, *arguments: str) -> None:
+    def _systemctl(self, *arguments: str, timeout_s: float = programs.TIMEOUT_S) -> None:
         try:
-            _run("systemctl", *arguments)
+            _run("systemctl", *arguments, timeout_s=timeout_s)
         except ServiceError as error:
             raise ServiceError(error.problem, where=self._id, hint=f"The journal says:\n{self.output()}") from error
 
 
-def _run(*argv: str) -> str:
+def _run(*argv: str, timeout_s: float = programs.TIMEOUT_S) -> str:
     command = " ".join(argv)
     try:
-        code, output, errors = programs.run(argv)
+        code, output, errors = programs.run(argv, timeout_s=timeout_s)
     except FileNotFoundError:
         raise ServiceError(
             f"{argv[0]} is not installed on this host", where="provider systemd", hint="Use provider: process"
         ) from None
     except subprocess.TimeoutExpired:
-        raise ServiceError(
-            f"'{command}' did not finish within {programs.TIMEOUT_S:g} s", where="provider systemd"
-        ) from None
+        raise ServiceError(f"'{command}' did not finish within {timeout_s:g} s", where="provider systemd") from None
     if code != 0:
         text = (errors or output).strip()
         raise ServiceError(f"'{command}' exited with code {code}: {text}", where="provider systemd")

@@ -209,6 +209,8 @@ class SystemdProvider(systemd.UnitProvider):
             before = self._mask_values(file.path, file.before)
             result.change(str(file.path), before, self._mask_values(file.path, file.after, file.before))
         is_other = self._note_boot_change(result, starts)
+        if present:
+            self._refuse_invalid()
         if check_mode:
             return
         # A unit can be disabled as long as it is there, and enabled once it is.
@@ -219,6 +221,11 @@ class SystemdProvider(systemd.UnitProvider):
             self._systemctl("enable", self._id)
         atomic.sync_tree(systemd.UNITS)  # the links of systemctl, and the removals
         self._state = self._show()
+
+    def plan_files(self) -> dict[Path, str]:
+        if not self._definition.argv:
+            return {}
+        return {file.path: file.after or "" for file in self._find_file_changes(True)}
 
     def reasons(self, pid: int) -> list[str]:
         changes = (file for file in self._find_file_changes(True) if not _needs_no_restart(file))
@@ -236,7 +243,7 @@ class SystemdProvider(systemd.UnitProvider):
         if is_removal:
             with contextlib.suppress(OSError):  # not there, or others have drop-ins too
                 self._drop_in.parent.rmdir()
-        self._systemctl("daemon-reload")
+        self._reload()
         # A later time would mean that a restart is required. Until the reload, it shows that systemd has not read it.
         for path, written in former.items():
             os.utime(path, ns=(written.st_atime_ns, written.st_mtime_ns))
@@ -245,7 +252,7 @@ class SystemdProvider(systemd.UnitProvider):
 
     def _find_file_changes(self, present: bool | None) -> list[_FileChange]:
         """Return the files of this collection that differ from what is planned."""
-        if present is None or (present and self._definition.keeps_unit):
+        if present is None:
             return []
         text = variables = None
         if present:

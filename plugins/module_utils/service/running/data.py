@@ -38,7 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.histor
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import note_directory as note
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.history_marker import read_directory as noted
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place, make_place
 
 
@@ -62,7 +62,8 @@ def read_place(
         config = layers.find_config_file(option_set("database", VERSIONS[-1]), arguments)
     except EventStoreError:
         return None
-    effective = process_tree.read_effective(arguments, str(current(Path(config))) if config else None, environment)
+    start = server_start.Start(list(arguments), dict(environment))
+    effective = start.guess_options(str(current(Path(config))) if config else None)
     return make_place(effective, config or "") if effective else None
 
 

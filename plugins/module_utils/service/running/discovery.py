@@ -78,6 +78,19 @@ class Found:
         listed = (self.member.internal_http, self.member.external_http) if self.member else ()
         return frozenset(filter(None, (self.own, *listed)))
 
+    def choose_size(self, read: int | None) -> int | None:
+        """Return the ClusterSize by which to count the running node; None if unknown. ``read``: that of its start.
+
+        It is never 1 while the node's gossip lists other voters, because that would switch the quorum check off.
+        """
+        gossip = self.answers.gossip if self.answers else None
+        size = self.running_size or read
+        if not size and (gossip or self.size > 1 or (self.answers and self.answers.lets_gossip_hang)):
+            size = self.size
+        voters = [member for member in _list_nodes(gossip).values() if member.is_voting]
+        count = _count_voters(voters) if self.running_size else len(voters)
+        return count if size == 1 and count > 1 else size or None
+
     def read_cas(self) -> str:
         """Return the CA certificates in PEM form; raise GossipError if no path has any."""
         texts, errors = [], []
@@ -128,6 +141,12 @@ def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Found:
 # -- the running node --------------------------------------------------------------------------------------------------
 
 
+def ask_version(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> str:
+    """Return the version in which the node with these processes runs; empty if it does not answer."""
+    answers = _find_http_port(pids, configured)
+    return answers.version if answers else ""
+
+
 def _ask_node(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Answers | None:
     answers = _find_http_port(pids, configured)
     if not answers:
@@ -155,7 +174,7 @@ def _find_http_port(pids: t.Sequence[int], configured: t.Sequence[Effective]) ->
         http = addresses.list_http_ports(options.by_name)
         expected += [options.value(name) for name in http]
     held = {address for _pid, address in procfs.listening(pids)}
-    prefers_tls = bool(configured) and _uses_tls(configured[0])
+    prefers_tls = bool(configured) and readiness.uses_tls(configured[0])
     for address in sorted(held, key=lambda address: (address.port not in expected, -address.port)):
         for has_tls in (prefers_tls, not prefers_tls):
             result = _get(address, "/info", tls.build_unverified_context() if has_tls else None)
@@ -207,13 +226,9 @@ def _find_running_size(answers: Answers | None) -> int:
     return int(told) if told.isdecimal() else 0
 
 
-def _uses_tls(options: Effective) -> bool:
-    return options.options.traits.tls and not options.value("Insecure")
-
-
 def _list_ca_paths(answers: Answers | None, configured: t.Sequence[Effective]) -> list[str]:
     """List the CAs of the node's start, and those in its files, which it may have reloaded or is about to use."""
-    has_tls = answers.has_tls if answers else bool(configured) and _uses_tls(configured[0])
+    has_tls = answers.has_tls if answers else bool(configured) and readiness.uses_tls(configured[0])
     if not has_tls:
         return []
     told = answers.options.get(_CAS.lower(), "") if answers else ""
@@ -272,7 +287,7 @@ def _ask_seeds(
 ) -> dict[Endpoint, members.Member]:
     """Collect the nodes that the seeds know. Their certificates are verified when they are asked for the quorum."""
     context = None
-    if answers.has_tls if answers else _uses_tls(options):
+    if answers.has_tls if answers else readiness.uses_tls(options):
         identity = answers.identity if answers else readiness.get_tls_identity(options)
         context = (identity and _build_context(identity)) or tls.build_unverified_context()
     with sweep.Sweeper(sweep.Access(context)) as sweeper:

@@ -8,25 +8,19 @@ something else is a node.
 
 from __future__ import annotations
 
-import contextlib
-import itertools
 import os
-import re
 import typing as t
 import zipfile
 from dataclasses import dataclass
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, file_text, layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, keyed, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet
 
 # What the archive of the built-in manager has and nothing else.
 MANAGER_MODULE = "es_manager/__main__.py"
@@ -122,17 +116,25 @@ def group_addresses(nodes: t.Iterable[Process]) -> list[frozenset[Endpoint]]:
 
 
 def read_cluster_size(pid: int) -> int | None:
-    """Return the ClusterSize with which a node was started; None if unknown, as when its file changed since."""
-    path, started = find_config_file(pid) or _find_default_file(pid), procfs.started_at(pid)
+    """Return the ClusterSize with which a node was started; None if unknown, as when its files changed since."""
+    start, started = server_start.read_process(pid), procfs.started_at(pid)
     if started is None or not procfs.is_visible(pid):
         return None
-    source = Path(path) if path else None
-    if source and procfs.is_later(source, started):
-        source = find_backup_before(source, started)
-        if source is None:
+    path = find_config_file(pid) or start.find_config()
+    if path and procfs.is_later(Path(path), started):
+        backup = find_backup_before(Path(path), started)
+        if backup is None:
             return None
-    effective = read_process_options(pid, source=source)
-    return effective.value("ClusterSize") if effective else None
+        path = str(backup)
+    effective = start.guess_options(path)
+    if effective is None:
+        return None
+    if effective["ClusterSize"].source in (layers.DEFAULT, keyed.JSON):
+        traits = effective.options.traits
+        others = [*keyed.list_json_folders(traits, start.home), *keyed.list_json_files(traits, start.home)]
+        if any(procfs.is_later(Path(other), started) for other in others):
+            return None
+    return int(effective.value("ClusterSize"))
 
 
 def find_backup_before(path: Path, started: float) -> Path | None:
@@ -148,7 +150,7 @@ def find_backup_before(path: Path, started: float) -> Path | None:
 
 def _read_advertised(pid: int) -> frozenset[Endpoint]:
     """Return the addresses in the options of a process. One without options, such as a shell, gets no defaults."""
-    named = any(map(_VARIABLE.match, procfs.environment(pid)))
+    named = any(map(server_start.OPTION_VARIABLE.match, procfs.environment(pid)))
     effective = read_process_options(pid) if find_config_file(pid) or named else None
     if effective is None:
         return frozenset()
@@ -158,107 +160,21 @@ def _read_advertised(pid: int) -> frozenset[Endpoint]:
 def read_process_options(pid: int, kind: str = "database", source: Path | None = None) -> Effective | None:
     """Return the effective options of a process, with its own file or with ``source``; None if unknown."""
     path = str(source) if source else find_config_file(pid)
-    return read_effective(_read_arguments(pid), path, procfs.environment(pid), kind)
+    return server_start.read_process(pid).guess_options(path, kind)
 
 
-def read_effective(
-    arguments: t.Sequence[str],
-    path: str | None,
-    environment: t.Mapping[str, str],
-    kind: str = "database",
-    *,
-    program: str = "",
-) -> Effective | None:
-    """Return the effective options for this start; None if unknown. ``program``: its name tells versions apart."""
-    try:
-        text = file_text.read(path) if path else None
-        names = _read_keys(text, path or "") if text else []
-    except (OSError, EventStoreError):
-        return None
-    for options in _choose_option_sets(kind, names, environment, arguments, os.path.basename(program)):
-        with contextlib.suppress(EventStoreError):  # what one version refuses, another one starts with
-            return layers.effective(
-                options.extended(name for name in names if not options.find(name)),
-                file=text,
-                file_name=path or "",
-                environment=environment,
-                arguments=arguments,
-            )
-    return None
-
-
-def _read_keys(text: str, path: str) -> list[str]:
-    """Return the keys of a file that some version reads."""
-    try:
-        items = document.read(text, where=path).items
-    except ConfigError:
-        items = document.read(text, where=path, keyed=True).items
-    return [item.key for item in items]
-
-
-def _choose_option_sets(
-    kind: str, names: t.Iterable[str], environment: t.Mapping[str, str], arguments: t.Iterable[str], executable: str
-) -> list[OptionSet]:
-    """Choose the option sets that know the most of a server's options: nothing says which version a process is."""
-    given = _normalize_names(names, environment, arguments)
-    newest = option_set(kind, VERSIONS[-1])  # it has all options of those before
-    if kind == "manager" or (not executable and all(map(newest.find, given))):
-        return [newest]
-    later = [version for version in reversed(server_traits.SAMPLES) if not server_traits.traits(version).managers]
-    sets = [newest, *(option_set(kind, version) for version in later)]
-    sets = [options for options in sets if options.traits.executable == executable] or sets
-    known = {options: sum(1 for name in given if options.find(name)) for options in sets}
-    return [options for options in known if known[options] == max(known.values())]
-
-
-def _normalize_names(names: t.Iterable[str], environment: t.Mapping[str, str], arguments: t.Iterable[str]) -> set[str]:
-    """Return the option names of a file, an environment and a command line in one spelling."""
-    given = {name.lower() for name in names}
-    given |= {match[1].replace("_", "").lower() for match in map(_VARIABLE.match, environment) if match}
-    given |= {re.sub("[-_]", "", word.partition("=")[0]).lower() for word in arguments if word.startswith("-")}
-    return given
-
-
-_VARIABLE = re.compile(f"(?:{'|'.join(server_traits.traits(server_traits.SAMPLES[-1]).prefixes)})_*(.+)", re.IGNORECASE)
-
-
-_LAST, _BEFORE = (
-    server_traits.traits(server_traits.find_newest_sample(family))
-    for family in (server_traits.KURRENT, server_traits.ESDB)
-)
-# Program of a node -> what it reads where nothing else is chosen, as by the vendor's packages: the first that exists.
-DEFAULT_FILES = {_BEFORE.executable: [_BEFORE.config], _LAST.executable: [_LAST.config, _BEFORE.config]}
+def is_node(pid: int) -> bool:
+    """Tell whether a process runs a server's program, under whichever service."""
+    return any(map(server_start.is_node_program, procfs.command_line(pid)[:2]))
 
 
 def find_config_file(pid: int) -> str | None:
     """Return the file that the command line of any process chooses; for a node also its default file."""
     words = procfs.command_line(pid)
-    is_node = any(os.path.basename(word) in DEFAULT_FILES for word in words[:2])
-    path = parse_config_argument(words) or (_find_default_file(pid) if is_node else None)
+    path = server_start.parse_config_argument(words)
+    if not path and any(map(server_start.is_node_program, words[:2])):
+        path = server_start.read_process(pid).find_config()
     return os.path.realpath(os.path.join(procfs.directory(pid), path)) if path else None
-
-
-def _find_default_file(pid: int) -> str | None:
-    return choose_default_file(procfs.command_line(pid), procfs.environment(pid))
-
-
-def choose_default_file(command: t.Sequence[str], environment: t.Mapping[str, str]) -> str | None:
-    """Return the file that a node reads if its command line chooses none."""
-    chosen = next(filter(None, (environment.get(f"{prefix}CONFIG") for prefix in _LAST.prefixes)), None)
-    names = map(os.path.basename, command[:2])
-    places = next(filter(None, map(DEFAULT_FILES.get, names)), DEFAULT_FILES[_LAST.executable])
-    return chosen or next(filter(os.path.isfile, places), None)
-
-
-def parse_config_argument(command: t.Sequence[str]) -> str | None:
-    """Return the configuration file that a command line chooses, as it stands there."""
-    words = skip_program(command)
-    if not any("config" in word.lower() for word in words):  # most processes of a machine
-        return None
-    try:
-        return layers.find_config_file(option_set("database", VERSIONS[-1]), words)
-    except EventStoreError:
-        return None
 
 
 def find_with_config(paths: t.Iterable[str]) -> list[int]:
@@ -279,8 +195,4 @@ _ASKS = frozenset({"--whatif", "-whatif", "--what-if", "-what-if", "--help", "-h
 
 
 def _read_arguments(pid: int) -> list[str]:
-    return skip_program(procfs.command_line(pid))
-
-
-def skip_program(command: t.Sequence[str]) -> list[str]:
-    return list(itertools.dropwhile(lambda word: not word.startswith("-"), command))
+    return server_start.skip_program(procfs.command_line(pid))

@@ -14,7 +14,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import f
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.seeds import is_same_value
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
+    data,
+    process_tree,
+    readiness,
+    server_start,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 
 if t.TYPE_CHECKING:
@@ -31,7 +36,7 @@ class ServiceProcesses:
 
     ``previous``: the same service in the version that an upgrade comes from, or another service that has run the node
     so far; what runs may still be that one's. ``current(path)``: where the text is now that a file will have at the
-    start.
+    start. ``start``: its next start, with the drop-ins of its unit; by default that of the definition.
     """
 
     def __init__(
@@ -42,11 +47,13 @@ class ServiceProcesses:
         options: OptionSet,
         config: str | None,
         effective: Effective | None,
+        start: server_start.Start | None = None,
         previous: ServiceProcesses | None = None,
         current: t.Callable[[Path], Path] = Path,
     ) -> None:
         self.definition = definition
         self.provider = provider
+        self.start = start or make_start(definition)
         self.config = config or ""
         self.effective = effective
         self.options = options
@@ -84,7 +91,7 @@ class ServiceProcesses:
     def find_with_same_files(self) -> list[int]:
         """Return the processes that were started with a configuration file of the service or of its nodes."""
         return process_tree.find_with_config(
-            filter(None, [self.config, *map(process_tree.parse_config_argument, self.node_commands)])
+            filter(None, [self.config, *map(server_start.parse_config_argument, self.node_commands)])
         )
 
     def nodes_listen(self) -> bool:
@@ -114,6 +121,8 @@ class ServiceProcesses:
         names = self._compare_environment(pid)
         if names:
             reasons.append(f"the environment differs in {', '.join(names)}")
+        if self._has_other_arguments(pid):
+            reasons.append("its unit gives it other arguments")
         started = procfs.started_at(pid)
         if started is not None and _was_replaced(self.definition.program, started):
             reasons.append(f"{self.definition.program} was replaced after pid {pid} was started")
@@ -189,12 +198,19 @@ class ServiceProcesses:
             paths.append(self.effective.value("WatchdogConfig"))
         return [Path(path) for path in paths if path and path.startswith("/")]
 
+    def _has_other_arguments(self, pid: int) -> bool:
+        """Tell whether a drop-in has replaced the command of the definition by one that does not run yet."""
+        if not self.start.is_plain or self.start.scripts or tuple(self.start.command) == self.definition.argv:
+            return False
+        return self.start.arguments != server_start.read_process(pid).arguments
+
     def _compare_environment(self, pid: int) -> list[str]:
         has = procfs.environment(pid)
         if not has:  # another user's
             return []
-        asked = self.definition.environment
-        names = {*asked, *(name for name in has if name.startswith(self.options.traits.prefixes))}
+        asked = self.start.environment
+        options = [name for name in (*has, *asked) if name.startswith(self.options.traits.prefixes)]
+        names = {*self.definition.environment, *options} - self.start.unknown
         return sorted(name for name in names if has.get(name) != asked.get(name))
 
     # -- nodes as the files give them ------------------------------------------------------------------------------
@@ -217,14 +233,18 @@ class ServiceProcesses:
         """Return the nodes that a start brings up, and where they look for their data."""
         if self.definition.kind == "database":
             return [data.make_place(self.effective, self.config)] if self.effective else []
-        found = (
-            data.read_place(command[1:], self.definition.environment, self.current) for command in self.node_commands
-        )
+        found = (data.read_place(command[1:], self.start.environment, self.current) for command in self.node_commands)
         return [place for place in found if place]
 
     def places(self) -> list[data.Place]:
         """Return the nodes that have a configuration file, next to which their data directory is noted."""
         return [node for node in self.list_planned_nodes() if node.config]
+
+
+def make_start(definition: Definition) -> server_start.Start:
+    """Return the start that a definition gives by itself."""
+    command, environment = list(definition.argv), dict(definition.environment)
+    return server_start.Start(command, environment, definition.directory, definition.user, definition.group)
 
 
 def _was_replaced(program: str, started: float) -> bool:

@@ -89,6 +89,10 @@ def list_listeners(effective: Effective) -> list[Listener]:
     ]
 
 
+def uses_tls(effective: Effective) -> bool:
+    return effective.options.traits.tls and not (effective.value("Insecure") or effective.value("DisableTls"))
+
+
 def make_contact(effective: Effective) -> Contact:
     """Return the address at which a service is checked; raise ConfigError if it has no HTTP port."""
     port = addresses.list_http_ports(effective.by_name)[-1]
@@ -96,8 +100,7 @@ def make_contact(effective: Effective) -> Contact:
     if not found:
         raise ConfigError(f"{port} is 0", hint="Set a port: the readiness of the service is checked there")
     traits = effective.options.traits
-    is_tls = traits.tls and not effective.value("Insecure")
-    file = effective.value("CertificateFile") if is_tls else None
+    file = effective.value("CertificateFile") if uses_tls(effective) else None
     return Contact(effective.options.kind, found[0], traits.one_http_port, file)
 
 
@@ -213,7 +216,7 @@ def check_certificate(effective: Effective) -> str:
 
 def get_tls_identity(effective: Effective) -> Identity | None:
     """Return the certificate, key and password of a node; None without TLS, or if they are in a store."""
-    if not effective.options.traits.tls or effective.value("Insecure"):
+    if not uses_tls(effective):
         return None
 
     def read(name: str) -> str:

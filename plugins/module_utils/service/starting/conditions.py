@@ -406,11 +406,14 @@ def _stays_a_member(case: Case, sweep: Sweep) -> Problems:
     alive = [node for node in sweep.view.nodes if node.is_alive and stopping.votes(node)]
     if case.cluster.is_overridden and 0 < len(alive) <= len(case.nodes):
         return
+    hint = f"Put ClusterSize and the other options of the cluster back into {case.places[0].config}"
+    if case.cluster.is_overridden and not alive:
+        hint += ". If the other nodes are gone for good, add cluster.endpoints, so that the task sees them down"
     yield Problem(
         "surplus-node",
         f"it runs in a cluster of {case.size_before} nodes, but its next start would have ClusterSize 1. It would "
         "accept writes alone, which makes two leaders (split brain)",
-        f"Nothing was stopped. Put ClusterSize and the other options of the cluster back into {case.places[0].config}",
+        f"Nothing was stopped. {hint}",
         remedies=[Remedy("If the ClusterSize changes", Playbook("scale"))],
     )
 

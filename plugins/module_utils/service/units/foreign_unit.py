@@ -34,10 +34,8 @@ _IMPLIED = re.compile(
     r"(sysinit|basic|local-fs|syslog|network|network-online|multi-user)\.target|.+\.slice|-\.mount|tmp\.mount"
     r"|systemd-(journald(-dev-log)?\.socket|(tmpfiles-setup|remount-fs)\.service)"
 )
-# systemd stops these units with the unit, or starts the unit again for them.
-_DEPENDANTS = ("RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo", "UpheldBy")
 # What systemd and a shell set for each process. systemd.exec(5).
-_OF_SYSTEMD = re.compile(
+OF_SYSTEMD = re.compile(
     "PATH|LANG|LOGNAME|USER|SHELL|INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_EXEC_PID|PIDFILE|MAINPID|NOTIFY_SOCKET"
     "|(RUNTIME|STATE|CACHE|LOGS|CONFIGURATION|CREDENTIALS)_DIRECTORY|(MEMORY_PRESSURE|WATCHDOG|LISTEN)_.+"
     "|PWD|OLDPWD|SHLVL|_"
@@ -95,10 +93,19 @@ def _helps_node(other: int, node: int) -> bool:
 
 
 def list_drop_ins(unit: str) -> list[Path]:
-    """List the drop-ins of a unit, except those for all services. systemd names none for a masked unit."""
-    named = [Path(word) for word in systemd.show(unit, "DropInPaths")["DropInPaths"].split()]
-    paths = {*named, *(systemd.UNITS / f"{unit}.d").glob("*.conf")}
-    return sorted((path for path in paths if path.parent.name != "service.d"), key=lambda path: (path.name, path))
+    """List the drop-ins of a unit, except those for all services."""
+    paths = complete_drop_ins(unit, systemd.show(unit, "DropInPaths")["DropInPaths"])
+    return [path for path in paths if path.parent.name != "service.d"]
+
+
+def complete_drop_ins(unit: str, shown: str, coming: t.Iterable[Path] = ()) -> list[Path]:
+    """Return all drop-ins in order. systemd has ``shown`` none for a masked unit, and no new one until a reload."""
+    paths = [path for path in map(Path, shown.split()) if os.path.lexists(path)]
+    for folder in (systemd.BOOTED, systemd.UNITS):  # of two files with one name, the later one here counts
+        for name in ("service", re.sub(r"@.+\.", "@.", unit), unit):
+            paths += (folder / f"{name}.d").glob("[!.]*.conf")
+    by_name = {path.name: path for path in (*paths, *coming)}
+    return [by_name[name] for name in sorted(by_name)]
 
 
 def read_lines(paths: t.Iterable[Path]) -> dict[str, list[str]]:
@@ -173,7 +180,7 @@ def read_variables(unit: str, pid: int) -> dict[str, str]:
     return {
         name: value
         for name, value in procfs.environment(pid).items()
-        if name in written or not (_OF_SYSTEMD.fullmatch(name) or of_all.get(name) == value)
+        if name in written or not (OF_SYSTEMD.fullmatch(name) or of_all.get(name) == value)
     }
 
 
@@ -185,13 +192,8 @@ def _parse_assignments(text: str) -> dict[str, str]:
     return dict(word.partition("=")[::2] for word in words)
 
 
-def find_dependants(unit: str) -> list[str]:
-    """Return the units that cannot run without this one."""
-    return sorted({other for units in systemd.show(unit, *_DEPENDANTS).values() for other in units.split()})
-
-
 def find_followers(unit: str) -> list[str]:
     """Return the services, timers and the like that start this unit or wait for it, and can run without it."""
     state = systemd.show(unit, "WantedBy", "Before", "TriggeredBy")
     found = {other for units in state.values() for other in units.split() if not other.endswith(".target")}
-    return sorted(found.difference(find_dependants(unit)))
+    return sorted(found.difference(systemd.find_dependants(unit)))

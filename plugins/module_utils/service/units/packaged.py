@@ -9,11 +9,8 @@ configuration names one with data, and a second service that starts on the same 
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import os
-import pwd
-import re
 import typing as t
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -24,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_d
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, server_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, unit_start
 
 if t.TYPE_CHECKING:
@@ -36,12 +33,11 @@ _EXECUTABLES = {traits.unit: traits.executable for traits in map(server_traits.t
 # A drop-in that keeps a unit from being started, where it cannot be masked.
 BARRED = "es_taken_over.conf"
 _HIDDEN = ("/usr/local/lib/systemd/system", "/usr/lib/systemd/system", "/lib/systemd/system")  # below a mask in /etc
-_OF_RUNTIME = re.compile("DOTNET_(ROOT.*|SYSTEM_GLOBALIZATION_.+|BUNDLE_.+|ROLL_FORWARD)|LD_LIBRARY_PATH|MONO_PATH")
 
 
 @dataclass(frozen=True)
 class Service:
-    """A foreign service. ``unit``: such as eventstore.service. ``command``, ``environment``: those of its node.
+    """A foreign service. ``unit``: such as eventstore.service. ``start``: that of its node, or else its next one.
 
     ``pid``: of the node, None if it does not run. ``state``: whether it starts with the machine, as systemd says it.
     """
@@ -50,9 +46,7 @@ class Service:
     state: str
     fragment: str
     pid: int | None
-    command: tuple[str, ...] = ()
-    environment: t.Mapping[str, str] = field(default_factory=dict)
-    working_directory: str = "/"
+    start: server_start.Start = field(default_factory=server_start.Start)
 
     @property
     def directives(self) -> tuple[str, ...]:
@@ -68,29 +62,25 @@ class Service:
     @property
     def program(self) -> str:
         """The real file, behind the link of a package."""
-        return os.path.realpath(self.command[0]) if self.command else ""
+        return os.path.realpath(self.start.program) if self.start.program else ""
 
     @property
     def config(self) -> str:
         """The file that the node reads; empty if there is none."""
         if self.pid:
             return process_tree.find_config_file(self.pid) or ""
-        chosen = process_tree.parse_config_argument(self.command)
-        places = process_tree.DEFAULT_FILES.get(os.path.basename(self.command[0]) if self.command else "", [])
-        return os.path.join(self.working_directory, chosen) if chosen else next(filter(os.path.isfile, places), "")
+        return self.start.find_config() if self.start.program else ""
 
     @functools.cached_property
     def effective(self) -> Effective | None:
         """The options with which its next start would run the node; None if they cannot be read."""
-        return process_tree.read_effective(
-            self.command[1:], self.config or None, self.environment, program=self.program
-        )
+        return self.start.guess_options(self.config)
 
     @property
     def directory(self) -> str:
         """The directory of the node's data: the one that it has open, or else the one in its options."""
         effective = self.effective
-        configured = os.path.join(self.working_directory, str(effective.value("Db"))) if effective else ""
+        configured = os.path.join(self.start.directory, str(effective.value("Db"))) if effective else ""
         return (data.used_by(self.pid) if self.pid else None) or configured
 
     @property
@@ -111,29 +101,24 @@ def list_services() -> list[Service]:
     running = {unit: pid for pid in nodes() if (unit := procfs.unit(pid))}
     barred = (path.parent.name.removesuffix(".d") for path in systemd.UNITS.glob(f"*.service.d/{BARRED}"))
     units = sorted(systemd.UNITS.glob("*.service"))
-    made = (path.name for path in units if unit_start.read(foreign_unit.read_lines([path])).command)
+    made = (path.name for path in units if _starts_node(path))
     found = (
         describe_service(unit, running.get(unit)) for unit in dict.fromkeys([*_EXECUTABLES, *running, *barred, *made])
     )
     return list(filter(None, found))
 
 
-def is_node(pid: int) -> bool:
-    """Tell whether a process runs a server's program, under whichever service."""
-    return any(os.path.basename(word) in process_tree.DEFAULT_FILES for word in procfs.command_line(pid)[:2])
-
-
 def nodes() -> t.Iterator[int]:
     """Yield the processes that are nodes of this machine, and not of a container."""
     for pid in sorted(procfs.all_pids()):
-        if is_node(pid) and not procfs.is_of_container(pid):
+        if process_tree.is_node(pid) and not procfs.is_of_container(pid):
             yield pid
 
 
 def list_contained_nodes() -> list[int]:
     """List the processes that are nodes in containers on this machine. An image can give its program any name."""
     contained = filter(procfs.is_of_container, sorted(procfs.all_pids()))
-    return [pid for pid in contained if is_node(pid) or _has_database_open(pid)]
+    return [pid for pid in contained if process_tree.is_node(pid) or _has_database_open(pid)]
 
 
 def _has_database_open(pid: int) -> bool:
@@ -163,39 +148,20 @@ def describe_service(unit: str, pid: int | None = None) -> Service | None:
     is_masked = state["LoadState"] == "masked"
     hidden = (f"{folder}/{unit}" for folder in _HIDDEN if os.path.isfile(f"{folder}/{unit}"))
     fragment = next(hidden, "") if is_masked else state["FragmentPath"]
-    left = process_tree.DEFAULT_FILES.get(_EXECUTABLES.get(unit, ""), [""])[0]
+    left = server_start.DEFAULT_FILES.get(_EXECUTABLES.get(unit, ""), [""])[0]
     if not fragment and not os.path.isfile(left):
         return None
-    lines = foreign_unit.read_lines([Path(fragment or os.devnull), *foreign_unit.list_drop_ins(unit)])
-    start = unit_start.read_process(pid) if pid else unit_start.read(lines, unit)
-    return Service(
-        unit=unit,
-        state=state["UnitFileState"] or state["LoadState"],
-        fragment=fragment,
-        pid=pid,
-        command=tuple(start.command or [unit_start.resolve_program(start, _EXECUTABLES.get(unit, ""))]),
-        environment=start.environment,
-        working_directory=start.directory,
-    )
+    start = server_start.read_process(pid) if pid else unit_start.read_unit(unit, fragment=fragment)
+    if not start.command and unit in _EXECUTABLES:
+        start.command = [start.resolve_program(_EXECUTABLES[unit])]
+        start.is_plain = False
+    return Service(unit, state["UnitFileState"] or state["LoadState"], fragment, pid, start)
 
 
-def ask_version(program: str, user: str | None = None, variables: t.Mapping[str, object] | None = None) -> str:
-    """Return the version that a program prints; empty if it prints none.
-
-    ``user``: the account that runs it. An account that owns the program must not get its code run as root.
-    ``variables``: those of its service, of which it gets the ones that its runtime may need to start at all.
-    """
-    account: dict[str, t.Any] = {}
-    if user and os.geteuid() == 0:
-        with contextlib.suppress(KeyError):
-            entry = pwd.getpwuid(int(user)) if user.isdigit() else pwd.getpwnam(user)
-            groups = os.getgrouplist(entry.pw_name, entry.pw_gid)
-            account = {"user": entry.pw_uid, "group": entry.pw_gid, "extra_groups": groups}
-    environment = {"PATH": os.defpath, "HOME": "/nonexistent"}
-    environment |= {name: str(value) for name, value in (variables or {}).items() if _OF_RUNTIME.fullmatch(name)}
-    output = programs.said(program, "--version", fails=True, environment=environment, **account)
-    found = re.search(r"version (\d+\.\d+\.\d+)", output)
-    return found[1] if found else ""
+def _starts_node(path: Path) -> bool:
+    """Tell whether a unit's file starts a node. systemd is not asked, because a host has many units."""
+    lines = foreign_unit.read_lines([path, *foreign_unit.complete_drop_ins(path.name, "")])
+    return server_start.is_node_program(unit_start.read(lines).program) and not path.name.endswith("@.service")
 
 
 def package_of(path: str) -> str:

@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_d
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import read_if_exists
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, server_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.packaged import Service
 
@@ -93,7 +93,7 @@ def find_foreign_services(machine: MachinePlan) -> dict[str, str]:
 
 def find_service(pid: int) -> Service | None:
     """Return the service whose node this process is; None if it has none, or one of this collection."""
-    is_here = systemd.BOOTED.is_dir() and packaged.is_node(pid) and not procfs.is_of_container(pid)
+    is_here = systemd.BOOTED.is_dir() and process_tree.is_node(pid) and not procfs.is_of_container(pid)
     unit = procfs.unit(pid) if is_here else ""
     return packaged.describe_service(unit, pid) if unit else None
 
@@ -108,7 +108,7 @@ def explain_port_holder(pid: int) -> tuple[str, str] | None:
             return f"{packaged.describe_contained_node(node)}, and {procfs.describe(pid)}", without_service
         if node == pid:
             return f"{packaged.describe_contained_node(node)}, which", without_service
-    if not packaged.is_node(pid):
+    if not process_tree.is_node(pid):
         return None
     service = find_service(pid)
     directory = (service.directory if service else data.used_by(pid)) or "an unknown directory"
@@ -181,7 +181,7 @@ def _is_of_this_cluster(service: str, machine: MachinePlan) -> bool:
 
 def _list_paths(service: str, machine: MachinePlan) -> list[str]:
     """Return the configuration file of an installed service, and the data directories that are noted for it."""
-    config = process_tree.parse_config_argument(systemd.read_installed_command(service))
+    config = server_start.parse_config_argument(systemd.read_installed_command(service))
     if not config:
         return []
     directory = os.path.dirname(config)

@@ -21,10 +21,11 @@ def strip_suffix(name: str) -> str:
     return name if systemd.read_installed_command(name) else name.removesuffix(SUFFIX)
 
 
-def refuse_wrong(name: str, config: str | None) -> None:
+def refuse_wrong(name: str, config: str | None, *, retires: bool = False) -> None:
     """Raise ServiceError if another unit runs the node with the file ``config``.
 
     If that file is unknown, any node counts, provided that the named unit cannot run one.
+    ``retires``: the task switches the unit off for good, so a unit of this collection may have taken its place.
     """
     unit = f"{name}{SUFFIX}"
     units = {pid: procfs.unit(pid) for pid in packaged.nodes()}
@@ -39,6 +40,8 @@ def refuse_wrong(name: str, config: str | None) -> None:
     template, at, _instance = name.partition("@")
     for pid, other in others.items():
         if at and other.startswith(f"{template}@"):  # each instance is a node, even if they share a file
+            continue
+        if retires and systemd.find_installed_service(pid):
             continue
         # What cron or a login has started is an orphan, which the task stops under its guard.
         if not foreign_unit.explain_sharing(other, pid):

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Reads from the files of a unit how it starts a node: the command, the variables and the directory.
+"""Reads from the files of a unit how it starts its server: the command, the variables, the directory and the account.
 
-Nothing is run. A start script is followed only through assignments, ``cd`` and the files that it sources.
+Each fact is either certain or unknown. ``complete`` takes the unknown ones from the running node.
 """
 
 from __future__ import annotations
@@ -11,226 +11,209 @@ import contextlib
 import glob
 import os
 import re
-import shlex
-import shutil
 import typing as t
-from dataclasses import dataclass, field
+from dataclasses import replace
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit
-
-SCRIPT_BYTES = 65536
-MAX_SCRIPTS = 16  # scripts can source each other without end
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, start_script
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.start_script import UNKNOWN
 
 Lines = t.Mapping[str, t.Sequence[str]]
+Texts = t.Mapping[Path, str]
 
-_SHELL = re.compile("(ba|da|a|k|z)?sh")
-_VARIABLE = re.compile(r"\$\$|\$(\w+)|\$\{(\w+)(?::?-([^}$]*))?\}")
-_ASSIGNMENT = re.compile(r"(?s)([A-Za-z_]\w*)=(.*)")
-_SUBSTITUTION = re.compile(r"\$\([^()\n]*\)|`[^`\n]*`")
-_SEPARATORS = frozenset(";&|")
-# Words of a script after which the command proper begins.
-_BEFORE_A_COMMAND = ("then", "else", "do", "{", "export", "env", "nohup")
-# Programs that run the command among their arguments.
-_LAUNCHERS = ("chrt", "ionice", "nice", "numactl", "prlimit", "runuser", "setpriv", "setsid", "stdbuf", "taskset")
-_ALL_EXPORT = re.compile(r"([-+])(?:[a-z]*a[a-z]*|o allexport)(?: |$)")
+# With these directives, a path does not mean to the node what it means to the host.
+OWN_PATHS = ("RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths")
+# With these, the account alone does not decide what the node may read.
+_MORE_ACCESS = (*OWN_PATHS, "DynamicUser", "SupplementaryGroups", "AmbientCapabilities")
+# With these, the start itself can make files and directories, or change their owner.
+_PREPARATIONS = ("StateDirectory", "CacheDirectory")
+_CREDENTIALS = (
+    "LoadCredential",
+    "LoadCredentialEncrypted",
+    "ImportCredential",
+    "SetCredential",
+    "SetCredentialEncrypted",
+)
+
+_VARIABLE = re.compile(r"\$\$|\$\{(\w+)\}")
+# An assignment in an EnvironmentFile: in single quotes, in double quotes, bare, or in any other form.
+_ASSIGNMENT = re.compile(
+    r"""(?m)^[ \t]*(\w+)[ \t]*=[ \t]*"""
+    r"""(?:'([^'\\]*)'[ \t]*|"((?:[^"\\]|\\[\\"$`])*)"[ \t]*|([^'"\\\n]*)|((?:.*\\\n)*.*))$"""
+)
 
 
-@dataclass
-class Start:
-    """How a unit starts a node. ``command`` is empty if it starts none.
+def read_unit(
+    unit: str, *, fragment: str = "", planned: Texts | None = None, own_command: t.Sequence[str] = ()
+) -> Start:
+    """Read the next start of a unit, with all drop-ins, also those that systemd has not loaded yet.
 
-    ``files``: the files of variables. ``scripts``: the scripts that were read. A word or value that only a shell could
-    work out keeps its ``$``, and ``computed`` names the variables with such a value.
-    ``exported``: the variables that a shell passes on. ``exports_all``: ``set -a`` is in effect.
+    ``fragment``: the unit's file, if a mask hides it. ``planned``: the texts that some of its files are about to get.
+    ``own_command``: a command that is known to start a server, whatever the name of its program.
     """
+    state = {"FragmentPath": "", "DropInPaths": ""}
+    with contextlib.suppress(ServiceError):  # without a running systemd, only the files below /etc are known
+        state = systemd.show(unit, *state)
+    planned, main = planned or {}, systemd.UNITS / unit
+    if main not in planned and not main.is_file():
+        main = Path(fragment or state["FragmentPath"] or os.devnull)
+    coming = [path for path in planned if path.suffix == ".conf"]
+    paths = [main, *foreign_unit.complete_drop_ins(unit, state["DropInPaths"], coming)]
+    unreadable: list[Path] = []
+    texts = [_select_service(_read_text(path, planned, unreadable)) for path in paths]
+    start = read(foreign_unit.parse_lines(texts), unit, planned, own_command)
+    start.files[:0] = [path for path in paths if str(path) != os.devnull]
+    start.unreadable += unreadable
+    start.is_plain &= not start.unreadable
+    return start
 
-    command: list[str] = field(default_factory=list)
-    environment: dict[str, str] = field(default_factory=dict)
-    directory: str = "/"
-    files: list[Path] = field(default_factory=list)
-    scripts: list[Path] = field(default_factory=list)
-    computed: set[str] = field(default_factory=set)
-    exported: set[str] = field(default_factory=set)
-    exports_all: bool = False
 
-
-def read(lines: Lines, unit: str = "") -> Start:
+def read(lines: Lines, unit: str = "", planned: Texts | None = None, own_command: t.Sequence[str] = ()) -> Start:
     """Read the start from the directives of a unit and its drop-ins. systemd.exec(5), systemd.service(5)."""
-
-    def list_values(directive: str) -> list[str]:
-        values: list[str] = []
-        for value in lines.get(directive, ()):
-            values = [*values, _expand_specifiers(value, unit)] if value else []
-        return values
-
-    start = Start()
-    for value in list_values("Environment"):
-        start.environment.update(word.partition("=")[::2] for word in _split(value) if "=" in word)
-    for value in list_values("EnvironmentFile"):
-        start.files += map(Path, sorted(glob.glob(value.removeprefix("-"))))
-    for name, values in foreign_unit.read_lines(start.files).items():
-        start.environment[name] = _unquote(values[-1])
-    for value in list_values("WorkingDirectory"):
-        start.directory = value.removeprefix("-")
-    commands = list_values("ExecStart")
-    if commands and "oneshot" not in lines.get("Type", ()):
-        start.exported.update(start.environment)
-        _follow_command(start, _split(commands[-1].lstrip("@-:+!")))
-        start.environment = {name: value for name, value in start.environment.items() if name in start.exported}
-        start.computed &= start.exported
+    start = Start(directives=_resolve_directives(lines, unit))
+    line = get_last(start, "ExecStart")
+    prefixes = line.removesuffix(line.lstrip("@-:+!"))
+    if not set(prefixes) & set("+!"):  # with these, the command runs as root
+        start.user, start.group = get_last(start, "User") or None, get_last(start, "Group") or None
+    start.directory = get_last(start, "WorkingDirectory").removeprefix("-") or "/"
+    start.is_plain = not set(prefixes) & set("@:") and start.directory != "~"
+    _read_variables(start, planned or {})
+    words = _expand_words(split(line.removeprefix(prefixes)), start.environment)
+    literal = replace(start, command=words, environment=dict(start.environment), unknown=set(), scripts=[])
+    if any(word.endswith(".pyz") for word in words[:2]):  # the built-in manager names a node's program, too
+        start = literal
+    elif get_last(start, "Type") != "oneshot":
+        start_script.follow(start, words)
+    if words and words == list(own_command) and not start.is_plain:
+        start = literal
+    start.unknown |= {name for name, value in start.environment.items() if UNKNOWN in value}
+    start.environment = {name: value for name, value in start.environment.items() if UNKNOWN not in value}
     return start
 
 
-def read_process(pid: int) -> Start:
-    """Read how a running node was started, without the interpreter before its program."""
-    start = Start(environment=procfs.environment(pid), directory=procfs.directory(pid) or "/")
-    words = procfs.command_line(pid)
-    if words[1:] and os.path.basename(words[1]) in process_tree.DEFAULT_FILES:
-        del words[0]
-    if words:
-        start.command = [resolve_program(start, words[0]), *words[1:]]
-    return start
+def complete(start: Start, pid: int) -> Start:
+    """Take what is unknown from the running node. A variable that the unit has got since its start counts as set."""
+    now = server_start.read_process(pid)
+    if start.is_plain:
+        taken = {name: value for name, value in now.environment.items() if name in start.unknown}
+        return replace(start, environment={**start.environment, **taken})
+    changed = "\n".join(map(foreign_unit.read_text, list_changed(start.files, pid)))
+    environment = dict(now.environment)
+    for name in start.environment.keys() & re.findall(r"\b(\w+) *=", changed):
+        if name not in start.unknown or name not in environment:
+            environment[name] = start.environment[name]
+    return replace(start, command=now.command, directory=now.directory, environment=environment)
 
 
-def is_computed(word: str) -> bool:
-    """Tell whether a word of a command has a part that only a shell could work out."""
-    return "$" in word or "`" in word
+def list_changed(paths: t.Iterable[Path], pid: int) -> list[Path]:
+    """List the files that were written after a process was started."""
+    started = procfs.started_at(pid) or float("inf")
+    return [path for path in dict.fromkeys(paths) if procfs.is_later(path, started)]
 
 
-def _follow_command(start: Start, written: t.Sequence[str]) -> None:
-    """Follow the words of ExecStart: to the program, into the text of ``sh -c``, or into a script."""
-    words = _expand_words(written, start.environment)
-    for position, word in enumerate(words):
-        if _is_program(word):
-            assigned = dict(each.partition("=")[::2] for each in words[:position] if _ASSIGNMENT.match(each))
-            start.environment.update(assigned)
-            start.exported.update(assigned)
-            start.command = [resolve_program(start, word), *words[position + 1 :]]
-            return
-    if words and _SHELL.fullmatch(os.path.basename(words[0])):
-        words = [word for word in words[1:2] if not word.startswith("-")] + words[2:]
-        if words and not os.path.isfile(os.path.join(start.directory, words[0])):
-            _follow_text(start, words[0], ())
-            return
-    if words:
-        _follow_script(start, words[0], words[1:])
+def describe_unknown_change(start: Start, pid: int) -> str:
+    """Return a warning if the start is not certain, and its files have changed under the node ``pid``."""
+    changed = [] if start.is_certain else list_changed([*start.files, *start.scripts], pid)
+    if not changed:
+        return ""
+    return (
+        f"The effect of the change in {', '.join(map(str, changed))} is not known before the start, so the checks use "
+        "the command and the variables of the running node. Its data directory and ClusterSize are checked afterwards"
+    )
 
 
-def _follow_script(start: Start, name: str, arguments: t.Sequence[str]) -> None:
-    """Follow a program that is a short script, and ignore any other."""
-    path = Path(start.directory, name)
-    with contextlib.suppress(OSError, ValueError):
-        if len(start.scripts) < MAX_SCRIPTS and path.is_file() and path.stat().st_size <= SCRIPT_BYTES:
-            text = path.read_text("utf-8")
-            start.scripts.append(path)
-            _follow_text(start, text, arguments)
+def get_last(start: Start, directive: str) -> str:
+    return ["", *start.directives.get(directive, ())][-1]
 
 
-def _follow_text(start: Start, text: str, arguments: t.Sequence[str]) -> None:
-    """Follow the commands of a shell up to the first that starts a node."""
-    positional = {str(number): argument for number, argument in enumerate(arguments, 1)}
-    for words in _list_commands(text):
-        if start.command:
-            return
-        before = []
-        while words and (words[0] in _BEFORE_A_COMMAND or _ASSIGNMENT.match(words[0])):
-            before.append(words.pop(0))
-            _assign(start, before[-1], positional)
-        if words or start.exports_all or "export" in before:
-            start.exported.update(word.partition("=")[0] for word in before if "=" in word)
-        variables = {**start.environment, **positional}
-        expanded: list[str] = []
-        for word in words:
-            expanded += arguments if word in ("$@", "$*", "${@}") else _expand_words([word], variables)
-        if "export" in before:
-            start.exported.update(start.environment if any(map(is_computed, expanded)) else expanded)
-        elif expanded:
-            _follow_shell_command(start, expanded)
+def get_deciding_account(start: Start) -> tuple[str | None, str | None]:
+    """Return the user and the group, if they are known and alone decide which files the node may use."""
+    if not start.user or UNKNOWN in f"{start.user}{start.group}" or start.directives.keys() & _MORE_ACCESS:
+        return None, None
+    return start.user, start.group
 
 
-def _follow_shell_command(start: Start, words: t.Sequence[str]) -> None:
-    first, rest = words[0], words[1:]
-    if first == "cd" and rest:
-        beside = start.scripts[-1].parent if start.scripts else start.directory
-        start.directory = str(beside) if is_computed(rest[0]) else os.path.join(start.directory, rest[0])
-    elif first in (".", "source") and rest:
-        _follow_script(start, rest[0], ())
-    elif first == "exec":
-        _follow_command(start, rest)
-    elif first == "set":
-        for sign in _ALL_EXPORT.findall(" ".join(rest)):
-            start.exports_all = sign == "-"
-    elif _is_program(first) or (os.path.basename(first) in _LAUNCHERS and any(map(_is_program, rest))):
-        _follow_command(start, words)  # any other command only looks for the program, or stops it
+def may_prepare_files(start: Start, *, is_ours: bool) -> bool:
+    """Tell whether the start itself may make what the node needs. One ExecStartPre of our own units only reads."""
+    commands = start.directives.get("ExecStartPre", ())[is_ours:]
+    return not start.is_plain or bool(commands or start.directives.keys() & _PREPARATIONS)
 
 
-def _assign(start: Start, word: str, positional: t.Mapping[str, str]) -> None:
-    assignment = _ASSIGNMENT.match(word)
-    if assignment:
-        name, value = assignment[1], _expand(assignment[2], {**start.environment, **positional})
-        start.environment[name] = value
-        start.computed.discard(name)
-        if is_computed(value):
-            start.computed.add(name)
+def may_write_options(start: Start) -> bool:
+    """Tell whether the node's configuration or certificates may exist only while its unit runs."""
+    has_temporary_files = {"ExecStartPre", "RuntimeDirectory"} <= start.directives.keys()
+    return has_temporary_files or bool(start.directives.keys() & _CREDENTIALS)
 
 
-def _list_commands(text: str) -> t.Iterator[list[str]]:
-    """Yield the words of each simple command in a script, without redirections."""
-    for _level in range(3):  # of nested substitutions, whose output is unknown
-        text = _SUBSTITUTION.sub("$?", text)
-    for line in text.replace("\\\n", " ").splitlines():
-        reader = shlex.shlex(line, posix=True, punctuation_chars=";&|<>")
-        reader.whitespace_split = True
-        words: list[str] = []
-        is_redirected = False
-        with contextlib.suppress(ValueError):  # a quote that ends in another line
-            for word in reader:
-                if word and set(word) <= _SEPARATORS:
-                    yield words
-                    words, is_redirected = [], False
-                elif word.startswith(("<", ">", "&>")):
-                    words = words[:-1] if words[-1:] == ["2"] and not is_redirected else words
-                    is_redirected = True
-                elif not is_redirected:
-                    words.append(word)
-        yield words
+def split(text: str) -> list[str]:
+    """Split the value of a directive into words. Of its escapes, only those that a shell shares are known."""
+    known = "" if "'" in text else '\\"'
+    return start_script.split(re.sub(r"\\(.)", lambda found: found[0] if found[1] in known else UNKNOWN, text))
 
 
-def _is_program(word: str) -> bool:
-    return os.path.basename(word) in process_tree.DEFAULT_FILES and not any(mark in word for mark in " ;=")
+def _read_text(path: Path, planned: Texts, unreadable: list[Path]) -> str:
+    if path in planned:
+        return planned[path]
+    try:
+        return path.read_text("utf-8-sig", "replace")
+    except FileNotFoundError:  # it was removed after systemd had loaded it
+        return ""
+    except OSError:
+        unreadable.append(path)
+        return ""
 
 
-def resolve_program(start: Start, program: str) -> str:
-    """Resolve the path of a program as a shell would. One in a computed directory is looked for beside its script."""
-    if is_computed(program) and start.scripts:
-        return str(start.scripts[-1].parent / os.path.basename(program))
-    if "/" in program:
-        return os.path.normpath(os.path.join(start.directory, program))
-    return shutil.which(program, path=start.environment.get("PATH")) or program
+def _select_service(text: str) -> str:
+    """Return the section [Service]; systemd ignores its directives anywhere else."""
+    return "".join(re.findall(r"(?ms)^[ \t]*\[Service\](.*?)(?=^[ \t]*\[[\w-]+\]|\Z)", text))
 
 
-def _expand_words(words: t.Iterable[str], environment: t.Mapping[str, str]) -> list[str]:
+def _resolve_directives(lines: Lines, unit: str) -> dict[str, list[str]]:
+    """Return the values that are in effect: an empty one forgets all before it."""
+    directives: dict[str, list[str]] = {}
+    for name, values in lines.items():
+        for value in values:
+            if value:
+                directives.setdefault(name, []).append(_expand_specifiers(value, unit))
+            else:
+                directives.pop(name, None)
+    return directives
+
+
+def _read_variables(start: Start, planned: Texts) -> None:
+    variables, directives = start.environment, start.directives
+    variables.update(dict.fromkeys(" ".join(directives.get("PassEnvironment", ())).split(), UNKNOWN))
+    for value in directives.get("Environment", ()):
+        variables.update(word.partition("=")[::2] for word in split(value) if "=" in word)
+    for value in directives.get("EnvironmentFile", ()):
+        pattern = value.removeprefix("-")
+        paths = [pattern] if Path(pattern) in planned else sorted(glob.glob(pattern))
+        is_made_at_start = not paths and pattern.startswith(("/run/", "/var/run/"))
+        if UNKNOWN in pattern or is_made_at_start:
+            start.is_plain = False
+        start.files += map(Path, paths)
+    for path in start.files:
+        for name, single, double, bare, other in _ASSIGNMENT.findall(_read_text(path, planned, start.unreadable)):
+            variables[name] = UNKNOWN if other else single + re.sub(r"\\(.)", r"\1", double) + bare.rstrip()
+    for word in split(" ".join(directives.get("UnsetEnvironment", ()))):
+        variables[word.partition("=")[0]] = UNKNOWN
+
+
+def _expand_words(words: t.Iterable[str], variables: t.Mapping[str, str]) -> list[str]:
     """Replace the variables in a command. A word that is only ``$NAME`` becomes as many words as its value has."""
     expanded = []
     for word in words:
-        if re.fullmatch(r"\$[A-Za-z_]\w*", word):
-            expanded += _split(environment.get(word[1:], ""))
+        if re.fullmatch(r"\$\w+", word):
+            is_of_systemd = foreign_unit.OF_SYSTEMD.fullmatch(word[1:]) or word == "$HOME"
+            expanded += split(variables.get(word[1:], UNKNOWN if is_of_systemd else ""))
         else:
-            expanded.append(_expand(word, environment))
+            expanded.append(_VARIABLE.sub(lambda found: variables.get(found[1], UNKNOWN) if found[1] else "$", word))
     return expanded
-
-
-def _expand(word: str, environment: t.Mapping[str, str]) -> str:
-    def replace(found: re.Match[str]) -> str:
-        if found[0] == "$$":
-            return "$"
-        default = found[0] if found[3] is None else found[3]
-        return environment.get(found[1] or found[2], default)
-
-    return _VARIABLE.sub(replace, word)
 
 
 def _expand_specifiers(value: str, unit: str) -> str:
@@ -240,17 +223,4 @@ def _expand_specifiers(value: str, unit: str) -> str:
     known = {"%": "%", "n": unit, "N": name, "p": prefix, "i": instance, "I": instance.replace("-", "/")}
     known |= {"E": "/etc", "L": "/var/log", "S": "/var/lib", "t": "/run", "d": f"/run/credentials/{unit}"}
     known["H"] = os.uname().nodename
-    return re.sub("%(.)", lambda found: known.get(found[1], found[0]), value)
-
-
-def _split(text: str) -> list[str]:
-    try:
-        return shlex.split(text)
-    except ValueError:
-        return text.split()
-
-
-def _unquote(value: str) -> str:
-    if value.startswith('"'):
-        return re.sub(r'\\([\\"$`])', r"\1", value[1:].removesuffix('"'))
-    return value.strip("'")
+    return re.sub("%(.)", lambda found: known.get(found[1], UNKNOWN), value)

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, layers, watchdog
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, server_start
 from es_manager import options
 
 if t.TYPE_CHECKING:
@@ -64,7 +64,7 @@ def listed(manager: Effective) -> list[watchdog.Entry]:
 
 def _load_settings(path: str, kind: str, arguments: t.Sequence[str] = ()) -> Effective:
     options.read(path, "--config")  # says why it cannot be read
-    found = process_tree.read_effective(arguments, path, {}, kind)
+    found = server_start.Start(list(arguments)).guess_options(path, kind)
     if found is None:
         raise ConfigError(f"{path} is no configuration with which a server starts", where="--config")
     return found

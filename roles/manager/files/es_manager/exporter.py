@@ -26,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.replica_lag import LogEnd, date_replicas
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, server_start
 from es_manager import check, contacts, options, output
 from es_manager.background_tasks import lasting, signalled, until_stopped
 from es_manager.metrics import Metrics
@@ -151,7 +151,7 @@ async def run(effective: Effective) -> None:
 def own_node(config: str, arguments: t.Sequence[str]) -> Node:
     """A node of this machine; its database is below a directory that is known, as the plan sets ``Db``."""
     node = Node(Path(config).stem, ("", *arguments), Path("/dev/null"))
-    settings = process_tree.read_effective(arguments, config, {})
+    settings = server_start.Start(list(arguments)).guess_options(config)
     if settings:
         entry = contacts.entry(settings, view.DATABASE)
         node.endpoint, node.server_name = Endpoint.parse(entry["address"]), entry["server_name"]

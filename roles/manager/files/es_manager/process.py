@@ -15,7 +15,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, server_start
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
@@ -83,7 +83,7 @@ def find_running(command: t.Sequence[str]) -> Running | None:
     A wrapper such as run-node.sh that was killed leaves a node behind that has another command line.
     """
     exact = procfs.find(command)
-    config = process_tree.parse_config_argument(command)
+    config = server_start.parse_config_argument(command)
     candidates = []
     for pid in {*exact, *(process_tree.find_with_config([config]) if config else ())}:
         started = procfs.start_time(pid)

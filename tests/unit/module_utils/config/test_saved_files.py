@@ -11,7 +11,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text, settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import support_bundle
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files
 from lab.node.modern import licences
 from tests.unit.saved_files import FORMS, KEY, OPTIONS
@@ -29,7 +29,7 @@ def test_options_and_sections_are_read(path: Path) -> None:
 
 
 def test_the_options_of_a_start_are_known(path: Path) -> None:
-    effective = process_tree.read_effective([], str(path), {}, program="eventstored")
+    effective = server_start.Start(["eventstored"]).guess_options(str(path))
     assert effective is not None
     assert (effective.value("Db"), effective.value("ClusterSize")) == ("/srv/db", 3)
 

@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import whatif
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import find_servers
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
 
 DUMPS = Path(__file__).parents[1] / "config/whatif"
 
@@ -65,7 +65,7 @@ def test_the_files_of_the_log_have_the_list_where_the_journal_has_not(tmp_path: 
 def test_what_one_version_refuses_another_one_starts_with() -> None:
     """26.1.0 refuses a MaxAppendSize below MaxAppendEventSize, which 24.10 does not have."""
     arguments = ["--insecure", "--stream-info-cache-capacity", "50000", "--max-append-size", "2097152"]
-    effective = process_tree.read_effective(arguments, None, {})
+    effective = server_start.Start(arguments).guess_options(None)
     assert effective is not None
     assert effective.value("MaxAppendSize") == 2097152
 

@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-import typing as t
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -11,9 +10,10 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import installed_task, task
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed, unit_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import installed_task
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery, server_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed
 
 
 class Host:
@@ -21,23 +21,21 @@ class Host:
 
     def __init__(self, directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.program, self.config = directory / "eventstored", directory / "node.conf"
-        self.start = unit_start.Start([str(self.program), "--config", str(self.config)], directory=str(directory))
+        self.start = server_start.Start([str(self.program), "--config", str(self.config)], directory=str(directory))
         self.hidden: list[str] = []
         self._patch = monkeypatch.setattr
         self.config.write_text("")
         monkeypatch.chdir(directory)
-        self._patch(installed, "find", lambda name: installed.Unit(name, None, self.start))
-        self._patch(installed_task.unit_name, "refuse_wrong", lambda *_given: None)
+        self._patch(installed, "find", lambda name, **_more: installed.Unit(name, None, self.start))
+        self._patch(installed_task.unit_name, "refuse_wrong", lambda *_given, **_more: None)
 
     def make_task(self, running: str, script: str = "") -> installed_task.Task:
-        self.program.write_text(f"#!/bin/sh\n{script}\n")
+        self.program.write_text(f"#!/bin/sh\n{script or f'echo version {running}'}\n")
         self.program.chmod(0o755)
         answers = discovery.Answers(Endpoint("10.0.0.1", 2113), False, running)
         self._patch(installed, "discover", lambda *_given: discovery.Found(answers, [], None, None, (), 0, 3))
-        params: dict[str, t.Any] = {name: option.get("default") for name, option in task.ARGUMENTS.items()}
-        params |= {"name": "eventstore", "state": "restarted"}
-        module: t.Any = SimpleNamespace(params=params, hide=self.hidden.extend, warn=print)
-        return installed_task.Task(module)
+        output = SimpleNamespace(hide=self.hidden.extend, warn=print)
+        return installed_task.Task(Request("eventstore", state="restarted"), output)
 
 
 @pytest.fixture
@@ -48,7 +46,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
 def test_a_misspelt_option_is_refused_on_5_0(host: Host) -> None:
     host.config.write_text("StatsPeriodSek: 5\n")
     with pytest.raises(ConfigError, match="StatsPeriodSek"):
-        host.make_task("5.0.11").make_control(lambda _params: None)
+        host.make_task("5.0.11").make_control()
 
 
 def test_the_program_tells_its_version_with_the_variables_that_its_runtime_needs(host: Host) -> None:
@@ -63,7 +61,7 @@ def test_a_password_is_not_masked_in_the_addresses_that_the_controller_sends_bac
     made.describe()
     assert host.hidden == []
     with pytest.raises(ConfigError, match="CertificateFile"):
-        made.make_control(lambda _params: None)
+        made.make_control()
     assert host.hidden == ["eventstore"]
 
 

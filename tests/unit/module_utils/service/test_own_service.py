@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, packaged, planned
 from tests.unit.module_utils.service.running.test_process_tree import Processes
 
@@ -51,7 +51,7 @@ def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Start]:
                 return [pid for pid in group if procfs.command_line(pid) not in (command, [])]
 
             assert len(wait_until(list_programs, lambda pids: len(pids) == count, timeout_s=30).last) == count
-            (node,) = wait_until(lambda: list(filter(packaged.is_node, list_programs())), bool, timeout_s=30).last
+            (node,) = wait_until(lambda: list(filter(process_tree.is_node, list_programs())), bool, timeout_s=30).last
             members = procfs.list_process_group(main.pid)
             state = {"LoadState": "loaded", "FragmentPath": f"{tmp_path}/unit", "MainPID": str(main.pid * has_main)}
             monkeypatch.setattr(procfs, "unit", lambda pid: unit if pid in members else "")
@@ -194,6 +194,6 @@ def test_further_arguments_hide_neither_a_node_nor_its_wrapper_nor_its_database(
     processes.add(2, "wrapper", *command)
     processes.add(3, *command, parent=2)
     monkeypatch.setattr(data, "used_by", {3: "/db"}.get)
-    assert packaged.is_node(3)
+    assert process_tree.is_node(3)
     assert foreign_unit._starts_node(2, 3)
     assert data.find_open_databases("/a.yaml", [3]) == ["/db"]

@@ -36,6 +36,7 @@ PLACE = data.Place("a.yaml", "db", "index", False, "Db")
 MANAGER = {"kind": "manager", "version": "3.4.0", "node_commands": [["a"]], "managers": [MAIN, MAIN + 1]}
 TWO_NODES = {**MANAGER, "node_commands": [["a"], ["b"]]}
 DOWN = {"main": None, "active": False, "alive": {}}
+STOP = Stop("es", (frozenset(),))
 Facts = dict[str, t.Any]
 
 
@@ -63,6 +64,8 @@ class Host:
         patch(control.process_tree, "is_manager", lambda pid: pid in self.managers)
         patch(control.activity, "count_steps", lambda _pids: min(self.clock.now, self.works_until))
         patch(lost_log, "find", lambda pids: [lost_log.LostLog(pid, "db", []) for pid in pids if pid in self.lost])
+        patch(control.unit_start, "may_prepare_files", lambda *_start, **_whose: False)
+        patch(control.unit_needs, "find_missing", lambda *_start: ())
         patch(data, "find_open_databases", lambda *_node: self.opened)
         patch(diagnosis, "diagnose_service", lambda *asked: self.faults or (self.deep_faults if asked[-1] else ()))
 
@@ -121,6 +124,8 @@ class Host:
             "is_running": lambda pid, began: self.alive.get(pid) == began,
             "describe": lambda pid: f"pid {pid}",
             "find": lambda command: list(self.alive) if command == (self.node_commands or [["node"]])[-1] else [],
+            "wait_for_stop": lambda *_given: False,
+            "list_dependants": list,
             "let_in_later": list,
             "report_corruption": lambda faults: Problem("data-corrupt", faults[0], ""),
             "wait_until_joined": lambda problem, _work: self.done.append(problem()),
@@ -233,10 +238,10 @@ def test_no_unit_is_installed_whose_node_could_not_write(host: Host) -> None:
 def test_without_endpoints_a_node_that_would_be_alone_is_asked_for_its_size(
     host: Host, state: str, planned: int, size: int | None
 ) -> None:
-    host.patch(discovery, "discover", lambda *_node: SimpleNamespace(size=3))
+    host.patch(discovery, "discover", lambda *_node: discovery.Found(None, [], None, None, (), 0, 3))
     cluster = SimpleNamespace(override="orders", targets=[])
     options = SimpleNamespace(value={"ClusterSize": planned}.get)
-    service = host.make({"effective": options, "nodes": lambda: Stop("es", ())}, cluster=cluster)
+    service = host.make({"effective": options, "nodes": lambda: STOP}, cluster=cluster)
     service.look(state)
     assert service.find_running_nodes().cluster_size == size
 
@@ -248,7 +253,7 @@ def test_a_refused_restart_has_written_no_unit(host: Host) -> None:
     service = host.make({"unit": "es.service"})
     service.prepare(host.result, present=True)
     with expect("refused"):
-        service.permit(host.result, "the stop")
+        service.permit(host.result, STOP)
     assert host.done == []
 
 
@@ -266,10 +271,10 @@ def test_the_cluster_is_asked_for_the_time_of_a_stop_a_kill_and_a_start(host: Ho
     host.patch(control.permission, "permit", lambda *asked, **how: (*asked, how))
     host.patch(data, "is_scavenged", lambda *_node: True)
     host.patch(control.as_node, "prepare", lambda *asked, is_check: {"prepared": (*asked, is_check)})
-    asked = host.make(cluster="orders").permit(host.result, "the stop")
-    assert asked == ("orders", "the stop", {"hold_s": 18, "check_mode": False})
+    asked = host.make(cluster="orders").permit(host.result, STOP)
+    assert asked == ("orders", STOP, {"hold_s": 18, "check_mode": False})
     assert "is being scavenged" in host.result.warnings[0]
-    assert host.result.handed_over == {"prepared": ("orders", "the stop", False)}
+    assert host.result.handed_over == {"prepared": ("orders", STOP, False)}
 
 
 # -- the stop ----------------------------------------------------------------------------------------------------------

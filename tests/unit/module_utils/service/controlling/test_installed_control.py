@@ -32,7 +32,7 @@ def _nodes(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_the_node_of_another_unit_is_no_orphan_to_be_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(installed_control, "InstalledProvider", lambda _definition: None)
     files = {"options": option_set("database", "24.10.14"), "config": CONFIG, "effective": None}
-    node = installed_control.InstalledNode(Definition("es@a", "database"), None, None, **files)
+    node = installed_control.InstalledNode(Definition("es@a", "database"), SimpleNamespace(start=None), None, **files)
     assert node.find_with_same_files() == [1, 3, 4]
 
 

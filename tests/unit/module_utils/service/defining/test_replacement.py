@@ -154,6 +154,7 @@ class Machine:
         (self.path / "units/es-orders.service").write_text(f"{systemd.MARK}ExecStart={paths['own']}\n")
         own = self._service(ServiceProcesses, "es-orders", self.own, paths["own"])
         package = self._service(replacement.Others, "eventstore", self.package, paths["package"])
+        package.start.directory = "/"
         if self.noted:
             data.note(own.config, self.noted)
         old, new = (own, package) if back else (package, own)
@@ -280,7 +281,7 @@ def test_a_run_that_was_killed_is_finished_without_a_stop(log, monkeypatch):
         def __init__(self, running, **_given):
             super().__init__(running.definition.name, log)
 
-        def bring_to(self, state):
+        def bring_to(self, state, _result):
             log.append(f"{self._name} {state}")
             return Outcome()
 
@@ -409,7 +410,7 @@ def test_a_node_is_moved_unless_it_runs_only_in_the_wanted_service(monkeypatch: 
     their, own = Steps("eventstore", [], runs="24.10.14").running, Steps("es-orders", []).running
     their.provider.pid, own.provider.pid, own.definition.timeout_s = lambda: None, lambda: 7, 1
     monkeypatch.setattr(replacement, "others", lambda *_name, **_more: their)
-    monkeypatch.setattr(Replacement, "bring_to", lambda service, state: (service.running.previous, state))
+    monkeypatch.setattr(Replacement, "bring_to", lambda service, state, _result: (service.running.previous, state))
     assert replacement.replace_service(own, "eventstore", "stopped") == (their, (own, "restarted"))
     their.definition.program, their.is_barred = "", lambda: True  # an interrupted take-over needs no program
     assert replacement.replace_service(own, "eventstore", "started") == (own, (their, "restarted"))

@@ -15,12 +15,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.service import task
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import defined_task, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import (
     Disk,
     StagedFiles,
     Upgrade,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
@@ -189,8 +190,8 @@ def test_the_way_back_is_to_what_a_node_of_the_previous_version_needs(tmp_path):
     params |= {"name": "es", "kind": "database", "state": "restarted", "provider": "process", "config": str(config)}
     params |= {"version": "20.10.6", "executable": "/opt/20/eventstored", "run_dir": str(tmp_path)}
     given = {"from": "5.0.11", "executable": "/opt/5/eventstored", "arguments": [], "files": [config], "revive": True}
-    module = SimpleNamespace(params=params, check_mode=False, warn=print, hide=lambda _values: None)
-    made = task._make_upgrade(module, given)
+    output = SimpleNamespace(warn=print, hide=lambda _values: None)
+    made = defined_task._make_upgrade(Request.parse(params), output, given)
     assert made.running.definition.environment == {}
     assert made._previous.running.definition.environment == {"LD_LIBRARY_PATH": "/opt/5"}
 

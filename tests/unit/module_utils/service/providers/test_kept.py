@@ -49,21 +49,23 @@ class Host:
         monkeypatch.setattr(atomic, "sync_tree", lambda _path: None)
         monkeypatch.setattr(procfs, "all_pids", list)
         monkeypatch.setattr(task.signal, "signal", lambda *_given: None)
-        monkeypatch.setattr(control.Control, "bring_to", lambda service, _state: self._install(service))
+        monkeypatch.setattr(control.Control, "bring_to", lambda service, _state, result: self._install(service, result))
 
-    def _install(self, service: control.Control) -> Outcome:
-        self.running, result = service.running, Outcome()
+    def _install(self, service: control.Control, result: Outcome) -> Outcome:
+        self.running = service.running
         service.prepare(result, present=True)
         service.install(result, present=True, enabled=None)
         return result
 
-    def run(self, *, check: bool = False, **arguments: object) -> Arguments:
+    def run(self, *, check: bool = False, written: t.Sequence[str] = (), **arguments: object) -> Arguments:
         params = {name: option.get("default") for name, option in task.ARGUMENTS.items()}
         params |= {"name": "es", "kind": "database", "provider": "systemd", "version": "24.10.14"}
         params |= {"executable": "/opt/24.10.14/eventstored", "config": str(self.config), "writable": ["/data"]}
         params |= {"user": "daemon", "group": "daemon", "environment": {"DOTNET_gcServer": '"1" $a'}, **arguments}
         warn, hide = self.warnings.append, self.hidden.extend
-        return task.run(SimpleNamespace(params=params, check_mode=check, _diff=False, warn=warn, hide=hide))
+        return task.run(
+            SimpleNamespace(params=params, check_mode=check, _diff=False, warn=warn, hide=hide, written=written)
+        )
 
     def read_units(self) -> dict[str, str]:
         return {path.name: path.read_text() for path in self.units.rglob("*") if path.is_file()}

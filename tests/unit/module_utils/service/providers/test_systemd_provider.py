@@ -42,6 +42,8 @@ class Systemd:
             return 0, " ".join(argv), ""
         if verb in self.failures:
             return self.failures[verb]
+        if verb == "verify":
+            return 0, "", ""
         if verb == "show":
             return 0, "".join(f"{name}={value}\n" for name, value in self.state.items() if name in argv[2]), ""
         assert verb == "daemon-reload" or argv[-1] == "es.service"
@@ -181,7 +183,7 @@ def test_a_start_and_a_stop(host: Systemd, version: str, first: list[str]) -> No
     assert (host.list_files(), "--since" in provider.output()) == ({"run"}, True)
     provider.stop()
     host.state |= {"ActiveState": "deactivating", "MainPID": "7"}
-    assert (provider.is_active(), provider.pid(), host.told) == (True, 7, [*first, "start", "stop"])
+    assert (provider.is_active(), provider.pid(), host.told) == (True, 7, ["daemon-reload", *first, "start", "stop"])
 
 
 def test_a_masked_unit_and_a_failed_stop_are_reported(host: Systemd) -> None:

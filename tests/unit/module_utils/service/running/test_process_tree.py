@@ -16,7 +16,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, server_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.process_tree import Process
 
 HTTP, TCP, OTHER = Endpoint("10.0.0.1", 2112), Endpoint("10.0.0.1", 1112), Endpoint("10.0.0.1", 2122)
@@ -254,7 +254,8 @@ def test_a_node_of_a_package_names_no_file_and_is_no_single_node(
     old, new = tmp_path / "eventstore.conf", tmp_path / "kurrentdb.conf"
     old.write_text("ClusterSize: 5\n")
     new.write_text("ClusterSize: 7\n")
-    monkeypatch.setattr(process_tree, "DEFAULT_FILES", {"eventstored": [str(old)], "kurrentd": [str(new), str(old)]})
+    environment = {**environment, "EVENTSTORE_INSECURE": "true", "EVENTSTORE_CLUSTER_DNS": "orders.invalid"}
+    monkeypatch.setattr(server_start, "DEFAULT_FILES", {"eventstored": [str(old)], "kurrentd": [str(new), str(old)]})
     pid = node({name: text.format(tmp_path) for name, text in environment.items()}, words=(), name=program)
     assert size(pid) == size_of
     if program == "eventstored":
@@ -292,7 +293,7 @@ def test_addresses_are_those_of_the_options_and_defaults_are_nobody_s(node):
 def test_a_program_has_the_defaults_of_its_versions(tmp_path, program, text, db):
     config = tmp_path / "node.conf"
     config.write_text(text)
-    effective = process_tree.read_effective([], str(config), {}, program=program)
+    effective = server_start.Start([program]).guess_options(str(config))
     assert effective.value("Db") == db
 
 
@@ -325,7 +326,7 @@ class Processes:
             procfs, "listening", lambda pids: [(pid, at) for pid in pids for at in self.all[pid]["listens"]]
         )
         monkeypatch.setattr(os, "getpid", lambda: 99)
-        monkeypatch.setattr(process_tree, "DEFAULT_FILES", {"eventstored": [], "kurrentd": []})
+        monkeypatch.setattr(server_start, "DEFAULT_FILES", {"eventstored": [], "kurrentd": []})
 
     def add(self, pid: int, *command: object, **facts: t.Any) -> None:
         self.all[pid] = {
@@ -391,22 +392,22 @@ def test_an_option_of_later_versions_is_read_from_any_source(
 ) -> None:
     (tmp_path / "a").write_text(text)
     arguments = [*arguments, "--certificate-file=/a.p12"]
-    assert process_tree.read_effective(arguments, str(tmp_path / "a"), environment).value("NodePort") == 7
+    assert server_start.Start(arguments, environment).guess_options(str(tmp_path / "a")).value("NodePort") == 7
 
 
 def test_a_value_is_not_taken_for_an_option_nor_a_manager_for_a_later_node() -> None:
-    assert "NodePort" not in process_tree.read_effective(["--db", "insecure"], None, {})
-    assert "WatchdogConfig" in process_tree.read_effective([], None, {}, "manager", program="kurrentd")
+    assert "NodePort" not in server_start.Start(["--db", "insecure"]).guess_options(None)
+    assert "WatchdogConfig" in server_start.Start(["kurrentd"]).guess_options(None, "manager")
 
 
 def test_the_options_name_the_file_that_was_read(tmp_path: Path) -> None:
     (tmp_path / "a").write_text("ClusterSize: 3\n")
-    assert process_tree.read_effective([], str(tmp_path / "a"), {}).value("Config") == str(tmp_path / "a")
+    assert server_start.Start().guess_options(str(tmp_path / "a")).value("Config") == str(tmp_path / "a")
 
 
 def test_options_of_5_x_are_read_as_later_ones_only_for_a_named_program_and_never_as_earlier_ones() -> None:
-    (newest,) = process_tree._choose_option_sets("database", ["Db"], {}, [], "")
-    named = process_tree._choose_option_sets("database", ["Db"], {}, [], "eventstored")
+    (newest,) = server_start._choose_option_sets("database", ["Db"], {}, [], "")
+    named = server_start._choose_option_sets("database", ["Db"], {}, [], "eventstored")
     assert [options for options in named if options.traits.managers] == [newest] != named
 
 

@@ -59,5 +59,5 @@ def test_the_variables_that_every_unit_has_are_not_the_nodes(
 
 def test_a_unit_that_stops_with_the_node_is_told_apart_from_one_that_only_waits(shown: dict[str, str]) -> None:
     shown |= {"RequiredBy": "shop.service", "Before": "shop.service report.service multi-user.target"}
-    assert foreign_unit.find_dependants("store") == ["shop.service"]
+    assert systemd.find_dependants("store") == ["shop.service"]
     assert foreign_unit.find_followers("store") == ["report.service"]

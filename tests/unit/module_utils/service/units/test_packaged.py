@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import f
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, readiness, server_start
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged, planned
 
 UNIT = """[Service]
@@ -69,7 +69,7 @@ def package(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Package:
     monkeypatch.setattr(systemd, "show", made.show)
     monkeypatch.setattr(packaged, "package_of", lambda _path: "eventstoredb-ee")
     monkeypatch.setattr(packaged, "nodes", lambda: iter(()))
-    monkeypatch.setattr(process_tree, "DEFAULT_FILES", {"eventstored": [str(made.config)], "kurrentd": ["/absent"]})
+    monkeypatch.setattr(server_start, "DEFAULT_FILES", {"eventstored": [str(made.config)], "kurrentd": ["/absent"]})
     return made
 
 
@@ -138,7 +138,7 @@ def test_what_a_drop_in_says_besides_is_known(package: Package) -> None:
     found = packaged.find("eventstore.service")
     assert found is not None
     assert found.directives == ("MemoryMax=8G",)
-    assert found.command == ("/usr/bin/eventstored",)
+    assert found.start.command == ["/usr/bin/eventstored"]
     assert found.directory == "/x"
 
 

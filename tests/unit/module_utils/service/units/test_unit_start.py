@@ -54,7 +54,8 @@ def test_a_script_is_followed_through_its_variables_and_the_files_that_it_source
     start = unit_start.read({"ExecStart": [f"{tmp_path}/run-node.sh --config /a.conf"]})
     assert start.command == [f"{tmp_path}/eventstored", "--log", "/l", "--config", "/a.conf"]
     assert start.environment["EVENTSTORE_DB"] == "/srv/db"
-    assert start.computed == {"EVENTSTORE_NODE_IP", "LD_LIBRARY_PATH"}
+    assert start.unknown == {"EVENTSTORE_DB", "EVENTSTORE_NODE_IP", "LD_LIBRARY_PATH"}
+    assert not start.is_certain
 
 
 @pytest.mark.parametrize(

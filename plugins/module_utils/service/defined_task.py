@@ -1,0 +1,275 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The work of es_service on Linux for a task that says what its service is."""
+
+from __future__ import annotations
+
+import os
+import signal
+import typing as t
+from dataclasses import replace
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret, server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    ConfigError,
+    Playbook,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import DEPLOY
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import journal
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import obstacles
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import kept, systemd, unit_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
+    Definition,
+    Provider,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import (
+    ServiceProcesses,
+    make_start,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import PRESENT, STOPS, Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_name, unit_start
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import Upgrade
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Output, Request
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
+
+# A reload takes options that the next start would refuse (measured), so they are checked before it, too.
+NEED_CONFIG = ("started", "restarted", "reloaded")
+
+
+def run(request: Request, output: Output, result: Outcome) -> ServiceProcesses:
+    """Bring the service to its state, and fill in ``result``. Return the service that runs the node now."""
+    state, config, has_units = request.state, request.config, systemd.runs(request.provider)
+    stops_node = request.kind == "database" and state in STOPS and not request.replaces
+    if has_units and stops_node and (config or state == "stopped"):
+        unit_name.refuse_wrong(request.name, config, retires=request.retires_unit)
+    if config and state in PRESENT and journal.read_unfinished(config):
+        output.warn(
+            f"A run was killed while it wrote {', '.join(journal.read_unfinished(config))}: these files may not match. "
+            f"Write them again with {Playbook('site')}"
+        )
+    given = {
+        "cluster": request.make_peers(signal.alarm),
+        "check_mode": request.check_mode,
+        "enabled": True if request.enabled is None and state in PRESENT and has_units else request.enabled,
+        "start_empty": request.start_empty,
+        "is_rehearsal": request.is_rehearsal,
+    }
+    if request.replaces:
+        return _replace(request, output, result, **given)
+    control = _make_control(request, output, **given)
+    control.bring_to(state, result)
+    return control.running
+
+
+def _replace(request: Request, output: Output, result: Outcome, **given: t.Any) -> ServiceProcesses:
+    is_node = request.kind == "database" and request.config and request.executable
+    if not is_node or request.state not in ("started", "stopped") or not systemd.runs(request.provider):
+        raise ServiceError(
+            "only a service of systemd for a database node can replace another one",
+            where="replaces",
+            hint="Use it with kind: database, state: started or stopped, executable and config, on a host that "
+            "runs systemd",
+        )
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement  # rarely used
+
+    return replacement.replace_service(
+        _make_running(request, output), request.replaces, request.state, result=result, **given
+    )[0]
+
+
+def _make_control(request: Request, output: Output, **given: t.Any) -> Control:
+    if kept.keeps_anything(request):
+        running = _make_kept(request, output)
+        if (
+            request.state == "restarted"
+            and running.options.version != option_set(request.kind, request.version).version
+        ):
+            output.warn(
+                f"{request.name} keeps version {running.options.version}, because a restart installs no other one. "
+                f"To go to {request.version}, run {Playbook('rolling_upgrade')}"
+            )
+        return Control(running, **given)
+    if request.upgrade:
+        control: Control = _make_upgrade(request, output, request.upgrade, **given)
+    else:
+        control = Control(_make_running(request, output), **given)
+    if request.redefine is None and request.state in PRESENT and control.running.provider.unit:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import (
+            redefinition,  # rarely used
+        )
+
+        for warning in redefinition.check(control.running, request):
+            output.warn(warning)
+    return control
+
+
+def _make_upgrade(request: Request, output: Output, given: t.Mapping[str, t.Any], **control: t.Any) -> Upgrade:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import upgrade  # rarely used
+
+    if request.state != "restarted":
+        raise ServiceError("an upgrade is a restart", where="upgrade", hint="Use state: restarted")
+    files = upgrade.StagedFiles(given["from"], request.version, tuple(map(Path, given["files"])))
+    executable = given["executable"] or request.executable
+    old = replace(request, version=given["from"], executable=executable, arguments=given["arguments"])
+    previous = _make_running(old, output)
+    running = _make_running(request, output, previous=previous, current=files.current)
+    return upgrade.Upgrade(running, Control(previous), files, revive=given["revive"], **control)
+
+
+def _make_kept(request: Request, output: Output) -> ServiceProcesses:
+    """Describe the service as it is installed, except for the parts that the task may redefine."""
+    if not systemd.runs(request.provider):
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon  # rarely used
+
+        return _make_running(daemon.follow_record(request), output)
+    unit = systemd.read_installed(request.name)
+    if unit is None:
+        return _make_running(request, output)
+    followed, differs = kept.follow_unit(request, unit)
+    running = _make_running(followed, output, writes_unit=differs)
+    if request.state in PRESENT and obstacles.find_unwritable(running):
+        # A run was interrupted between the configuration and the unit, with which the node cannot start.
+        parts = [*(request.redefine or ()), kept.DIRECTORIES]
+        followed, differs = kept.follow_unit(replace(request, redefine=parts), unit)
+        return _make_running(followed, output, writes_unit=differs)
+    return running
+
+
+def _make_running(
+    request: Request,
+    output: Output,
+    *,
+    writes_unit: bool = True,
+    previous: ServiceProcesses | None = None,
+    current: t.Callable[[Path], Path] = Path,
+) -> ServiceProcesses:
+    """Describe the service that the request names, with its processes."""
+    options, definition = option_set(request.kind, request.version), _make_definition(request)
+    provider = _choose_provider(request, definition, writes_unit=writes_unit)
+    own = make_start(definition)
+    if not own.command:  # a stop needs no executable
+        own.command = ["--config", request.config, *request.arguments]
+    start = _read_unit(request, output, definition, provider) if provider.unit and definition.argv else own
+    output.hide(secret.collect_secrets(environment=start.environment, command=start.command))
+    effective = None
+    try:
+        try:
+            effective = _read_effective(request, output, start, current)
+        except ConfigError as error:
+            if _leads_to_start(request, provider):
+                raise
+            # A mistake in a drop-in or a JSON file must not prevent the work with a node that runs.
+            effective = _read_effective(request, output, replace(own, command=own.arguments), current)
+            output.warn(f"{request.name} would not start again: {error}")
+    except ConfigError as error:
+        if request.state in NEED_CONFIG:
+            raise
+        output.warn(f"The configuration is not valid, so nodes of an earlier manager cannot be found: {error}")
+    return ServiceProcesses(
+        definition,
+        provider,
+        options=options,
+        config=request.config,
+        effective=effective,
+        start=start,
+        previous=previous,
+        current=current,
+    )
+
+
+def _leads_to_start(request: Request, provider: Provider) -> bool:
+    """Tell whether the task starts the service, or stops it for an operation that starts it again."""
+    if request.state == "started":
+        return provider.pid() is None
+    return request.state == "restarted" or (request.state == "stopped" and bool(request.get_cluster_option("hold")))
+
+
+def _make_definition(request: Request) -> Definition:
+    environment, traits = dict(request.environment), server_traits.traits(request.version)
+    argv: list[str] = []
+    if request.executable and request.config:
+        python = [find_python()] if request.executable.endswith(".pyz") else []
+        argv = [*python, request.executable, "--config", request.config, *request.arguments]
+        if request.kind == "database" and traits.managers:
+            environment = {"LD_LIBRARY_PATH": os.path.dirname(request.executable), **environment}
+    return Definition(
+        name=request.name,
+        kind=request.kind,
+        argv=tuple(argv),
+        environment=environment,
+        user=request.user,
+        group=request.group,
+        run_dir=Path(request.run_dir),
+        writable=tuple(request.writable),
+        timeout_s=request.timeout,
+        reset_connections=request.reset_connections,
+        traits=traits,
+        daemon_reload=request.daemon_reload,
+    )
+
+
+def _choose_provider(request: Request, definition: Definition, *, writes_unit: bool) -> Provider:
+    if request.provider == "windows":
+        raise ServiceError("this host is not Windows", where="provider windows", hint="Use provider: auto")
+    if request.wrapper:
+        raise ServiceError("this host is not Windows", where="wrapper", hint="Remove the option")
+    if systemd.runs(request.provider):
+        return unit_files.SystemdProvider(definition) if writes_unit else systemd.UnitProvider(definition)
+    if request.enabled is not None:
+        raise ServiceError(
+            "a plain process cannot start with the host",
+            where="enabled",
+            hint="Remove the option, or use provider: systemd on a host that runs systemd",
+        )
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon  # rarely used
+
+    return daemon.ProcessProvider(definition)
+
+
+def _read_unit(request: Request, output: Output, definition: Definition, provider: Provider) -> Start:
+    """Read the start that the unit will have after the task, with the operator's drop-ins."""
+    start = unit_start.read_unit(f"{request.name}.service", planned=provider.plan_files(), own_command=definition.argv)
+    if start.is_certain:
+        return start
+    pid = next(filter(process_tree.is_node, provider.members()), None) if request.kind == "database" else None
+    if not pid:
+        return start if start.is_plain else replace(make_start(definition), is_plain=False, directives=start.directives)
+    if request.state == "restarted" and (warning := unit_start.describe_unknown_change(start, pid)):
+        output.warn(f"{request.name}: {warning}")
+    planned = {name: value for name, value in definition.environment.items() if name not in start.unknown}
+    start = unit_start.complete(start, pid)
+    return start if start.is_plain else replace(start, environment={**start.environment, **planned})
+
+
+def _read_effective(
+    request: Request, output: Output, start: Start, current: t.Callable[[Path], Path]
+) -> Effective | None:
+    """Return the effective options of a start; None if its file is missing and may be. Else raise ConfigError."""
+    if not request.config:
+        return None
+    options = option_set(request.kind, request.version)
+    path = request.config
+    if request.config not in start.command and request.kind == "database":  # a drop-in has another command
+        path = start.find_config(options)
+    text = file_text.read_if_exists(current(Path(path))) if path else ""
+    if text is None:
+        if request.state in NEED_CONFIG and (not request.check_mode or request.is_rehearsal):
+            missing = "the configuration file is missing"
+            raise ConfigError(missing, where=path, hint="Nothing was started", remedies=[DEPLOY])
+        return None
+    output.hide(document.find_file_secrets(text))
+    items = document.read(text, where=path, keyed=options.keyed).items
+    unknown = [item.key for item in items if not options.find(item.key)]
+    for name in unknown:  # a patch release may have it; if not, the server says so
+        output.warn(f"{path}: {name} is not known to be an option of a {request.kind} node {options.version}")
+    return start.read_options(options.extended(unknown), path, text=text)

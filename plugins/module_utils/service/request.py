@@ -1,0 +1,90 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The options of an es_service task, as one value."""
+
+from __future__ import annotations
+
+import os
+import socket
+import typing as t
+from dataclasses import dataclass, field, fields
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import REHEARSE, STOPS
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+
+# The defaults of the times in the option ``cluster``, in seconds.
+TIMES = {"settle": 1.0, "wait": 15.0, "stall": 120.0, "calm": 2.0}
+
+
+class Output(t.Protocol):
+    """What a task tells Ansible even if it fails."""
+
+    def warn(self, warning: str, /) -> None:
+        """Show a warning."""
+
+    def hide(self, values: t.Iterable[str], /) -> None:
+        """Mask these values in the log and in the result."""
+
+
+@dataclass(frozen=True)
+class Request:
+    """The module's documentation describes the fields. ``written``: the options that the task itself has."""
+
+    name: str = ""
+    kind: str = ""
+    state: str = "started"
+    provider: str = "auto"
+    enabled: bool | None = None
+    daemon_reload: bool = False
+    executable: str = ""
+    wrapper: str = ""
+    config: str = ""
+    version: str = ""
+    arguments: t.Sequence[str] = ()
+    environment: t.Mapping[str, str] = field(default_factory=dict)
+    user: str | None = None
+    group: str | None = None
+    run_dir: str = "/run/eventstore"
+    writable: t.Sequence[str] = ()
+    timeout: int = 60
+    reset_connections: bool = True
+    replaces: str = ""
+    redefine: t.Sequence[str] | None = None
+    start_empty: bool = False
+    cluster: t.Mapping[str, t.Any] | None = None
+    step: str = ""
+    as_node: t.Mapping[str, t.Any] | None = None
+    upgrade: t.Mapping[str, t.Any] | None = None
+    check_mode: bool = False
+    written: t.Collection[str] = ()
+
+    @classmethod
+    def parse(
+        cls, params: t.Mapping[str, t.Any], *, check_mode: bool = False, written: t.Collection[str] = ()
+    ) -> Request:
+        """Read the arguments of a task, which Ansible has validated."""
+        given = {each.name: params[each.name] for each in fields(cls) if params.get(each.name) is not None}
+        given["environment"] = {str(name): str(value) for name, value in given.get("environment", {}).items()}
+        return cls(**given, check_mode=check_mode or given.get("step") == REHEARSE, written=written)
+
+    @property
+    def is_rehearsal(self) -> bool:
+        return self.step == REHEARSE
+
+    @property
+    def retires_unit(self) -> bool:
+        """True if the task switches its unit off for good, as when another unit has taken its place."""
+        return self.state == "absent" or (self.state == "stopped" and self.enabled is False)
+
+    def get_cluster_option(self, name: str) -> t.Any:
+        return (self.cluster or {}).get(name)
+
+    def make_peers(self, *more: t.Any) -> Peers | None:
+        """Read the option ``cluster`` if the task stops or starts nodes, else None. ``more`` goes to Peers."""
+        if self.cluster is None or self.state not in (*STOPS, "started"):
+            return None
+        given = {**TIMES, **self.cluster, "as_node": self.as_node}
+        owner = given.get("owner") or f"{accounts.get_user_name(os.geteuid())}@{socket.gethostname()}:{os.getpid()}"
+        stall = max(given["stall"], self.timeout)
+        return Peers({**given, "name": given.get("name") or self.name, "owner": owner, "stall": stall}, *more)

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds the missing files, directories and accounts of a unit, which systemd would only notice during the start."""
+
+from __future__ import annotations
+
+import glob
+import os
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.start_script import UNKNOWN
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
+
+# The directives that make systemd create a directory, and where it does so.
+_MADE_BELOW = {
+    "RuntimeDirectory": "/run",
+    "StateDirectory": "/var/lib",
+    "CacheDirectory": "/var/cache",
+    "LogsDirectory": "/var/log",
+    "ConfigurationDirectory": "/etc",
+}
+
+
+def find_missing(start: Start, provided: t.Container[str | None] = ()) -> t.Iterator[str]:
+    """Report what the unit names and the host lacks. ``provided``: the names that the task itself answers for."""
+    for pattern in filter(_is_required, start.directives.get("EnvironmentFile", ())):
+        if pattern not in map(str, start.files) and not glob.glob(pattern):
+            yield f"its unit needs {pattern} (EnvironmentFile), which does not exist"
+    if start.directives.keys() & unit_start.OWN_PATHS:
+        return
+    made = []
+    for directive, parent in _MADE_BELOW.items():
+        made += [f"{parent}/{name}/" for name in _list_words(start, directive)]
+    for directive, path in _list_paths(start):
+        if _is_required(path) and path not in provided and not os.path.exists(path):
+            real = os.path.realpath(path)
+            if not any(each.startswith(f"{real}/") or real.startswith(each) for each in made):
+                yield f"its unit needs {path} ({directive}), which does not exist"
+    yield from _find_missing_accounts(start, provided)
+
+
+def _find_missing_accounts(start: Start, provided: t.Container[str | None]) -> t.Iterator[str]:
+    if "DynamicUser" in start.directives:
+        return
+    found = [("user", start.user, accounts.resolve_ids(start.user, None, check_mode=True)[0])]
+    for group in (start.group, *_list_words(start, "SupplementaryGroups")):
+        found.append(("group", group, accounts.resolve_ids(None, group, check_mode=True)[1]))  # noqa: PERF401
+    for what, name, number in found:
+        if number == accounts.NOT_YET_MADE and name not in provided and UNKNOWN not in str(name):
+            yield f"its unit needs the {what} {name}, which does not exist"
+
+
+def _list_paths(start: Start) -> t.Iterator[tuple[str, str]]:
+    yield "WorkingDirectory", unit_start.get_last(start, "WorkingDirectory")
+    for directive in ("ReadWritePaths", "ReadOnlyPaths", "InaccessiblePaths"):
+        for path in _list_words(start, directive):
+            yield directive, path
+    for directive in ("ExecStartPre", "ExecStart", "ExecStartPost"):
+        for line in start.directives.get(directive, ()):
+            yield directive, "".join(unit_start.split(line)[:1]).lstrip("@:+!")
+
+
+def _list_words(start: Start, directive: str) -> list[str]:
+    return unit_start.split(" ".join(start.directives.get(directive, ())))
+
+
+def _is_required(path: str) -> bool:
+    """Tell whether a path is known, and has no dash before it, which would make it optional."""
+    return path.startswith("/") and UNKNOWN not in path
