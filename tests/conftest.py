@@ -86,6 +86,17 @@ def pytest_make_parametrize_id(val: object, argname: str) -> str | None:
     return argname if isinstance(val, (str, bytes)) and len(val) > 100 else None
 
 
+@pytest.fixture(autouse=os.stat("/").st_uid != 0, scope="session")
+def _recognize_root() -> t.Iterator[None]:
+    """In the user namespace of scripts/apart, root's directories seem to be nobody's, so no link would be followed."""
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import Others
+
+    root, may_have_made = os.stat("/").st_uid, Others.may_have_made
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Others, "may_have_made", lambda others, file: file.st_uid != root and may_have_made(others, file))
+        yield
+
+
 class RunModule(t.Protocol):
     def __call__(
         self, name: str, args: dict[str, t.Any], *, check: bool = False, diff: bool = False

@@ -107,11 +107,12 @@ def test_the_wait_ends_with_the_node_and_not_with_an_heir_of_its_pid(
     monkeypatch: pytest.MonkeyPatch, is_running: bool
 ) -> None:
     descriptor, other_end = os.pipe()
-    monkeypatch.setattr(os, "pidfd_open", lambda _pid: descriptor, raising=False)
     monkeypatch.setattr(os, "killpg", mock.Mock(side_effect=ProcessLookupError))
     monkeypatch.setattr(procfs, "is_running", lambda *_process: is_running)
 
     async def watch() -> None:
+        # Not earlier: from Python 3.14 on, a new event loop calls it too.
+        monkeypatch.setattr(os, "pidfd_open", lambda _pid: descriptor, raising=False)
         waiting = asyncio.create_task(Process(Running(2, 20, COMMAND)).wait())
         await asyncio.sleep(0)
         assert waiting.done() != is_running

@@ -96,7 +96,7 @@ def test_the_systemd_of_the_computer_is_hidden_from_the_command_alone() -> None:
 @pytest.mark.parametrize("status", [0, 1])
 def test_pytest_alone_keeps_only_the_files_of_a_failed_run(tmp_path: Path, status: int) -> None:
     (tmp_path / "test_it.py").write_text(f"def test(tmp_path): (tmp_path / 'log').touch(); assert not {status}")
-    environment = {"TMPDIR": str(tmp_path), "PYTHONPATH": str(ROOT)}
+    environment = {"TMPDIR": str(tmp_path), "PYTHONPATH": f"{ROOT}:{ROOT / 'collections'}"}
     command = [sys.executable, "-m", "pytest", "-p", "tests.conftest", "test_it.py"]
     assert subprocess.call(command, cwd=tmp_path, env=environment) == status
     assert len(list(tmp_path.glob("pytest-of-*/pytest-0/test0/log"))) == status
