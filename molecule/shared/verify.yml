@@ -46,7 +46,8 @@
       changed_when: false
       register: verify_modes
       failed_when: >-
-        verify_modes.stdout_lines | sort != (expected_files | list + verify_notes + verify_histories) | map('regex_replace', '$', ' root:root 644') | sort
+        verify_modes.stdout_lines | sort != (expected_files | list + verify_notes + verify_histories + expected_markers | default([]))
+        | map('regex_replace', '$', ' root:root 644') | sort
       vars: &notes
         verify_histories: "{{ verify_notes | map('regex_replace', '[.]data$', '.history') }}"
         verify_notes: "{{ expected_files | select('search', '[.]yaml$') | reject('search', '/manager[.]yaml$') | map('regex_replace', '$', '.data') }}"
