@@ -314,6 +314,7 @@ def run_as_leader(
                 "HOME": str(scratch),
                 "LANG": "C.UTF-8",
                 **_build_environment(software),
+                **_pin_directories(software.version, options),
             },
             stdin=subprocess.PIPE,
             stdout=output,
@@ -419,6 +420,17 @@ def _build_environment(software: Software) -> dict[str, str]:
         return {**_OPEN, **found}
     quiet = isolated.build_quiet_options(software.version)
     return {**found, **{f"{traits.prefixes[0]}{section.upper()}__ENABLED": "false" for section in quiet}}
+
+
+def _pin_directories(version: str, options: isolated.Options) -> dict[str, str]:
+    """Repeat the scratch directories as variables where the host's JSON files would override the node's own file.
+
+    Those can name the database of the cluster's node, or its log directory, where a server deletes old files.
+    """
+    traits = server_traits.traits(version)
+    if traits.reader != server_traits.SECTIONS or traits.file_overrides_json:
+        return {}
+    return {f"{traits.prefixes[0]}{name.upper()}": options[name] for name in ("Db", "Index", "Log")}
 
 
 def _send_request(request: Request, tls: ssl.SSLContext | None = None) -> Result:

@@ -278,6 +278,20 @@ def test_a_backup_that_others_can_read_is_named(source: Database, empty_store: S
     assert len(LocalMachine().note(made, source.path, 0)) == count
 
 
+@pytest.mark.parametrize(("version", "prefix"), [("24.10.14", "EVENTSTORE"), ("25.1.0", "KURRENTDB")])
+def test_no_json_file_can_lead_the_verifying_node_to_the_live_directories(
+    source: Database, empty_store: Store, tmp_path: Path, version: str, prefix: str
+) -> None:
+    made, _copied = take(source, empty_store, "1")
+    node = tmp_path / "node"
+    node.write_text(f"#!/bin/sh\necho ${prefix}_DB ${prefix}_INDEX ${prefix}_LOG >seen\nexit 127\n")
+    node.chmod(0o755)
+    with pytest.raises(ServiceError):
+        trial_start.verify_backup(made, trial_start.Software(str(node), version), 60)
+    scratch = made.path.with_name(trial_start.SCRATCH)
+    assert (tmp_path / "seen").read_text().split() == [str(scratch / name) for name in ("db", "index", "log")]
+
+
 def test_a_slow_start_is_no_fault_of_the_backup(source: Database, empty_store: Store, tmp_path: Path) -> None:
     """The node also gets the variables that open an encrypted log, and no others."""
     made, _copied = take(source, empty_store, "1")
