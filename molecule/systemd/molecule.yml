@@ -5,5 +5,6 @@
 ansible:
   playbooks:
     verify: verify.yml
+    side_effect: side_effect.yml
 scenario:
-  test_sequence: [create, prepare, converge, idempotence, verify, destroy]
+  test_sequence: [create, prepare, converge, idempotence, verify, side_effect, destroy]

@@ -188,6 +188,27 @@ def two_are_left() -> bool:
     return True
 
 
+def by_name(state: str, **more: object) -> dict[str, t.Any]:
+    return {"eventstore.cluster.es_service": {"name": SERVICE, "state": state, **more}}
+
+
+def test_managers_are_restarted_by_their_name_and_the_leader_last(deployed: Site) -> None:
+    machines = deployed.machines
+    before = {host: machine.services[SERVICE] for host, machine in machines.items()}
+    (leader,) = (host for host, machine in machines.items() if "master" in curl(f"http://{machine.ip}:2113/info")[1])
+    results = Ansible(deployed.ansible.folder / "by-name").tasks(machines, [by_name("restarted")])
+    started = {}
+    for host, (result,) in results.items():
+        assert not result["failed"], result
+        assert not result.get("warnings")
+        after = machines[host].services[SERVICE]
+        assert after["pid"] != before[host]["pid"]
+        assert all(after[key] == before[host][key] for key in ("account", "start", "delayed", "config"))
+        started[psutil.Process(after["pid"]).create_time()] = host
+    assert started[max(started)] == leader
+    assert has_full_cluster(NET)
+
+
 def test_a_stop_that_would_cost_the_majority_never_reaches_the_service_control_manager(site: Site) -> None:
     """Over winrm; the node of another machine is down already."""
     node1, node3 = site.machines["node1"], site.machines["node3"]
@@ -197,15 +218,19 @@ def test_a_stop_that_would_cost_the_majority_never_reaches_the_service_control_m
     tasks = [es_service(state) for state in ("stopped", "restarted", "absent")]
     without = {"eventstore.cluster.es_service": {**tasks[0]["eventstore.cluster.es_service"], "cluster": None}}
     plays = Ansible(site.ansible.folder / "refused")
-    results = plays.tasks({"node1": node1}, [*tasks, without])["node1"]
+    results = plays.tasks({"node1": node1}, [*tasks, without, by_name("stopped", cluster={"wait": 0})])["node1"]
     for result in results[:3]:
         assert result["failed"]
         assert "1 of 3 nodes would remain in sync (node2/database) and 2 are needed" in result["msg"]
         assert "node3/database" in result["msg"]  # what to bring back first
     assert "cluster is not set" in results[3]["msg"]
+    assert "1 of 3 nodes would remain in sync" in results[4]["msg"]
     assert (node1.changes(), node1.services, node1.urlacl) == before
     assert psutil.Process(node1.services[SERVICE]["pid"]).is_running()
     assert curl(f"http://{NET}.11:2113/info")[0] == 200
+    (started,) = plays.tasks({"node3": node3}, [by_name("started")])["node3"]
+    assert not started["failed"], started
+    assert has_full_cluster(NET)
 
 
 @pytest.mark.slow  # unit/plugin_utils/windows/test_windows_service.py
