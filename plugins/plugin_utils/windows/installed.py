@@ -12,10 +12,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import command, network
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
+    wait_until_caught_up,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import manager_cluster
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS, make_peers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registration import KeptRegistration
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import (
@@ -25,7 +28,6 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service
 )
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 
@@ -60,8 +62,8 @@ def run(host: WindowsHost, params: Params) -> dict[str, t.Any]:
     refuse_unsupported(completed)
     service = InstalledManager(host, completed)
     if params["step"] == states.DISCOVER:
-        return service.describe(params)
-    return service.bring_to(params["state"], service.connect(service.cluster))
+        return service.describe()
+    return service.bring_to(params["state"], service.cluster.make_peers(service.request))
 
 
 class InstalledManager(WindowsService):
@@ -69,6 +71,7 @@ class InstalledManager(WindowsService):
 
     def __init__(self, host: WindowsHost, params: Params) -> None:
         super().__init__(host, params)
+        self.request = Request.parse(params)
         self._server.prefetch("restarted", self._program)
         self._server.read()
         self._registration = KeptRegistration(host, self._server, params, self._result)
@@ -94,11 +97,8 @@ class InstalledManager(WindowsService):
         held = network.find_held_endpoints(server.found.pid or 0, servers.find_listeners(self._host))
         return replace(manager, running=Stop(self._name, tuple(running.addresses.values()), size), listening=held)
 
-    def describe(self, params: Params) -> dict[str, t.Any]:
-        return self.cluster.describe(params, is_running=self._server.found.runs)
-
-    def connect(self, cluster: manager_cluster.ManagerCluster) -> Peers | None:
-        return make_peers({**self._params, "cluster": cluster.make_option(self._params)})
+    def describe(self) -> dict[str, t.Any]:
+        return self.cluster.describe(self.request, is_running=self._server.found.runs)
 
     def find_running_nodes(self) -> Stop:
         return replace(super().find_running_nodes(), cluster_size=self._manager.running.cluster_size)
@@ -111,13 +111,21 @@ class InstalledManager(WindowsService):
 
     def begin(self, result: states.Outcome, permitted: Permission) -> None:
         super().begin(result, permitted)
-        if result.seen or self._host.check_mode:
-            return
-        started = replace(self._manager, running=Stop(self._name, ()), listening=())
-        result.warnings += manager_cluster.wait_until_caught_up(
-            started.planned,
-            lambda: self.connect(manager_cluster.ManagerCluster(started)),
-            (self._params["cluster"] or {}).get("wait", ARGUMENTS["cluster"]["options"]["wait"]["default"]),
-            self._explain_exit,
-            self._watch_work(),
-        )
+        if not result.seen:
+            self._wait_until_in_sync(was_started=True)
+
+    def _check_running(self, files: servers.Files) -> None:
+        super()._check_running(files)
+        if not self._find_restart_reasons(files):  # a pending change may be what a node needs to join
+            self._wait_until_in_sync(was_started=False)
+
+    def _wait_until_in_sync(self, *, was_started: bool) -> None:
+        if not self._host.check_mode:
+            self._result.warnings += wait_until_caught_up(
+                self._manager.planned,
+                lambda: self.cluster.find_again().make_peers(self.request),
+                self._explain_exit,
+                self._watch_work(),
+                was_started=was_started,
+                wait_s=self.request.get_cluster_option("wait"),
+            )

@@ -151,12 +151,12 @@ class Server:
         nodes = []
         for entry in self._read_watchdog(manager, {}):
             path = entry.config or ""
-            text = self._read_text(path, {}) if path else ""
-            if text is None:
+            text = self._read_text(path, {}) if path else None
+            if path and text is None:
                 raise ConfigError("the configuration file is missing", where=path, hint="Nothing was changed")
             options = option_set("database", VERSIONS[-1])
             nodes.append(
-                layers.effective(options, file=text or None, file_name=path, environment={}, arguments=entry.arguments)
+                layers.effective(options, file=text, file_name=path, environment={}, arguments=entry.arguments)
             )
         return nodes
 

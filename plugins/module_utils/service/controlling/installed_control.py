@@ -5,18 +5,19 @@
 from __future__ import annotations
 
 import contextlib
-import time
 import typing as t
 from dataclasses import replace
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_older_series
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, keyed
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import peer_trial, peer_verdict
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
+    wait_until_caught_up,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import provide_run_dir
@@ -28,7 +29,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import Comeback
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import (
     foreign_unit,
     installed,
@@ -270,22 +270,15 @@ class InstalledControl(Control):
             self._wait_until_in_sync(result, self._read_again(), was_started=True)
 
     def _wait_until_in_sync(self, result: Outcome, peers: Peers | None, *, was_started: bool) -> None:
-        """Wait as after a restart, so that the next host can stop. The first node of a stopped cluster cannot."""
-        if not peers or not peers.targets or peers.size <= 1:
-            return
-        own = self.running.nodes()
-        watch = Watch(address for known in own.nodes for address in known)
-        if not wait_until(lambda: peers.sweep().master, bool, timeout_s=peers.wait_s).ok:
-            result.warnings.append(f"{self.name} runs, but its cluster has no leader yet")
-            return
-
-        def look() -> t.Any:
-            cluster = peers.sweep()
-            watch.add(cluster, time.monotonic())
-            return cluster
-
-        comeback = Comeback(own, (), look, watch, stall_s=peers.stall_s, calm_s=peers.calm_s if was_started else 0.0)
-        comeback.wait(peers.name, self._check_exits, self.measure_work)
+        if peers and peers.targets and peers.size > 1:
+            result.warnings += wait_until_caught_up(
+                self.running.nodes(),
+                lambda: peers,
+                self._check_exits,
+                self.measure_work,
+                was_started=was_started,
+                wait_s=peers.wait_s,
+            )
 
     def _reload(self, result: Outcome, pid: int | None) -> None:
         if not self._check_mode:  # for the record of the reload; a start by anyone else has not made it

@@ -8,26 +8,22 @@ The files may have changed since the start, so the seeds count only if the runni
 from __future__ import annotations
 
 import contextlib
-import time
 import typing as t
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import discovery, query, view
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import Comeback
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
 
 TIMEOUT_S = readiness.ANSWER_TIMEOUT_S
-Params = t.Mapping[str, t.Any]
 
 
 @dataclass(frozen=True)
@@ -56,7 +52,7 @@ class ManagerCluster:
     """The cluster of a manager, as it is when this is made. ``size``: the ClusterSize to count by, 0 if unknown."""
 
     def __init__(self, manager: Manager) -> None:
-        self._manager = manager
+        self.manager = manager
         own = manager.running if manager.running.nodes else manager.planned
         expected = own.cluster_size or manager.planned.cluster_size or 0
         self._cluster = view.ClusterView([]) if own.cluster_size == 1 or not own.nodes else _ask(manager, expected)
@@ -72,34 +68,40 @@ class ManagerCluster:
 
     def _is_in_cluster(self) -> bool:
         in_sync = [node for node in self._own if node.is_alive and node.member and node.member.is_in_sync]
-        return self._is_single or len(in_sync) >= len(self._manager.running.nodes or self._manager.nodes)
+        return self._is_single or len(in_sync) >= len(self.manager.running.nodes or self.manager.nodes)
 
-    def describe(self, params: Params, *, is_running: bool) -> dict[str, t.Any]:
+    def describe(self, request: Request, *, is_running: bool, uptime_s: float | None = None) -> dict[str, t.Any]:
         """Return the result of the step ``discover``."""
         return {
             "changed": False,
             "kind": view.MANAGER,
-            "version": params["version"] or "",
-            "cluster": self._describe_cluster(params),
+            "version": "",
+            "cluster": self._describe_cluster(request),
             "is_leader": any(node.is_alive and node.member and node.member.is_master for node in self._own),
             "is_running": is_running,
             "is_in_cluster": is_running and self._is_in_cluster(),
-            "uptime_s": None,
+            "uptime_s": uptime_s,
             "needs_password": True,
         }
 
-    def make_option(self, params: Params) -> dict[str, t.Any] | None:
-        """Return the option ``cluster`` for the checks; None if no other node is known, which refuses a stop."""
-        cluster = self._describe_cluster(params)
+    def make_peers(self, request: Request, *more: t.Any) -> Peers | None:
+        """Do as ``Request.make_peers``; None if no other node is known, which refuses a stop."""
+        cluster = self._describe_cluster(request)
         if self._is_single:  # which has no quorum to keep
-            return {"override": cluster["name"], **cluster}
-        return cluster if cluster["endpoints"] or cluster.get("override") else None
+            cluster.setdefault("override", cluster["name"])
+        if not (cluster["endpoints"] or cluster.get("override")):
+            return None
+        return replace(request, cluster=cluster).make_peers(*more)
 
-    def _describe_cluster(self, params: Params) -> dict[str, t.Any]:
+    def find_again(self) -> ManagerCluster:
+        """Find the cluster of the nodes in the files, after their start."""
+        return ManagerCluster(replace(self.manager, running=self.manager.planned, listening=()))
+
+    def _describe_cluster(self, request: Request) -> dict[str, t.Any]:
         """Return the option ``cluster``; what the task gives wins."""
-        given = {key: value for key, value in (params["cluster"] or {}).items() if value is not None}
-        endpoints = self._list_endpoints((params["as_node"] or {}).get("host", ""))
-        found = {"name": params["name"], "endpoints": endpoints, "cluster_size": self.size or None}
+        given = {key: value for key, value in (request.cluster or {}).items() if value is not None}
+        endpoints = self._list_endpoints((request.as_node or {}).get("host", ""))
+        found = {"name": request.name, "endpoints": endpoints, "cluster_size": self.size or None}
         return {**found, **given}
 
     def _list_endpoints(self, host: str) -> list[dict[str, str]]:
@@ -108,7 +110,7 @@ class ManagerCluster:
         endpoints = {}
         for server in sorted(self._cluster.servers, key=lambda server: server.key):
             if member := server.member:
-                address = member.external_http if self._manager.is_remote else member.key
+                address = member.external_http if self.manager.is_remote else member.key
                 kind = view.MANAGER if member.is_manager else view.DATABASE
                 entry = {"address": str(address), "internal": str(member.key), "kind": kind}
                 endpoints[address] = {**entry, "host": host} if server in self._own else entry
@@ -116,45 +118,16 @@ class ManagerCluster:
 
     def find_restart_obstacles(self) -> t.Iterator[str]:
         """Report the changes in the files with which a running node would not be seen to rejoin its cluster."""
-        planned = self._manager.planned
+        planned = self.manager.planned
         if self.size > 1 and planned.cluster_size == 1:
             yield f"its node is one of {self.size}, but would start as a cluster of one; set ClusterSize: {self.size}"
-        keys = [addresses.find_gossip_address(node.by_name, lists_clients=False) for node in self._manager.nodes]
+        keys = [addresses.find_gossip_address(node.by_name, lists_clients=False) for node in self.manager.nodes]
         for node in self._own:
             if not any(key == node.key or (is_any(key.host) and key.port == node.key.port) for key in keys):
                 yield (
                     f"it runs the node {node.key}, which its files no longer start; correct them, or use state: "
                     "stopped, and then state: started"
                 )
-
-
-def wait_until_caught_up(
-    own: conditions.Stop,
-    find_peers: t.Callable[[], Peers | None],
-    wait_s: float,
-    problem: t.Callable[[], str],
-    work: t.Callable[[], float],
-) -> list[str]:
-    """Wait for the started nodes as after a restart. The first host of a stopped cluster cannot: return a warning."""
-    if not own.nodes or own.cluster_size == 1:
-        return []
-    peers: Peers | None = None
-    watch = Watch(address for known in own.nodes for address in known)
-
-    def look() -> view.ClusterView:
-        nonlocal peers
-        cluster = peers.sweep() if peers else view.ClusterView([])
-        asked = [node for node in conditions.find_stopped_nodes(cluster, own) if node.target]
-        if not cluster.master or len(asked) < len(own.nodes):  # gossip lists a node only once it has started
-            peers = find_peers() or peers
-        watch.add(cluster, time.monotonic())
-        return cluster
-
-    look()
-    if not wait_until(lambda: look().master, bool, timeout_s=wait_s).ok or not peers:
-        return [f"{own.service} was started, but its cluster has no leader yet"]
-    Comeback(own, (), look, watch, stall_s=peers.stall_s, calm_s=peers.calm_s).wait(peers.name, problem, work)
-    return []
 
 
 def _list_nodes(cluster: view.ClusterView) -> list[view.ServerView]:

@@ -43,14 +43,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.units i
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 
-NEEDS_DEFINITION = "Nothing was changed. Add the options kind, executable and config"
 _UNITS_S = {"d": 86400, "h": 3600, "min": 60, "s": 1}
 NOTES = Path("/var/lib/eventstore.cluster")  # not below /run, so that a boot does not forget them
 
 
 @dataclass(frozen=True)
 class Unit:
-    """A unit that runs a database node, or would. ``pid``: of the node.
+    """A unit that runs a database node or a manager, or would. ``pid``: of the node; None for a manager.
 
     ``start``: its next start, in which the running node has filled in what the files do not tell.
     """
@@ -59,6 +58,7 @@ class Unit:
     pid: int | None
     start: Start
     stop_timeout_s: float = 0.0  # before which systemd would not kill the node
+    kind: str = "database"
 
     @property
     def pids(self) -> list[int]:
@@ -76,13 +76,17 @@ def locate_note(name: str) -> Path:
 
 
 def find(name: str, *, retires: bool = False) -> Unit:
-    """Read a unit; raise ServiceError unless it is the service of one database node. ``retires``: or it was that."""
+    """Read a unit; raise ServiceError unless it runs one database node or a manager. ``retires``: or it has done so."""
     state = systemd.show(f"{name}.service", "Id", "SubState", "TimeoutStopUSec")
     unit = state["Id"] or f"{name}.service"  # the name may be an alias
     name = unit.removesuffix(unit_name.SUFFIX)
     start = unit_start.read_unit(unit)
     if any(word.endswith(".pyz") for word in start.command[:2]):
-        raise ServiceError(f"{unit} runs a manager, not a database node", where="name", hint=NEEDS_DEFINITION)
+        if unit_start.get_last(start, "Type") == "oneshot":
+            raise ServiceError(
+                f"{unit} runs a scheduled job, not a server", where="name", remedies=[unit_name.LIST_UNITS]
+            )
+        return Unit(name, None, start, parse_timeout(state["TimeoutStopUSec"]), kind="manager")
     unit_name.refuse_wrong(name, None, retires=retires)
     pid = _find_node(unit)
     if pid:
@@ -186,6 +190,7 @@ def find_only_node() -> Unit:
         for name in systemd.list_installed_services() or names:
             with contextlib.suppress(ServiceError):
                 found.append(find(name))
+        found = [unit for unit in found if unit.kind == "database"]
     if len(found) != 1:
         raise ServiceError(f"expected one database node on this host, found {len(found) or 'none'}", hint=hint)
     return found[0]

@@ -5,14 +5,17 @@ from __future__ import annotations
 
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import MagicMock
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import installed_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery, server_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed
 
 
@@ -68,3 +71,37 @@ def test_a_password_is_not_masked_in_the_addresses_that_the_controller_sends_bac
 @pytest.mark.parametrize(("shown", "seconds"), [("1min 30s", 90), ("10min", 600), ("500ms", 0), ("infinity", 3600)])
 def test_the_node_gets_the_time_to_stop_that_its_unit_allows(shown: str, seconds: int) -> None:
     assert installed.parse_timeout(shown) == seconds
+
+
+@pytest.fixture
+def manager(host: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
+    """Make the control of a stopped manager, whose node has the program and the file of ``host``."""
+    host.config.write_text("ClusterSize: 1\n")
+    (tmp_path / "list").write_text(f"# --config {host.config}\n")
+    (tmp_path / "m.yaml").write_text(f"WatchdogConfig: {tmp_path}/list\nDiscoverViaDns: false\n")
+    host.start.command = ["/usr/bin/python3", "/m.pyz", "--config", "m.yaml", "--node-executable", str(host.program)]
+    monkeypatch.setattr(installed, "find", lambda name, **_more: installed.Unit(name, None, host.start, kind="manager"))
+    provider = SimpleNamespace(pid=lambda: None, members=list, obstacles=lambda **_how: [])
+    monkeypatch.setattr(installed_task.systemd, "UnitProvider", lambda _definition: provider)
+    monkeypatch.setattr(query, "ask", lambda *_given: [])
+    return lambda **task: installed_task.make_task(Request("es", **task), MagicMock()).make_control()
+
+
+def test_a_mistake_in_the_file_of_a_managers_node_prevents_a_restart_but_no_stop(host: Host, manager) -> None:
+    host.config.write_text("StatsPeriodSek: 5\n")
+    with pytest.raises(ConfigError, match="StatsPeriodSek"):
+        manager(state="restarted")
+    assert manager(state="stopped").running.node_commands == [[str(host.program), "--config", str(host.config)]]
+
+
+def test_a_manager_is_not_restarted_without_the_program_of_its_nodes(manager) -> None:
+    control = manager(state="restarted", arguments=["--node-executable", "/gone"])
+    assert "the program of its nodes, /gone, is missing or not executable" in control.find_obstacles(Occasion.RESTART)
+
+
+@pytest.mark.parametrize(
+    ("task", "told"), [({"kind": "database"}, "runs a manager"), ({"state": "reloaded"}, "cannot reload")]
+)
+def test_a_task_for_a_database_node_is_refused_for_a_manager(manager, task, told) -> None:
+    with pytest.raises(ServiceError, match=told):
+        manager(**task)

@@ -9,17 +9,19 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
+    wait_until_caught_up,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.manager_cluster import (
     Manager,
     ManagerCluster,
-    wait_until_caught_up,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import parse_options
 from tests.doubles.gossip.answers import AWAY, HEALTHY, REFUSED, Network, cluster_of
 
-TASK = {"name": "es", "version": None, "cluster": None, "as_node": {"host": "one"}}
+TASK = Request("es", as_node={"host": "one"}, timeout=0, cluster={"stall": 0, "calm": 0})
 OWN = (frozenset({Endpoint("10.0.0.1", 2112)}),)
 RUNNING, STOPPED, CHANGED = Stop("es", OWN, 3), Stop("es", ()), Stop("es", OWN, None)
 SEEDS = "DiscoverViaDns: false\nGossipSeed: ['10.0.0.2:30777']"
@@ -40,7 +42,7 @@ def find(running=RUNNING, manager=SEEDS, node="ClusterSize: 3", **more):
 
 
 def list_addresses(cluster):
-    return [entry["address"] for entry in cluster.make_option(TASK)["endpoints"]]
+    return [str(target.address) for target in cluster.make_peers(TASK).targets]
 
 
 @pytest.mark.parametrize("states", [("Master", "Slave"), ("Slave", "Master"), ("Master dead", "Master")])
@@ -65,9 +67,9 @@ def test_the_controller_needs_only_external_ports(network):
 
 def test_only_a_node_that_runs_as_a_cluster_of_one_needs_no_others(network):
     network.faults = dict.fromkeys(HEALTHY, REFUSED)
-    assert find().make_option(TASK) is None
-    assert find(CHANGED, node="ClusterSize: 1").make_option(TASK) is None
-    assert find(Stop("es", OWN, 1)).make_option(TASK)["override"] == "es"
+    assert find().make_peers(TASK) is None
+    assert find(CHANGED, node="ClusterSize: 1").make_peers(TASK) is None
+    assert find(Stop("es", OWN, 1)).make_peers(TASK).override == "es"
 
 
 @pytest.mark.parametrize(
@@ -81,11 +83,11 @@ def test_files_that_would_take_a_node_out_of_its_cluster_are_an_obstacle(node, t
 
 def test_a_start_waits_for_the_node_if_there_is_a_leader(network):
     def wait():
-        return wait_until_caught_up(RUNNING, lambda: Peers(find().make_option(TASK)), 0, str, float)
+        return wait_until_caught_up(RUNNING, lambda: find().make_peers(TASK), str, float, was_started=True, wait_s=0)
 
     assert wait() == []
     network.words.update(cluster_of("CatchingUp", "Master"))
     with pytest.raises(ServiceError, match="is CatchingUp"):
         wait()
     network.words.update(cluster_of("Unknown", "Slave dead", "Slave dead"))
-    assert wait() == ["es was started, but its cluster has no leader yet"]
+    assert wait() == ["es runs, but its cluster has no leader yet"]

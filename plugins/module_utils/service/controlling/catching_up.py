@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Waits until the nodes of an installed service have caught up, so that the next host can stop."""
+
+from __future__ import annotations
+
+import time
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import TIMES
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import (
+    Stop,
+    find_stopped_nodes,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import Comeback
+
+
+def wait_until_caught_up(
+    own: Stop,
+    find_peers: t.Callable[[], Peers | None],
+    problem: t.Callable[[], str],
+    work: t.Callable[[], float],
+    *,
+    was_started: bool,
+    wait_s: float | None,
+) -> list[str]:
+    """Wait as after a restart. The first host of a stopped cluster cannot, and gets a warning after ``wait_s``."""
+    if not own.nodes or own.cluster_size == 1:
+        return []
+    if not all(own.nodes):
+        return [f"{own.service} runs, but whether it has caught up is not known, because its options name no address"]
+    peers = find_peers()
+    watch = Watch(address for known in own.nodes for address in known)
+
+    def look() -> ClusterView:
+        nonlocal peers
+        cluster = peers.sweep() if peers else ClusterView([])
+        asked = [node for node in find_stopped_nodes(cluster, own) if node.target]
+        if not cluster.master or len(asked) < len(own.nodes):  # gossip lists a node only once it has started
+            peers = find_peers() or peers
+        watch.add(cluster, time.monotonic())
+        return cluster
+
+    elected = wait_until(lambda: look().master, bool, timeout_s=TIMES["wait"] if wait_s is None else wait_s)
+    if not elected.ok or not peers:
+        return [f"{own.service} runs, but its cluster has no leader yet"]
+    comeback = Comeback(own, (), look, watch, stall_s=peers.stall_s, calm_s=peers.calm_s if was_started else 0.0)
+    comeback.wait(peers.name, problem, work)
+    return []

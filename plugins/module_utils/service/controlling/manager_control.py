@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Stops and starts the unit of a built-in manager as it is installed."""
+
+from __future__ import annotations
+
+import shutil
+import signal
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
+    wait_until_caught_up,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.manager_cluster import (
+        ManagerCluster,
+    )
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
+
+
+class ManagerControl(Control):
+    """``found``: the manager's cluster before the task."""
+
+    def __init__(self, running: ServiceProcesses, found: ManagerCluster, request: Request) -> None:
+        super().__init__(
+            running,
+            cluster=found.make_peers(request, signal.alarm),
+            check_mode=request.check_mode,
+            enabled=request.enabled,
+            is_rehearsal=request.is_rehearsal,
+        )
+        self._found, self._request = found, request
+
+    def find_obstacles(self, occasion: Occasion) -> list[str]:
+        problems = super().find_obstacles(occasion)
+        if occasion is not Occasion.RESTART:
+            return problems
+        for program in {self.running.start.resolve_program(command[0]) for command in self.running.node_commands}:
+            if not (self._may_lack_files or shutil.which(program)):
+                problems.append(f"the program of its nodes, {program}, is missing or not executable")
+        if not (self._cluster and self._cluster.override):
+            problems += self._found.find_restart_obstacles()
+        return problems
+
+    def begin(self, result: Outcome, permitted: Permission) -> None:
+        super().begin(result, permitted)
+        if not result.seen:
+            self._wait_until_in_sync(result, was_started=True)
+
+    def _check_running(self, result: Outcome, pid: int) -> None:
+        super()._check_running(result, pid)
+        if not self.running.find_restart_reasons(pid):  # a pending change may be what a node needs to join
+            self._wait_until_in_sync(result, was_started=False)
+
+    def _wait_until_in_sync(self, result: Outcome, *, was_started: bool) -> None:
+        if not self._check_mode:
+            result.warnings += wait_until_caught_up(
+                self._found.manager.planned,
+                lambda: self._found.find_again().make_peers(self._request),
+                self._check_exits,
+                self.measure_work,
+                was_started=was_started,
+                wait_s=self._request.get_cluster_option("wait"),
+            )
