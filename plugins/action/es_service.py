@@ -220,7 +220,7 @@ class ActionModule(HostAction):
                 return found
             if "cluster" not in found:
                 return self._stop(arguments, is_as_node=False)
-            self._found_kind = found.get("kind")
+            self._found_kind = found["kind"]
             self._found_endpoints = endpoints = self._name_after_hosts(found["cluster"]["endpoints"])
             arguments = _add_discovered(_complete_cluster(arguments, endpoints=endpoints), found)
             rank = _choose_rank(found)
@@ -471,11 +471,11 @@ def _add_discovered(arguments: Result, found: Result) -> Result:
 
 
 def _choose_rank(found: Result) -> Rank:
-    if not found.get("is_running", True):
+    if not found["is_running"]:
         return Rank.STOPPED
     if found["is_leader"]:
         return Rank.LEADER
-    return Rank.FOLLOWER if found.get("is_in_cluster", True) else Rank.OUTSIDE
+    return Rank.FOLLOWER if found["is_in_cluster"] else Rank.OUTSIDE
 
 
 def _is_passing(codes: t.Collection[str]) -> bool:

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
 
+_CONTROLLER = "the controller"
 _OF_A_PLAN = ("preflight_plan", "eventstore_version", "eventstore_cluster_name", "eventstore_int_ip")
 
 
@@ -62,7 +63,8 @@ class Reader(t.NamedTuple):
         if remedy.facts()["commands"] == [Playbook("start").facts()]:
             return Remedy(remedy.purpose, self._call("es_service", "-a", f"name={self.service} state=started"))
         if playbooks[0].name == "status":
-            return f"{remedy.purpose}: run the playbook adopt, and then status with -i adopted.yml"
+            status = Shell(_CONTROLLER, "ansible-playbook eventstore.cluster.status -i adopted.yml")
+            return Remedy(remedy.purpose, Playbook("adopt"), status)
         return f"{remedy.purpose}: the playbook {playbooks[0].name} does that, but only after adopt and take_over"
 
     def _call(self, module: str, *more: str) -> Shell:
@@ -73,4 +75,4 @@ class Reader(t.NamedTuple):
         if self.becomes and "-b" not in access:
             access.append("-b")
         words = ["ansible", self.host, *access, "-m", f"eventstore.cluster.{module}", *more]
-        return Shell("the controller", shlex.join(words))
+        return Shell(_CONTROLLER, shlex.join(words))
