@@ -81,7 +81,8 @@ class ActionModule(HostAction):
             Display().warning(warning)  # not in the result: it explains the error that may follow
         if plan.get("is_unmanaged"):  # the look at its one host has refused what is wrong
             return {"changed": False, "staging": ""}
-        self._require_deployable(str(given["last_version"]))
+        if (mistakes := plan.get("undeployed_problems")) and str(given["last_version"]) == plan["version"]:
+            raise TaskFailure.of(mistakes, "With preflight_last_version, this run would deploy the inventory:")
         ignored_variables.require_asked_plan(self, self.preflight_results, is_upgrade=given["other_version"])
         self._refuse_holds(given.pop("hold"), given.pop("release_hold"))
         may_stage, staging, warnings = given.pop("may_stage"), "", []
@@ -109,11 +110,6 @@ class ActionModule(HostAction):
                 raise TaskFailure.of(problems)
             warnings = [*warnings, *licence_warnings.warn_of_licences(self, cluster, gossip)]
         return {**found, "warnings": warnings, "staging": staging}
-
-    def _require_deployable(self, last_version: str) -> None:
-        """Refuse the problems that the playbook has only warned of, if it is told to change the nodes' version."""
-        if last_version == self.plan["version"] and (problems := self.plan.get("undeployed_problems")):
-            raise TaskFailure.of(problems, "With preflight_last_version, this run would deploy the inventory:")
 
     def _require_stop(self, problems: list[ProblemFacts], gossip: Result, warnings: list[str]) -> list[ProblemFacts]:
         """Tell a restore to another version to stop the nodes first. Its dry run must be possible before that."""

@@ -250,7 +250,7 @@ class ActionModule(ControllerAction):
         """Yield a problem for each option of a running node that differs from the plan."""
         # A node that does not answer is a problem already, and so is a wrong password.
         is_refused = any(problem["code"] == "options-unknown" for problem in gossip["problems"])
-        if self.plan.get("undeployed_problems"):  # the plan's options are incomplete, or no node would start with them
+        if "undeployed_problems" in self.plan:  # the plan's options are incomplete, or no node would start with them
             return
         if wait["password"] and not is_refused and any(member["answers"] for member in gossip["members"]):
             given = {name: wait[name] for name in ("user", "password") if wait[name]}

@@ -105,7 +105,7 @@ def _advise_to_repair_service(problem: ProblemFacts, version: str) -> ProblemFac
         return problem
     text = f"all nodes run {version}, as planned, but a service of this host would start {problem['subject']}"
     repair = Remedy("To correct the service", Playbook("site", {"preflight_last_version": version}))
-    return Problem(problem["code"], text, "Nothing was changed", problem["where"], [repair]).facts()
+    return Problem(versions.OTHER_VERSION, text, "Nothing was changed", problem["where"], [repair]).facts()
 
 
 def _advise_on_both_versions(
