@@ -23,15 +23,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translate_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import name_options_variable
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.starts import (
-    KONTROL_PLANE_SWITCHES,
-    PLANNED,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.starts import PLANNED
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import kontrol_plane
 
 VARIABLE = "eventstore_environment"
 # The options that say where a server and its data are, and what its part in the cluster is.
-LOCATING = PLANNED | {"Db", "MemDb", "ClusterSize", "ReadOnlyReplica", "Insecure", *KONTROL_PLANE_SWITCHES}
+LOCATING = PLANNED | {"Db", "MemDb", "ClusterSize", "ReadOnlyReplica", "Insecure", *kontrol_plane.SWITCHES}
 COMMAND_LINE_ONLY = {
     "Config": "the server ignores it there (measured on 3.4.0)",
     **dict.fromkeys(("Help", "Version", "WhatIf"), "the server would only print, and exit"),

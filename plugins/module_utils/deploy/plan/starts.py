@@ -25,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.ser
     PlannedServer,
     list_planned_servers,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import kontrol_plane
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, ServicePlan
@@ -43,7 +44,6 @@ _SWITCHES = {
 # The others need a licence. Without one the node exits after its start, with code 0 (measured on 26.1.0); of
 # AutoScavenge it only says in its log that it stays off.
 _WITHOUT_LICENCE = ("AutoScavenge", "Licensing")
-KONTROL_PLANE_SWITCHES = ("IsKontrolPlaneNode", "IsDataPlaneNode")
 
 
 def check(plan: Plan, known: t.Sequence[Problem], inventory: t.Sequence[HostVariables]) -> list[Problem]:
@@ -174,23 +174,11 @@ def _check_disable_tls(effective: layers.Effective, label: str) -> t.Iterator[Pr
 
 def _check_kontrol_plane(effective: layers.Effective, label: str) -> t.Iterator[Problem]:
     """Refuse the Kontrol Plane, which has its own members and majority. No stop was ever measured with it."""
-    for switch in KONTROL_PLANE_SWITCHES:
+    for switch in kontrol_plane.SWITCHES:
         if effective.value(switch):
             variable = ENVIRONMENT if "Environment" in effective[switch].source else OPTIONS
-            yield report_kontrol_plane(f"{switch} in {variable} turns on", label)
+            yield kontrol_plane.report(f"{switch} in {variable} turns on", label)
             return
-
-
-def report_kontrol_plane(finding: str, where: str) -> Problem:
-    """Build the refusal of the Kontrol Plane; ``finding`` begins the sentence."""
-    return Problem(
-        "kontrol-plane",
-        f"{finding} the Kontrol Plane, which this collection does not support: it could not tell whether a node may "
-        "stop",
-        f"Remove {' and '.join(KONTROL_PLANE_SWITCHES)}. If nodes run with them, all must be stopped before the first "
-        "one starts without them",
-        where,
-    )
 
 
 def check_clone_isolation(variables: HostVariables, node: PlannedServer) -> t.Iterator[Problem]:

@@ -34,6 +34,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import on_windows, packaged, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import map_options_to_variables
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import kontrol_plane
 
 Facts = t.Mapping[str, t.Any]
 
@@ -208,8 +209,8 @@ def _check_running_node(
     if server.get("shared"):
         yield Problem("shared-service", server["shared"], OWN_SERVICE, where, [ADOPT])
         return
-    for switch in filter(server["options"].get, starts.KONTROL_PLANE_SWITCHES):
-        yield starts.report_kontrol_plane(f"it runs with {switch}, and so with", where)
+    for switch in filter(server["options"].get, kontrol_plane.SWITCHES):
+        yield kontrol_plane.report(f"it runs with {switch}, and so with", where)
         return
     version = packaged.get_server_version(server)
     if version != plan["version"]:

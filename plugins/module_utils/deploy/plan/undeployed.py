@@ -10,8 +10,9 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, options, starts
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, options
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import PREFIX
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import kontrol_plane
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts
@@ -84,7 +85,7 @@ def _has_kontrol_plane(plan: Plan) -> bool:
     for machine in plan["hosts"].values():
         for node in machine["nodes"]:
             settings = licence.read_planned_settings(plan["version"], node)
-            if any(settings.is_on(switch) for switch in starts.KONTROL_PLANE_SWITCHES):
+            if any(settings.is_on(switch) for switch in kontrol_plane.SWITCHES):
                 return True
     return False
 
