@@ -148,10 +148,21 @@ EXAMPLES = r"""
     files:
       - path: /etc/eventstore/database.yaml
         kind: database
-        options: {Db: /srv/es-data, IntIp: 192.168.1.11, ExtIp: 192.168.1.11, ClusterSize: 3}
+        options:
+          Db: /srv/es-data
+          IntIp: 192.168.1.11
+          ExtIp: 192.168.1.11
+          ClusterSize: 3
+          DiscoverViaDns: false
+          GossipSeed: ["192.168.1.11:30777"]
       - path: /etc/eventstore/manager.yaml
         kind: manager
-        options: {IntIp: 192.168.1.11, ExtIp: 192.168.1.11, WatchdogConfig: /etc/eventstore/watchdog.esconfig}
+        options:
+          IntIp: 192.168.1.11
+          ExtIp: 192.168.1.11
+          ClusterDns: cluster1.eventstore.local
+          Log: /var/log/eventstore/manager
+          WatchdogConfig: /etc/eventstore/watchdog.esconfig
         nodes:
           - [--config, /etc/eventstore/database.yaml]
 

@@ -25,16 +25,21 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.certific
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_start
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
+
+Account = tuple[t.Optional[str], t.Optional[str]]  # a user and a group; without a user, access is not checked
 
 _WITHOUT_TLS = (
     "DisableTls is true, which this collection does not support, because it never sends passwords unencrypted; "
     "remove the option, or restart the node with systemctl"
 )
+_COPY_MANAGER = "copy it there with ansible.builtin.copy from lookup('eventstore.cluster.es_manager')"
 # With one of these options, a node ignores the files of its certificate, or those of its CAs.
 _OTHER_IDENTITY = ("Dev", "DisableTls", "CertificateStoreLocation", "CertificateStoreName")
 _OTHER_AUTHORITIES = ("TrustedRootCertificateStoreLocation", "TrustedRootCertificateStoreName")
@@ -59,46 +64,56 @@ def find(
     nodes = running.list_planned_nodes()
     problems += _check_ports(running, nodes, own)
     problems += _check_other_processes(running, own)
+    account = _choose_account(running.start, prepares=prepares)
     for node in nodes:
         problems += readiness.find_other_writers(node.db, config=node.config, own=own)
         if stops and node.effective:
             problems += _check_support(node.effective)
         if has_files:
-            problems += _check_files(definition, node, stops=stops, prepares=prepares)
+            problems += _check_files(account, node, stops=stops, prepares=prepares)
     return [*problems, *_check_other_options(running)]
+
+
+def _choose_account(start: Start, *, prepares: bool) -> Account:
+    """Return the node's account, unless a command that runs as root before the node may still give it its files."""
+    commands = start.directives.get("ExecStartPre", ()) if prepares else ()
+    for command in commands:
+        if command.lstrip("-@:").startswith(("+", "!")) or "PermissionsStartOnly" in start.directives:
+            return None, None
+    return unit_start.get_deciding_account(start)
 
 
 def _check_support(effective: layers.Effective) -> list[str]:
     return [_WITHOUT_TLS] if effective.value("DisableTls") and not effective.value("Insecure") else []
 
 
-def _check_files(definition: Definition, node: Place, *, stops: bool, prepares: bool) -> t.Iterator[str]:
+def _check_files(account: Account, node: Place, *, stops: bool, prepares: bool) -> t.Iterator[str]:
     if stops:
-        yield from _check_access(definition, [node.config])
+        yield from _check_access(account, [node.config])
     if stops and not prepares:
-        yield from _check_index(definition, node)
+        yield from _check_index(account, node)
     if node.effective:
-        yield from check_certificates(definition, node.effective)
+        yield from _check_certificates(account, node.effective)
 
 
-def _check_access(definition: Definition, paths: t.Iterable[str]) -> t.Iterator[str]:
+def _check_access(account: Account, paths: t.Iterable[str]) -> t.Iterator[str]:
     """Report the files that root can read, and the node cannot."""
-    user = definition.user
+    user, group = account
     for path in paths:
-        if user and path and accounts.is_denied(path, user, definition.group):
+        if user and path and accounts.is_denied(path, user, group):
             yield (
                 f"the account {user} cannot read {path}; give the file that account's group, and check the "
                 f"permissions along its path ({Shell('', f'namei -l {shlex.quote(path)}')})"
             )
 
 
-def _check_index(definition: Definition, node: Place) -> t.Iterator[str]:
-    user = definition.user
+def _check_index(account: Account, node: Place) -> t.Iterator[str]:
+    user, group = account
     if not user or node.in_memory or not os.path.isabs(node.index):
         return
     if locations.is_inside(node.index, node.db) and not os.path.isdir(node.db):
         return  # the start conditions report a missing database
-    if accounts.is_unwritable(node.index, user, definition.group):
+    if accounts.is_unwritable(node.index, user, group):
         yield (
             f"the account {user} cannot write to the index directory {node.index}; correct Index, or make that "
             "account the owner of the directory"
@@ -115,7 +130,11 @@ def locate_certificates(effective: layers.Effective) -> server_rules.Files | Non
 
 
 def check_certificates(definition: Definition, effective: layers.Effective) -> t.Iterator[str]:
-    """Report why a node would not load its certificates, at a start or a reload."""
+    """Report why a node would not load its certificates at a reload."""
+    return _check_certificates((definition.user, definition.group), effective)
+
+
+def _check_certificates(account: Account, effective: layers.Effective) -> t.Iterator[str]:
     files = locate_certificates(effective)
     if not files:
         return
@@ -124,9 +143,9 @@ def check_certificates(definition: Definition, effective: layers.Effective) -> t
     else:
         reserved_name = effective.value("CertificateReservedNodeCommonName") or ""
         yield from server_rules.find_faults(files, effective.options.version, reserved_name)
-    yield from _check_access(definition, [files.certificate, files.key])
+    yield from _check_access(account, [files.certificate, files.key])
     with contextlib.suppress(GossipError):  # check_certificate has reported it
-        denied = _check_access(definition, [files.authorities, *tls.list_ca_files(files.authorities)])
+        denied = _check_access(account, [files.authorities, *tls.list_ca_files(files.authorities)])
         yield from itertools.islice(denied, 1)  # a closed folder can have hundreds of files
 
 
@@ -136,7 +155,8 @@ def _check_program(definition: Definition, *, check_mode: bool) -> list[str]:
     if not program.is_absolute():
         return [f"the executable {program} is not an absolute path"]
     if not program.is_file():  # in check mode, an earlier task may bring it
-        return [] if check_mode else [f"the executable {program} does not exist"]
+        advice = f"; {_COPY_MANAGER}" if program.suffix == ".pyz" else ""
+        return [] if check_mode else [f"the executable {program} does not exist{advice}"]
     if definition.program == definition.argv[0] and not os.access(program, os.X_OK):
         return [f"the executable {program} is not executable ({Shell('', f'chmod 0755 {program}')})"]
     return []

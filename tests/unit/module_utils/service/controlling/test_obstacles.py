@@ -50,6 +50,7 @@ def test_a_port_at_which_readiness_cannot_be_checked_is_refused() -> None:
         ("node", True, "not an absolute path"),
         ("{}/absent", False, "does not exist"),
         ("{}/absent", True, ""),
+        ("python3 {}/absent.pyz", False, "eventstore.cluster.es_manager"),
         ("{}/manager.pyz", True, "not executable"),
         ("python3 {}/manager.pyz", False, ""),
     ],
@@ -136,6 +137,25 @@ def test_a_restart_with_disable_tls_is_refused_as_unsupported() -> None:
     assert "DisableTls is true, which this collection does not support" in text
     assert find(running, stops=False) == []
     assert find(define("DisableTls: true\nInsecure: true", version="26.2.0")) == []
+
+
+@pytest.mark.parametrize(
+    ("directives", "count"),
+    [
+        ({}, 1),
+        ({"ExecStartPre": ["/bin/prepare"]}, 1),
+        ({"ExecStartPre": ["-+/bin/prepare"]}, 0),
+        ({"ExecStartPre": ["/bin/prepare"], "PermissionsStartOnly": ["true"]}, 0),
+        ({"SupplementaryGroups": ["ssl-cert"]}, 0),
+    ],
+)
+def test_the_account_of_a_drop_in_is_checked_unless_the_unit_may_give_it_access(
+    monkeypatch: pytest.MonkeyPatch, directives: dict[str, list[str]], count: int
+) -> None:
+    monkeypatch.setattr(accounts, "is_denied", lambda _path, account, _group: account != "owner")
+    running = define(user="owner")
+    running.start.user, running.start.directives = "stranger", directives
+    assert len(find(running, prepares=True)) == count
 
 
 def test_another_db_in_a_json_file_beside_the_program_is_an_obstacle(
