@@ -84,11 +84,11 @@ def compare_machine(host: str, machine: MachinePlan, record: Record, version: st
     new = [node["name"] for node in machine["nodes"] if node["name"] not in deployed]
     for node in machine["nodes"]:
         if node["name"] in deployed:
-            planned = describe_planned("database", node["name"], node, version)
+            planned = describe_planned("database", node["name"], node, version, deployed[node["name"]])
             yield from _compare_server(host, deployed.pop(node["name"]), planned, machine["platform"] == "windows")
     managers = [manager for manager in record["managers"] if manager["is_ours"]]
     if managers and machine["manager"]:  # as for nodes the last one counts: a process can still have a former file
-        planned = describe_planned("manager", managers[-1]["name"], machine["manager"], version)
+        planned = describe_planned("manager", managers[-1]["name"], machine["manager"], version, managers[-1])
         yield from _compare_server(host, managers[-1], planned, machine["platform"] == "windows")
     for name in new:
         yield Change(NEW, host, name, "is in the inventory, and is not deployed")
@@ -160,10 +160,12 @@ def _describe_values(what: str, old: object, new: object) -> str:
 
 def list_undeployed_options(machine: MachinePlan, record: Record, version: str) -> list[str]:
     """List the options of the inventory that the files of a machine's nodes do not have yet."""
-    deployed = {node["name"]: node["options"] for node in record["nodes"] if node["is_ours"] and not node["unknown"]}
+    deployed = {node["name"]: node for node in record["nodes"] if node["is_ours"] and not node["unknown"]}
     names: set[str] = set()
     for node in apply_to_machine(machine, record.get("fence"))["nodes"]:
-        now, planned = deployed.get(node["name"]), describe_planned("database", node["name"], node, version)["options"]
+        server = deployed.get(node["name"])
+        now = server["options"] if server else None
+        planned = describe_planned("database", node["name"], node, version, server)["options"]
         if now and planned:
             names.update(name for name in {*now, *planned} if not is_same_value(name, now.get(name), planned.get(name)))
     return sorted(names)
@@ -201,9 +203,11 @@ def check_pending_changes(playbook: str, plan: Plan, looks: Looks) -> t.Iterator
 
 def report_other_addresses(machine: MachinePlan, record: Record, version: str) -> t.Iterator[Problem]:
     """Report the nodes of a machine that are deployed at another address than the inventory has."""
-    deployed = {node["name"]: node["address"] for node in record["nodes"] if node["is_ours"]}
+    deployed = {node["name"]: node for node in record["nodes"] if node["is_ours"]}
     for node in machine["nodes"]:
-        now, planned = deployed.get(node["name"]), describe_planned("database", node["name"], node, version)["address"]
+        server = deployed.get(node["name"])
+        now = server["address"] if server else None
+        planned = describe_planned("database", node["name"], node, version, server)["address"]
         if now and planned and now != planned:
             yield Problem(
                 PENDING,

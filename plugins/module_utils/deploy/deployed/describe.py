@@ -19,6 +19,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.mem
     find_role,
     locate_endpoint,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
+
+_DERIVED = ("address", "internal", "role", "db", "index", "log")  # from the options
 
 
 class Installed(t.NamedTuple):
@@ -64,23 +67,19 @@ def describe_server(
     arguments: t.Sequence[str] = (),
     fallback_version: str,
     archive: bool | None = None,
+    program: str = "",
 ) -> DeployedServer:
     """Return the entry of a server. ``text``: of its file, None if that is missing.
 
     ``fallback_version``: by whose rules the options are read if the server's own version is not known.
+    ``program``: that of a node on this host, if its JSON files count too.
     """
     if text is None or document.is_blank(text):
         return describe_unknown(server, f"{server.config} is {'missing' if text is None else 'empty'}")
     version = server.version or fallback_version
     try:
-        effective = layers.effective(
-            option_set(server.kind, version),
-            file=text.removeprefix("\ufeff"),
-            file_name=server.config,
-            environment=environment,
-            arguments=arguments,
-            checked=False,
-        )
+        start, options = Start([program, *arguments], dict(environment)), option_set(server.kind, version)
+        effective = start.read_options(options, server.config, text=text.removeprefix("\ufeff"), checked=False)
     except EventStoreError as error:  # its text can quote a value
         return describe_unknown(server, f"version {version} would not start with {error.where or server.config}")
     every = {name: values.plain(value) for name, value in effective.by_name.items()}
@@ -99,11 +98,36 @@ def describe_server(
     }
 
 
-def describe_planned(kind: str, name: str, planned: ServicePlan, version: str) -> DeployedServer:
-    """Return the entry that a server will have when its plan is deployed, to compare it with the one that it has."""
+def apply_overrides(written: DeployedServer, actual: DeployedServer) -> DeployedServer:
+    """Return the entry of a server with its drop-ins and JSON files. es_service reports the mistakes in those."""
+    before, after = written["options"], actual["options"]
+    if before is None or after is None or written == actual:
+        return written
+    names = [name for name in {**before, **after} if before.get(name) != after.get(name)]
+    return {**actual, "overridden": [*names, *(key for key in _DERIVED if written.get(key) != actual.get(key))]}
+
+
+def describe_planned(
+    kind: str, name: str, planned: ServicePlan, version: str, deployed: DeployedServer | None = None
+) -> DeployedServer:
+    """Return the entry that a server will have when its plan is deployed, to compare it with the one that it has.
+
+    What is overridden in the ``deployed`` entry stays so, and is no pending change.
+    """
     server = Installed(kind, name, planned["service"], planned["config"], True, False, False, version)
     text = document.to_text(planned["options"])
-    return copy.deepcopy(_describe_once(server, text, tuple(planned["environment"].items()), version))
+    entry = copy.deepcopy(_describe_once(server, text, tuple(planned["environment"].items()), version))
+    options = entry["options"]
+    if not deployed or deployed["options"] is None or options is None:
+        return entry
+    for key in deployed.get("overridden", ()):
+        if key in _DERIVED:
+            entry = t.cast("DeployedServer", {**entry, key: deployed.get(key)})
+        elif key in deployed["options"]:
+            options[key] = deployed["options"][key]
+        else:
+            options.pop(key, None)
+    return entry
 
 
 @functools.lru_cache(maxsize=256)  # several checks of one task compare each node with its plan

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import os
 import typing as t
 from pathlib import Path
@@ -20,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.describe import (
     Installed,
+    apply_overrides,
     describe_server,
     describe_unknown,
 )
@@ -32,11 +34,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
     parse_command_version,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, server_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged, unit_start
 
 
-class _Start(t.NamedTuple):
-    """How a server is started. ``command``: of its service. ``arguments``: those that the server itself gets."""
+class _Server(t.NamedTuple):
+    """An installed server. ``command``: of its service. ``arguments``: those that the server itself gets."""
 
     kind: str
     config: str
@@ -56,26 +58,26 @@ class _Start(t.NamedTuple):
 def read_record(machine: InspectedMachine, version: str, last_versions: t.Mapping[str, str]) -> Record:
     """Read the servers of this machine. ``version``: the planned one. ``last_versions``: of the planned services."""
     services = systemd.list_installed_services()
-    starts = list(_list_installed(machine, services))
+    entries = list(_list_installed(machine, services))
     planned = list_machine_servers(machine)
     pids: dict[str, list[int]] = {}
     for pid in process_tree.find_with_config(
-        [*(start.config for start in starts), *(own["config"] for own in planned)]
+        [*(entry.config for entry in entries), *(own["config"] for own in planned)]
     ):
         pids.setdefault(process_tree.find_config_file(pid) or "", []).append(pid)
-    installed = {start.config for start in starts}
+    installed = {entry.config for entry in entries}
     for own in planned:  # plain processes leave only their files after a boot
         is_there = os.path.lexists(own["config"]) or os.path.realpath(own["config"]) in pids
         if is_there and own["config"] not in installed:
-            starts.append(_Start("manager" if own is machine["manager"] else "database", own["config"]))
+            entries.append(_Server("manager" if own is machine["manager"] else "database", own["config"]))
     record: Record = {"nodes": [], "managers": []}
     last = next(iter(last_versions.values()), None)
-    for start in starts:
-        running = _select_processes(start, pids.get(os.path.realpath(start.config), []))
-        server = _describe_start(machine, start, running, version, last)
-        record["managers" if start.kind == "manager" else "nodes"].append(server)
+    for entry in entries:
+        running = _select_processes(entry, pids.get(os.path.realpath(entry.config), []))
+        server = _describe_installed(machine, entry, running, version, last)
+        record["managers" if entry.kind == "manager" else "nodes"].append(server)
     if systemd.runs(machine["provider"]):  # without it, machines can share a computer, as in the lab
-        record["nodes"] += _describe_foreign_nodes({os.path.realpath(start.config) for start in starts}, version)
+        record["nodes"] += _describe_foreign_nodes({os.path.realpath(entry.config) for entry in entries}, version)
     _add_fence(record, [os.path.dirname(node["config"]) for node in planned])
     _add_account(record, machine, services)
     timers = (f"{service}.timer" for service in services)
@@ -108,7 +110,7 @@ def _add_fence(record: Record, planned_directories: t.Sequence[str]) -> None:
             record["fence"] = max(filter(None, fences), key=lambda fence: fence["number"])
 
 
-def _list_installed(machine: InspectedMachine, services: t.Sequence[str]) -> t.Iterator[_Start]:
+def _list_installed(machine: InspectedMachine, services: t.Sequence[str]) -> t.Iterator[_Server]:
     """Yield the servers that the services of this collection start, for whichever cluster."""
     units = {name: systemd.read_installed_command(name) for name in services}
     commands = dict(units)
@@ -123,16 +125,16 @@ def _list_installed(machine: InspectedMachine, services: t.Sequence[str]) -> t.I
         if not config:  # the job of a timer
             continue
         if NODE_EXECUTABLE in command:
-            manager = _Start("manager", config, service, command, (), service == prefix, service in units)
+            manager = _Server("manager", config, service, command, (), service == prefix, service in units)
             yield manager
             yield from _list_watched_nodes(manager)
         elif not any(word.endswith(".pyz") for word in command[:2]):  # else the exporter
             is_ours = service == f"{prefix}-{Path(config).stem}"
             arguments = server_start.skip_program(command)
-            yield _Start("database", config, service, command, arguments, is_ours, service in units)
+            yield _Server("database", config, service, command, arguments, is_ours, service in units)
 
 
-def _list_watched_nodes(manager: _Start) -> t.Iterator[_Start]:
+def _list_watched_nodes(manager: _Server) -> t.Iterator[_Server]:
     """Yield the nodes that a manager starts."""
     try:
         effective = server_start.Start().guess_options(manager.config, "manager")
@@ -145,56 +147,59 @@ def _list_watched_nodes(manager: _Start) -> t.Iterator[_Start]:
             yield manager._replace(kind="database", config=entry.config, arguments=entry.arguments)
 
 
-def _select_processes(start: _Start, pids: t.Sequence[int]) -> list[int]:
+def _select_processes(entry: _Server, pids: t.Sequence[int]) -> list[int]:
     """Leave out the processes of other services with the same file, such as the successor of a renamed one."""
-    return [pid for pid in pids if not start.is_unit or systemd.find_installed_service(pid) in ("", start.service)]
+    return [pid for pid in pids if not entry.is_unit or systemd.find_installed_service(pid) in ("", entry.service)]
 
 
-def _describe_start(
-    machine: InspectedMachine, start: _Start, pids: t.Sequence[int], planned_version: str, last_version: str | None
+def _describe_installed(
+    machine: InspectedMachine, entry: _Server, pids: t.Sequence[int], planned_version: str, last_version: str | None
 ) -> DeployedServer:
-    version = parse_command_version(start.command) or (last_version if start.is_ours else None)
-    starts_at_boot = start.is_unit and any(systemd.UNITS.glob(f"*.wants/{start.service}.service"))
-    name = Path(start.config).stem
+    version = parse_command_version(entry.command) or (last_version if entry.is_ours else None)
+    starts_at_boot = entry.is_unit and any(systemd.UNITS.glob(f"*.wants/{entry.service}.service"))
+    name = Path(entry.config).stem
     server = Installed(
-        start.kind, name, start.service, start.config, start.is_ours, bool(pids), starts_at_boot, version
+        entry.kind, name, entry.service, entry.config, entry.is_ours, bool(pids), starts_at_boot, version
     )
     try:
-        text = file_text.read_if_exists(start.config)
-        environment = _read_environment(machine, start)
+        text = file_text.read_if_exists(entry.config)
+        environment = _read_environment(machine, entry)
     except EventStoreError as error:
         return describe_unknown(server, f"{error.where} {error.problem}")
+    actual = unit_start.read_unit(f"{entry.service}.service", own_command=entry.command) if entry.is_unit else None
+    if actual and pids:
+        actual = unit_start.complete(actual, pids[0])
     archive: bool | None = False
-    if start.kind == "database":
-        # An operator's drop-in can add variables, which only the process shows.
+    if entry.kind == "database":
         variables = {**(procfs.environment(pids[0]) if pids else {}), **environment}
-        home = os.path.dirname(start.program) or machine["software"]["home"]
-        archive = _is_archive_on(version or planned_version, start, variables, home)
-    return describe_server(
-        server,
-        text=text,
-        environment=environment,
-        arguments=start.arguments,
-        fallback_version=planned_version,
-        archive=archive,
+        variables.update(actual.environment if actual else {})
+        home = os.path.dirname(entry.program) or machine["software"]["home"]
+        archive = _is_archive_on(version or planned_version, entry, variables, home)
+    describe = functools.partial(describe_server, server, text=text, fallback_version=planned_version, archive=archive)
+    written = describe(environment=environment, arguments=entry.arguments)
+    if not actual or not (pids or actual.is_certain):
+        return written
+    arguments = entry.arguments if NODE_EXECUTABLE in entry.command else actual.arguments
+    return apply_overrides(
+        written, describe(environment=actual.environment, arguments=arguments, program=actual.program)
     )
 
 
-def _read_environment(machine: InspectedMachine, start: _Start) -> t.Mapping[str, str]:
-    """Return the variables of the next start: those of the unit, or of the plan where no file keeps any."""
-    if start.is_unit:
-        return systemd.read_installed_environment(start.service)
-    planned = [server for server in list_machine_servers(machine) if server["config"] == start.config]
+def _read_environment(machine: InspectedMachine, entry: _Server) -> t.Mapping[str, str]:
+    """Return the variables that this collection has written: those of the plan where no file keeps any."""
+    if entry.is_unit:
+        return systemd.read_installed_environment(entry.service)
+    planned = [server for server in list_machine_servers(machine) if server["config"] == entry.config]
     return planned[0]["environment"] if planned else {}
 
 
-def _is_archive_on(version: str, start: _Start, environment: t.Mapping[str, str], home: str) -> bool | None:
+def _is_archive_on(version: str, entry: _Server, environment: t.Mapping[str, str], home: str) -> bool | None:
     try:
         if server_traits.traits(version).reader != server_traits.SECTIONS:
             return False
     except EventStoreError:  # a directory with the name of a version that is not supported
         return None
-    found = settings.read_settings(version, start.config, environment, home=home, arguments=start.arguments)
+    found = settings.read_settings(version, entry.config, environment, home=home, arguments=entry.arguments)
     return found.is_on("Archive.Enabled")
 
 
@@ -209,10 +214,13 @@ def _describe_foreign_nodes(known: t.Container[str], version: str) -> list[Deplo
         server = Installed("database", Path(config).stem, service, config, False, True, False, None)
         found[config] = describe_unknown(server, f"the options of process {pid} cannot be read")
         with contextlib.suppress(EventStoreError):  # they stay unknown
+            start = server_start.read_process(pid)
             found[config] = describe_server(
                 server,
                 text=file_text.read_if_exists(config) if config else None,
-                environment=procfs.environment(pid),
+                environment=start.environment,
+                arguments=start.arguments,
+                program=start.program,
                 fallback_version=version,
             )
     return list(found.values())

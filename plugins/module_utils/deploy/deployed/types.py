@@ -16,7 +16,11 @@ if t.TYPE_CHECKING:
 Looks = t.Mapping[str, t.Mapping[str, t.Any]]  # machine -> the result of es_preflight
 
 
-class DeployedServer(t.TypedDict):
+class _IfOverridden(t.TypedDict, total=False):
+    overridden: list[str]  # the options, and the keys below, that a drop-in or a JSON file gives another value
+
+
+class DeployedServer(_IfOverridden):
     """A database node or a manager. If its options cannot be read, ``unknown`` says why, and later keys are None."""
 
     name: str  # of its configuration file, as in the plan

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.action.es_servers import Act
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import peers, preflight
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import reading
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import changes, reading
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.other_clusters import (
     list_left_over_services,
 )
@@ -60,7 +60,8 @@ def deploy(machine: t.Any, *, enabled: bool = True) -> None:
         Path(machine["manager"]["watchdog"]["path"]).write_text("".join(lines))
     for unit in build_service_entries(machine):
         command = unit_files.quote_command([unit["executable"], "--config", unit["config"], *unit["arguments"]])
-        (systemd.UNITS / f"{unit['name']}.service").write_text(f"{systemd.MARK}[Service]\nExecStart={command}\n")
+        lines = f"EnvironmentFile={systemd.UNITS}/{unit['name']}.env\nExecStart={command}\n"
+        (systemd.UNITS / f"{unit['name']}.service").write_text(f"{systemd.MARK}[Service]\n{lines}")
         (systemd.UNITS / f"{unit['name']}.env").write_text(unit_files.render_environment(unit["environment"]))
         if enabled:
             (systemd.UNITS / f"multi-user.target.wants/{unit['name']}.service").touch()
@@ -336,3 +337,18 @@ def test_the_account_of_the_unit_is_recorded_if_the_plan_has_another(bare: t.Any
     unit.write_text(unit.read_text() + "User=eventstore\n")
     assert "account" not in read({**bare, "user": "eventstore", "group": None})
     assert read({**bare, "user": "orders", "group": "orders"})["account"] == {"owner": "eventstore", "group": None}
+
+
+@pytest.mark.parametrize(("value", "size"), [("5", 5), ("five", 2)])
+def test_a_drop_in_counts_and_is_no_pending_change(tmp_path, value, size):
+    machine = plan_machine(tmp_path)
+    deploy(machine)
+    folder = systemd.UNITS / f"{machine['nodes'][0]['service']}.service.d"
+    folder.mkdir()
+    (folder / "a.conf").write_text(f"[Service]\nEnvironment=KURRENTDB_CLUSTER_SIZE={value} KURRENTDB_LOG=/logs\n")
+    record = read(machine)
+    assert record["nodes"][0]["options"]["ClusterSize"] == size
+    assert list(changes.compare_machine("es1", machine, record, "26.1.0")) == []
+    assert changes.list_undeployed_options(machine, record, "26.1.0") == []
+    (change,) = changes.compare_machine("es1", plan_machine(tmp_path, data_dir="/new"), record, "26.1.0")
+    assert change.option == "Db"
