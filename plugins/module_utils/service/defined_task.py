@@ -161,20 +161,14 @@ def _make_running(
         own.command = ["--config", request.config, *request.arguments]
     start = _read_unit(request, output, definition, provider) if provider.unit and definition.argv else own
     output.hide(secret.collect_secrets(environment=start.environment, command=start.command))
-    effective = None
     try:
-        try:
-            effective = _read_effective(request, output, start, current)
-        except ConfigError as error:
+        effective = _read_effective(request, output, start, current)
+    except ConfigError as error:
+        effective = _read_own_options(request, output, own, current)
+        if effective:  # so the mistake is in a drop-in or a JSON file, and a node that runs can be worked with
             if _leads_to_start(request, provider):
                 raise
-            # A mistake in a drop-in or a JSON file must not prevent the work with a node that runs.
-            effective = _read_effective(request, output, replace(own, command=own.arguments), current)
             output.warn(f"{request.name} would not start again: {error}")
-    except ConfigError as error:
-        if request.state in NEED_CONFIG:
-            raise
-        output.warn(f"The configuration is not valid, so nodes of an earlier manager cannot be found: {error}")
     return ServiceProcesses(
         definition,
         provider,
@@ -185,6 +179,19 @@ def _make_running(
         previous=previous,
         current=current,
     )
+
+
+def _read_own_options(
+    request: Request, output: Output, own: Start, current: t.Callable[[Path], Path]
+) -> Effective | None:
+    """Read the options that the task itself gives; None if they are not valid, and the state does not need them."""
+    try:
+        return _read_effective(request, output, replace(own, command=own.arguments), current)
+    except ConfigError as error:
+        if request.state in NEED_CONFIG:
+            raise
+        output.warn(f"The configuration is not valid, so nodes of an earlier manager cannot be found: {error}")
+        return None
 
 
 def _leads_to_start(request: Request, provider: Provider) -> bool:

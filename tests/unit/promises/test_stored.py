@@ -52,7 +52,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.daemon import Record
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.kept import parse_command_version
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, opened
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot, holds
 from es_manager import jobs
 from es_manager.state import State
@@ -326,10 +326,15 @@ def open_upgrade_note(path: Path) -> None:
     assert parse_note(path.read_text("utf-8")) == (*noted, "20261231T173239Z-es1-database")
 
 
+def open_stop_note(path: Path) -> None:
+    assert opened.recall(path) == opened.Before("/var/lib/kurrentdb", 3, ["api.service"], is_restart=True)
+
+
 # The end of a path -> what opens it. The other files are read together with one of these.
 OPENED: dict[str, t.Callable[[Path], None]] = {
     ".service": open_unit,
     "es_service.conf": open_drop_in,
+    ".before": open_stop_note,
     ".pid": open_pid_file,
     ".state": open_manager_state,
     ".es_distribution.json": open_software_marker,

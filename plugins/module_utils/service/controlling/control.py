@@ -562,7 +562,7 @@ class Control:
         if fault and before.is_restart:
             result.warnings += opened.keep(self._note, before)
             self.stop(result)
-            raise self._explain_other_node(fault, "It was stopped again")
+            raise self._explain_other_node(fault, "It was stopped again, but clients may have written to it")
         if fault:
             result.warnings.append(f"{self.name}: {fault}")
         elif before.is_restart and before.size and now.size not in (None, before.size):
@@ -570,7 +570,7 @@ class Control:
         self._accept_start(result)
 
     def _explain_other_node(self, fault: str, state: str) -> ServiceError:
-        hint = f"{state}, and clients may have written to it. Correct its start script or its options, and restart it"
+        hint = f"{state}. Correct its start script or its options, and restart it"
         accept = Remedy("If the change is intended, first", Shell("", f"rm {self._note}"))
         return ServiceError(fault, where=self.name, hint=hint, remedies=[accept])
 

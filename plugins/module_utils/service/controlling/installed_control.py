@@ -120,20 +120,35 @@ class InstalledControl(Control):
         effective, unit = self.running.effective, self.running.unit
         if not effective:
             return self._provider.obstacles(check_mode=self._check_mode)
+        self._refuse_repetition(effective)
         problems, certain = super().find_obstacles(occasion), []
         if occasion is Occasion.RESTART:
-            problems += [*self._compare_data(effective), *self._compare_membership(effective)]
-            certain = [*self._compare_version(), *self._compare_size(effective)]
+            certain = list(self._compare_version())
+            # After a failed restart, the running node may have the very mistake that has been corrected since.
+            if not self._find_earlier_fault():
+                problems += [*self._compare_data(effective), *self._compare_membership(effective)]
+                certain += self._compare_size(effective)
         if problems and unit.has_unknown_change:
             certain += [*self._provider.obstacles(check_mode=self._check_mode), *self._find_missing()]
             self._doubts = [problem for problem in problems if problem not in certain]
             return certain
         return [*problems, *certain]
 
+    def _refuse_repetition(self, effective: Effective) -> None:
+        """Raise ServiceError if a start is certain to fail the comparison that an earlier restart has left."""
+        before, place = opened.recall(self._note), data.make_place(effective, "")
+        if not before or not before.is_restart or not self.running.start.is_certain:
+            return
+        if self.running.unit.pid and not self._find_earlier_fault():  # the note is obsolete
+            return
+        coming = opened.Opened("" if place.in_memory else place.db, effective.value("ClusterSize"))
+        fault = opened.find_fault(before, coming)
+        if fault:
+            raise self._explain_other_node(fault, "Nothing was changed")
+
     def _compare_data(self, effective: Effective) -> t.Iterator[str]:
         place = data.make_place(effective, self.running.config)
-        pending = self._recall_restart()
-        used = pending.directory if pending else next(filter(None, map(data.used_by, self.running.pids())), None)
+        used = next(filter(None, map(data.used_by, self.running.pids())), None)
         if used and data.find_losses(place, None, [used]):
             coming = "in memory" if place.in_memory else f"in {place.db}"
             yield (
@@ -188,17 +203,18 @@ class InstalledControl(Control):
     def _note(self) -> Path:
         return installed.locate_note(self.name)
 
-    def _recall_restart(self) -> opened.Before | None:
-        """Return the node as it was before a restart that has failed or was interrupted."""
+    def _find_earlier_fault(self) -> str:
+        """Say how the running node differs from the one before a restart that has failed or was interrupted."""
         before = opened.recall(self._note)
-        return before if before and before.is_restart else None
+        now = opened.read(self.running.pids()) if before else None
+        return opened.find_fault(before, now) if before and now and before.is_restart else ""
 
     def _remember(self, result: Outcome) -> None:
         """Also write the note: nothing else tells a later run where a foreign node had its data."""
         super()._remember(result)
         now, earlier = opened.read(self.running.pids()), opened.recall(self._note)
         before = self.before or opened.Before(now.directory if now else "", self._size, is_restart=False)
-        if earlier and (not now or (earlier.is_restart and opened.find_fault(earlier, now))):
+        if earlier and (not now or self._find_earlier_fault()):
             before = replace(earlier, dependants=before.dependants)
         if earlier:
             before = replace(before, dependants=sorted({*earlier.dependants, *before.dependants}))
@@ -251,12 +267,12 @@ class InstalledControl(Control):
         if not self.running.unit.pid and not self._check_mode:  # its script has not started it yet
             pid = self._wait_for_node(result, pid) or pid
         super()._check_running(result, pid)
-        before, now = opened.recall(self._note), opened.read(self.running.pids())
-        if before and now and before.is_restart and (fault := opened.find_fault(before, now)):
-            raise self._explain_other_node(fault, "It was left running")
+        fault = self._find_earlier_fault()
+        if fault:
+            raise self._explain_other_node(fault, "It was left running, and clients may write to it")
         if self._check_mode:
             return
-        self.before = before
+        self.before = opened.recall(self._note)
         self._compare_opened(result)
         member = self.running.found.member
         # A pending change may be the repair without which the node cannot join.

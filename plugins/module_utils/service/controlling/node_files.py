@@ -43,12 +43,12 @@ class LinuxNodeFiles:
             return node
         return replace(node, corruption=diagnosis.diagnose_service(self._running, node.place, seconds=float("inf")))
 
-    @staticmethod
-    def _describe(place: Place, pids: t.Sequence[int], occasion: Occasion) -> Node:
+    def _describe(self, place: Place, pids: t.Sequence[int], occasion: Occasion) -> Node:
         used = data.find_open_databases(place.config, pids)
         if occasion is Occasion.HOLD:
             return admission.read_node(place, runs=bool(used))
-        losses = [*data.losses(place, used), *packaged.find_forgotten_data(place)]
+        compared = [] if self._running.definition.is_foreign else used  # InstalledControl compares those
+        losses = [*data.losses(place, compared), *packaged.find_forgotten_data(place)]
         faults = [] if place.in_memory else check_index(place.db, place.index)
         return admission.read_node(place, runs=bool(used), losses=losses, index_faults=faults)
 

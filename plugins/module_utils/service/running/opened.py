@@ -57,9 +57,10 @@ def find_fault(before: Before, now: Opened) -> str:
     """Say why the node is not its former self; empty if it is. Its data may have been moved, or copied in full."""
     place = data.Place("", now.directory, "", in_memory=not now.directory, option="Db")
     if now.directory != before.directory and data.find_losses(place, None, [before.directory]):
-        return f"its data are in {before.directory}, but it has opened another database in {now.directory or 'memory'}"
+        other = now.directory or "memory"
+        return f"its data are in {before.directory}, but it now starts with another database in {other}"
     if now.size == 1 and (before.size or 1) > 1:
-        return f"it was one of {before.size} nodes, but has started as a cluster of one"
+        return f"it was one of {before.size} nodes, but now starts as a cluster of one"
     return ""
 
 

@@ -102,7 +102,7 @@ class Start:
             checked=checked,
             home=self.home,
         )
-        return _apply_former_default(effective)
+        return _apply_former_default(effective) if self.home else effective
 
     def guess_options(self, config: str | None, kind: str = "database") -> Effective | None:
         """Do as ``read_options`` for an unknown version; None if no version would start."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import (
     collect_secrets,
     has_credentials,
@@ -156,3 +157,21 @@ def test_only_secrets_are_masked_in_every_text():
     environment = {"EVENTSTORE_CERTIFICATE_PASWORD": "PLANTED-9", "EVENTSTORE_DB": "/data", "API_KEY": "a"}
     found = collect_secrets(options=SECTIONS, environment=environment, command=command)
     assert {text[text.index("PLANTED") :][:9] for text in found} == {f"PLANTED-{number}" for number in range(1, 10)}
+
+
+@pytest.mark.parametrize(
+    "word",
+    [
+        "/usr/bin/kurrentd --insecure --certificate-password {} --db /a | tee /log",
+        "cd /opt; exec ./kurrentd --certificate-password={};",
+        "KURRENTDB_DEFAULT_ADMIN_PASSWORD={} ./kurrentd",
+        "KURRENTDB_DEFAULT_ADMIN_PASSWORD={}",
+    ],
+)
+@pytest.mark.parametrize("password", ["pw", "'two words'"])
+def test_a_password_inside_one_word_of_a_command_is_masked(word: str, password: str) -> None:
+    assert secret.mask_command(["sh", "-c", word.format(password)]) == ["sh", "-c", word.format(secret.MASK)]
+
+
+def test_the_directory_of_a_shell_is_no_password() -> None:
+    assert secret.collect_secrets(environment={"PWD": "/opt/db", "DB_PWD": "hidden"}) == {"hidden"}

@@ -51,3 +51,12 @@ def test_a_reload_makes_the_directory_of_its_record(
     running = SimpleNamespace(definition=definition, provider=SimpleNamespace(pid=lambda: 1))
     installed_control.InstalledControl(running, None, check_mode=is_check).settle(None, "reloaded")
     assert definition.reload_mark.parent.is_dir() is not is_check
+
+
+def test_a_former_unit_may_be_kept_off_only_beside_a_unit_of_the_collection(monkeypatch: pytest.MonkeyPatch) -> None:
+    with pytest.raises(ServiceError, match="Set name"):  # that node would be stopped as an orphan
+        unit_name.refuse_wrong("eventstore", CONFIG, retires=True)
+    monkeypatch.setattr(unit_name.systemd, "find_installed_service", lambda _pid: "es")
+    unit_name.refuse_wrong("eventstore", CONFIG, retires=True)
+    with pytest.raises(ServiceError, match="Set name"):
+        unit_name.refuse_wrong("eventstore", CONFIG)

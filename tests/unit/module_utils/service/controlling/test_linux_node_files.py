@@ -26,7 +26,9 @@ def place(tmp_path: Path) -> Place:
 
 def open_files(place: Place, *, verifies: bool = False) -> LinuxNodeFiles:
     return LinuxNodeFiles(
-        SimpleNamespace(definition=SimpleNamespace(kind="database"), pids=list, places=lambda: [place]),
+        SimpleNamespace(
+            definition=SimpleNamespace(is_foreign=False, kind="database"), pids=list, places=lambda: [place]
+        ),
         verifies=verifies,
     )
 

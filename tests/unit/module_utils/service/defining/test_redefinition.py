@@ -155,3 +155,19 @@ def test_the_default_directory_is_that_of_the_tasks_version(
     monkeypatch.setattr(data, "find_losses", lambda node, _was, used: compared.append((node.db, *used)))
     host.run(**BARE, executable=executable)
     assert compared == [("/var/lib/eventstore", "/var/lib/eventstore")]
+
+
+@pytest.mark.parametrize("given", [{"environment": {"TZ": "UTC"}}, {"written": ["environment"]}])
+def test_a_task_that_has_the_option_removes_a_variable_on_purpose(host: Host, given: dict[str, t.Any]) -> None:
+    host.run(**{**BARE, "environment": {"EVENTSTORE_UNSAFE_ALLOW_SURPLUS_NODES": "true"}})
+    assert "UnsafeAllowSurplusNodes would change" in refuse(host, written=["arguments"])
+    assert host.run(**{**BARE, **given})["changed"]
+    assert "the variable EVENTSTORE_UNSAFE_ALLOW_SURPLUS_NODES" in host.warnings[0]
+
+
+@pytest.mark.parametrize("written", [[], ["arguments"]])
+def test_a_manager_does_not_lose_the_program_of_its_nodes(host: Host, written: list[str]) -> None:
+    host.config.write_text("IntIp: 127.0.0.1\nEnableWatchdog: false\n")
+    manager = {"kind": "manager", "version": "3.4.0", "executable": "/opt/es-manager.pyz"}
+    host.run(**BARE, **manager, arguments=["--node-executable", "/opt/3.4.0/eventstored"])
+    assert "would drop the argument --node-executable" in refuse(host, written=written, **manager)

@@ -11,6 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import task
@@ -162,3 +163,42 @@ def test_a_restart_finishes_an_interrupted_change_of_variables(host: Host, old: 
     (host.units / "es.service").write_text(unit)  # the file of the variables is written first
     host.run(redefine=["environment"], environment=new)
     assert host.read_units() == finished
+
+
+def add_drop_in(host: Host, *lines: str) -> None:
+    (host.units / "es.service.d").mkdir()
+    (host.units / "es.service.d/override.conf").write_text("\n".join(["[Service]", *lines]))
+
+
+@pytest.mark.parametrize("way", ["variable", "argument"])
+def test_a_mistake_in_a_drop_in_prevents_only_what_leads_to_a_start(host: Host, way: str) -> None:
+    host.run(redefine=[])
+    command = f"ExecStart=\nExecStart=/opt/24.10.14/eventstored --config {host.config} --stats-period-sek=7"
+    add_drop_in(host, command if way == "argument" else "Environment=EVENTSTORE_STATS_PERIOD_SEK=7")
+    for arguments in ({}, {"state": "restarted"}, {"state": "stopped", "cluster": {"hold": "restore"}}):
+        with pytest.raises(ConfigError, match=r"(?i)period.sek"):
+            host.run(redefine=["environment"], **arguments)
+        host.systemd.state["MainPID"] = "7"
+    for state in ("started", "stopped"):
+        host.run(redefine=[], state=state)
+        assert "would not start again" in host.warnings.pop()
+        assert host.running.effective.value("Db") == "/data"
+
+
+@pytest.mark.parametrize(("has", "is_pending"), [({"EVENTSTORE_STATS_PERIOD_SEC": "77"}, False), ({}, True)])
+def test_a_variable_of_a_drop_in_needs_one_restart(
+    host: Host, monkeypatch: pytest.MonkeyPatch, has: dict[str, str], is_pending: bool
+) -> None:
+    host.run(environment={})
+    add_drop_in(host, "Environment=EVENTSTORE_STATS_PERIOD_SEC=77")
+    host.run(redefine=[])
+    monkeypatch.setattr(procfs, "environment", lambda _pid: {"PATH": "/bin", **has})
+    assert bool(host.running.find_restart_reasons(2**22 + 1)) is is_pending
+
+
+def test_a_restart_says_that_it_keeps_the_version(host: Host) -> None:
+    host.run(redefine=[])
+    host.run(redefine=[], state="restarted")
+    assert host.warnings == []
+    host.run(redefine=[], state="restarted", version="24.10.15", executable="/opt/24.10.15/eventstored")
+    assert "es keeps version 24.10.14" in host.warnings[0]

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import typing as t
 from dataclasses import replace
 from pathlib import Path
@@ -226,3 +227,29 @@ def test_a_file_that_was_emptied_may_have_affected_the_process(host: Systemd, mo
     host.install()
     (host.units / "es.env").touch()
     assert len(SystemdProvider(NODE).reasons(7)) == 1
+
+
+@pytest.mark.skipif(not shutil.which("systemd-analyze"), reason="systemd is not installed")
+@pytest.mark.parametrize(
+    ("lines", "fault"),
+    [("ExecStart=/bin/true --password=hush", "more than one ExecStart"), ("ExecReload=/absent\nTypo=1", "")],
+)
+def test_the_real_systemd_judges_the_planned_files(lines: str, fault: str) -> None:
+    unit = systemd.UNITS / "es-made-up.service"
+    planned = {unit: "[Service]\nExecStart=/bin/true\n", Path(f"{unit}.d/a.conf"): f"[Service]\n{lines}\n"}
+    said = "".join(systemd.verify(unit.name, planned))
+    assert (bool(said), fault in said, "hush" in said) == (bool(fault), True, False)
+
+
+def test_an_invalid_unit_is_never_loaded_under_a_running_node(host: Systemd) -> None:
+    host.install()
+    text = host.unit.read_text()
+    host.state |= {"MainPID": "7", "NeedDaemonReload": "yes"}
+    host.failures["verify"] = (1, "", "Unit es.service has a bad unit file setting.\n")
+    assert "bad unit file setting" in SystemdProvider(NODE).obstacles(check_mode=True)[0]
+    assert "was not loaded again" in host.install().warnings[0]
+    for change in ({"user": "other"}, {"enabled": True}):
+        assert host.told == []
+        with pytest.raises(ServiceError, match="bad unit file setting"):
+            host.install(**change)
+    assert (host.told, host.unit.read_text()) == ([], text)

@@ -336,3 +336,10 @@ def test_the_package_of_a_file_is_known_on_machines_with_rpm(monkeypatch: pytest
     monkeypatch.setenv("PATH", f"{folder}:/usr/bin:/bin")
     assert packaged.package_of(f"{tmp_path}/owned") == "eventstoredb-ee"
     assert packaged.package_of(f"{tmp_path}/other") == ""
+
+
+def test_a_stopped_service_has_the_file_that_its_variable_names(package: Package) -> None:
+    moved = package.config.rename(package.path / "orders.conf")
+    package.config.write_text(f"Db: {package.path}/unused\n")
+    package.fragment.write_text(f"[Service]\nEnvironment=EVENTSTORE_CONFIG={moved}\nExecStart=/usr/bin/eventstored\n")
+    assert package.codes() == ["packaged-data"]

@@ -1,0 +1,394 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""es_service with only a name and a state, from its arguments to its result.
+
+The files are real. systemd, the node's process and its answers are made up; tests/integration/hosts has real ones.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import shutil
+import time
+import typing as t
+from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import MagicMock
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import installed_task, task
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import control, installed_control
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
+    data,
+    discovery,
+    process_tree,
+    readiness,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed
+from tests.doubles.database import Database
+
+ADDRESS = Endpoint("127.0.0.1", 2113)
+OF_THREE = "ClusterSize: 3\nClusterDns: orders.invalid\n"
+
+
+class Host:
+    """A host whose unit runs a node. ``told``: the commands to systemd that change something.
+
+    ``variables``: those that the next start gives the node, as a script could. ``dependants``: by the unit they need.
+    """
+
+    def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+        self.folder, self.config, self.unit = folder, folder / "node.conf", folder / "units/es.service"
+        self.script, self.note = folder / "start", folder / "notes/es.before"
+        self.command = [f"{folder}/eventstored", "--config", str(self.config)]
+        self.version = self.installed = "24.10.14"
+        self.pid, self.stop_polls, self.verdict, self.gossip, self.peers = 0, 0, "", None, []
+        self.told, self.warnings, self.variables, self.dependants, self.options = [], [], {}, {}, {}
+        self.patch = patch = monkeypatch.setattr
+        monkeypatch.chdir(folder)
+        Database(folder / "orders").write(900)
+        Path(self.command[0]).touch(0o755)
+        self.unit.parent.mkdir()
+        self.unit.write_text(f"[Service]\nExecStart={' '.join(self.command)}\n")
+        self.config.write_text(f"Db: {folder}/orders\nInsecure: true\n")
+        self._pids = iter(range(2**22 + 1, 2**23))  # beyond those of Linux
+        self.boot()
+        self._patch_processes()
+        patch(systemd, "UNITS", self.unit.parent)
+        patch(installed, "NOTES", self.note.parent)
+        patch(installed_task, "FOREIGN_RUN_DIR", folder / "run")
+        patch(programs, "run", self._run)
+        patch(discovery, "discover", self._discover)
+        patch(discovery, "ask_version", lambda *_node: self.version)
+        patch(readiness, "inspect", lambda *_at, **_of: readiness.Readiness("", {"url": "", "version": self.version}))
+        patch(task.signal, "signal", lambda *_given: None)
+        patch(control, "_send_signal", lambda _pid, number: self.told.append(number.name))
+
+    def _patch_processes(self) -> None:
+        def answer(module: object, name: str, value: t.Callable[[], object], otherwise: object = None) -> None:
+            self.patch(module, name, lambda pid: value() if pid == self.pid else otherwise)
+
+        self.patch(procfs, "all_pids", lambda: [self.pid] * bool(self.pid))
+        self.patch(procfs, "listening", lambda pids: [(pid, ADDRESS) for pid in pids])
+        self.patch(procfs, "refusal", lambda _address: 0)
+        for name in ("parent", "start_time", "is_visible"):
+            answer(procfs, name, lambda: 1)
+        answer(procfs, "unit", lambda: "es.service", "")
+        answer(procfs, "command_line", lambda: self.command, [])
+        answer(procfs, "environment", lambda: self.environment, {})
+        answer(procfs, "started_at", lambda: self.started)
+        answer(data, "used_by", lambda: self.environment.get("EVENTSTORE_DB", f"{self.folder}/orders") or None)
+
+    def boot(self) -> None:
+        self.pid, self.environment, self.version = next(self._pids), dict(self.variables), self.installed
+        self.started = time.time() + self.pid - 2**22
+
+    def change(self, path: Path, lines: str) -> None:
+        """Append to a file, between the last start and the next."""
+        with path.open("a") as stream:
+            stream.write(f"{lines}\n")
+        os.utime(path, (self.started + 0.5,) * 2)
+
+    def use_script(self) -> None:
+        self.script.write_text('#!/bin/sh\n. "$(dirname "$0")/settings"\nstart_the_node\n')
+        self.unit.write_text(f"[Service]\nExecStart={self.script}\n")
+        self.boot()
+
+    def join_cluster(self) -> MagicMock:
+        """Make the node one of three, which permit each stop. Return what stands in for the wait to catch up."""
+        self.change(self.config, OF_THREE)
+        self.boot()
+        self.peers, self.options = [{"address": f"127.0.0.{last}:2113"} for last in (1, 2, 3)], {"clustersize": "3"}
+        self.patch(Peers, "sweep", MagicMock())
+        self.patch(
+            control,
+            "Admission",
+            lambda *_given, **_more: MagicMock(
+                decide=self._decide, list_unfit=list, let_in_later=list, has_operation=False
+            ),
+        )
+        self.patch(
+            control.permission, "permit", lambda *_of, **_how: contextlib.nullcontext(control.permission.Permission())
+        )
+        self.patch(installed_control, "wait_until_caught_up", wait := MagicMock(return_value=[]))
+        return wait
+
+    @staticmethod
+    def _decide(_occasion: object, obstacles: t.Sequence[str], _size: int) -> list[str]:
+        if obstacles:
+            raise EventStoreError("; ".join(obstacles))
+        return []
+
+    def _discover(self, pids: t.Sequence[int], _configured: object) -> discovery.Found:
+        answers = discovery.Answers(ADDRESS, False, self.version, self.options, None, self.gossip) if pids else None
+        size = int(self.options.get("clustersize", 0))
+        return discovery.Found(answers, self.peers, ADDRESS, None, (), size, size)
+
+    def _run(self, argv: t.Sequence[str], **_how: object) -> tuple[int, str, str]:
+        verb, unit = argv[1], argv[-1]
+        if verb == "show":
+            if "stop" in self.told and self.stop_polls:
+                self.stop_polls -= 1
+                self.pid *= bool(self.stop_polls)
+            state = "active" if self.pid and unit != "stopped" else "inactive"
+            return 0, f"ActiveState={state}\nMainPID={self.pid}\nRequiredBy={self.dependants.get(unit, '')}", ""
+        if argv[0] != "systemctl" or verb == "reset-failed":
+            return 0, f"version {self.installed}", self.verdict
+        self.told.append(" ".join(argv[4:]) or verb)
+        if verb == "stop":
+            self.pid = next(self._pids) if self.stop_polls > 0 else 0
+        elif verb == "start" and unit == "es.service":
+            self.boot()
+        return 0, "", ""
+
+    def run(self, state: str = "restarted", *, check: bool = False, **more: object) -> dict[str, t.Any]:
+        self.told, self.warnings = [], []
+        params = {name: option.get("default") for name, option in task.ARGUMENTS.items()}
+        params |= {
+            "name": "es",
+            "state": state,
+            "provider": "systemd",
+            "run_dir": str(self.folder),
+            "timeout": 1,
+            **more,
+        }
+        output = {"warn": self.warnings.append, "hide": list}
+        return task.run(SimpleNamespace(params=params, check_mode=check, _diff=False, written=(), **output))
+
+    def require_refusal(self, reason: str, state: str = "restarted") -> None:
+        for check in (True, False):
+            with pytest.raises(EventStoreError, match=reason) as raised:
+                self.run(state, check=check)
+            assert (self.told, "changed" in raised.value.facts(), self.note.exists()) == ([], False, False)
+
+
+@pytest.fixture
+def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
+    return Host(tmp_path, monkeypatch)
+
+
+@pytest.mark.parametrize("mark", ["", systemd.MARK])
+def test_a_restart_reloads_after_the_stop_and_writes_no_unit(host: Host, mark: str) -> None:
+    host.unit.write_text(text := mark + host.unit.read_text())
+    assert (host.run(check=True)["changed"], host.told, host.note.exists()) == (True, [], False)
+    assert host.run()["restart_needed"] == []
+    assert (host.told, host.warnings) == (["stop", "daemon-reload", "start"], [])
+    assert ([path.read_text() for path in host.unit.parent.iterdir()], host.note.exists()) == ([text], False)
+    assert Path(f"{host.config}.data").exists() is bool(mark)
+
+
+def test_a_running_node_is_left_alone_and_its_changed_unit_is_reported(host: Host) -> None:
+    host.change(host.unit, "Nice=1")
+    result = host.run("started")
+    assert (result["changed"], host.told, str(host.unit) in result["restart_needed"][0]) == (False, [], True)
+    host.run("started", daemon_reload=True)
+    assert host.told == ["daemon-reload"]
+
+
+@pytest.mark.parametrize("has_script", [False, True])
+@pytest.mark.parametrize(
+    ("line", "reason"),
+    [
+        ("EnvironmentFile=/absent", "needs /absent"),
+        ("User=absent", "the user absent"),
+        ("Environment=EVENTSTORE_STATS_PERIOD_SEK=1", "SEK"),
+        ("Environment=EVENTSTORE_DB=/other", "another database in /other"),
+        ("Environment=EVENTSTORE_MEM_DB=true", "another database in memory"),
+    ],
+)
+def test_a_mistake_in_the_unit_is_refused(host: Host, has_script: bool, line: str, reason: str) -> None:
+    if has_script:
+        host.use_script()
+    host.change(host.unit, line)
+    host.require_refusal(reason)
+
+
+def test_a_unit_that_systemd_rejects_is_refused_whatever_its_script_does(host: Host) -> None:
+    host.use_script()
+    host.change(host.script, "# changed")
+    host.verdict = "Unit es.service has a bad unit file setting."
+    host.require_refusal("bad unit file setting")
+    host.run("stopped")
+    assert "may not come back" in host.warnings[0]
+
+
+def test_what_a_changed_script_may_put_right_is_only_a_warning(host: Host) -> None:
+    host.use_script()
+    host.config.write_text("Db: /other\nInsecure: true\n")
+    host.require_refusal("another database")
+    host.change(host.script, "# which may set Db now")
+    assert host.run()["changed"]
+    assert ("not known before the start" in host.warnings[0], "another database" in host.warnings[1]) == (True, True)
+
+
+@pytest.mark.parametrize(
+    ("running", "line", "reason"),
+    [("26.0.3", "", "older series"), ("23.10.8", "EnableExternalTcp: false", "EnableExternalTcp")],
+)
+def test_an_older_series_and_an_option_that_the_new_one_has_removed_are_refused(
+    host: Host, running: str, line: str, reason: str
+) -> None:
+    host.version, host.options = running, {"clustersize": "1"}
+    host.change(host.config, line)
+    host.require_refusal(reason)
+
+
+def test_an_option_that_the_new_version_may_have_is_only_a_warning(host: Host) -> None:
+    host.version, host.options = "23.10.8", {"clustersize": "1"}
+    host.change(host.config, "Future: 1")
+    assert (host.run()["changed"], "Future is not known" in host.warnings[0]) == (True, True)
+    host.require_refusal("Future")  # now the node itself tells that it has no such option
+
+
+@pytest.mark.parametrize(
+    ("variables", "reason"),
+    [
+        ({"EVENTSTORE_DB": "/other"}, "another database in /other"),
+        ({"EVENTSTORE_DB": "", "EVENTSTORE_MEM_DB": "true"}, "another database in memory"),
+        ({"EVENTSTORE_CLUSTER_SIZE": "1"}, "cluster of one"),
+    ],
+)
+def test_a_node_that_is_not_its_former_self_is_stopped_until_that_is_corrected(
+    host: Host, variables: dict[str, str], reason: str
+) -> None:
+    host.use_script()
+    host.join_cluster()
+    host.variables, host.dependants = variables, {"es.service": "api"}
+    for state in ("restarted", "restarted", "started"):
+        with pytest.raises(EventStoreError, match=f"{reason}. It was stopped again") as raised:
+            host.run(state)
+        assert (host.pid, raised.value.facts()["changed"], "api" in host.told) == (0, True, False)
+        assert "Stopped together with es: api" in host.warnings
+    host.boot()
+    with pytest.raises(EventStoreError, match=f"{reason}. It was left running"):
+        host.run("started")
+    host.variables = {}
+    host.run()
+    assert (host.told[-1], host.note.exists()) == ("api", False)
+
+
+def test_data_that_were_copied_and_another_size_are_accepted(host: Host) -> None:
+    host.use_script()
+    host.join_cluster()
+    shutil.copytree(host.folder / "orders", host.folder / "copy")
+    host.variables = {"EVENTSTORE_DB": f"{host.folder}/copy", "EVENTSTORE_CLUSTER_SIZE": "5"}
+    host.run()
+    assert host.warnings == ["es has started with ClusterSize 5 instead of 3"]
+
+
+def test_started_starts_what_stopped_has_stopped_and_warns_of_another_database(host: Host) -> None:
+    host.use_script()
+    host.dependants = {"es.service": "api"}
+    assert [host.run("stopped")["changed"] for _run in range(2)] == [True, False]
+    host.variables = {"EVENTSTORE_DB": "/other"}
+    assert host.run("started")["pid"] == host.pid
+    assert (host.told, host.note.exists()) == (["daemon-reload", "start"], False)
+    assert "another database in /other" in host.warnings[0]
+
+
+def test_a_unit_that_has_never_been_seen_to_run_a_node_is_not_started(host: Host) -> None:
+    host.use_script()
+    host.pid = 0
+    host.require_refusal("is not seen to start", "started")
+    host.change(host.script, "su es -c '/usr/bin/eventstored --insecure'")
+    assert host.run("started")["changed"]
+
+
+def test_the_running_dependants_of_dependants_are_started_again(host: Host) -> None:
+    host.dependants = {"es.service": "api stopped", "api": "web", "web": "api"}
+    host.run()
+    assert host.told[-2:] == ["start", "api web"]
+
+
+def test_no_process_gets_a_signal_while_systemd_stops_the_unit(host: Host) -> None:
+    """Another process takes the node's place for a while, as that of ExecStopPost does."""
+    host.stop_polls = 3
+    host.run("stopped")
+    assert host.told == ["stop"]
+
+
+@pytest.mark.parametrize("source", ["yaml", "json", "changed json", "gossip"])
+def test_a_member_that_knows_no_other_node_is_not_taken_for_a_single_one(host: Host, source: str) -> None:
+    (host.folder / "config").mkdir()
+    size = host.folder / "config/size.json"
+    if source == "gossip":
+        voters = [MagicMock(key=key, is_unresolved_seed=False, is_manager=False, is_voting=True) for key in range(3)]
+        host.gossip = SimpleNamespace(members=voters)
+    elif source == "yaml":
+        host.change(host.config, OF_THREE)
+    else:
+        size.write_text('{"EventStore": {"ClusterSize": 3, "ClusterDns": "orders.invalid"}}')
+    host.boot()
+    if source == "changed json":
+        size.write_text("")
+        host.change(size, "{}")
+        assert process_tree.read_cluster_size(host.pid) is None
+    host.require_refusal("cluster-not-given", "stopped")
+
+
+@pytest.mark.parametrize(
+    ("variable", "reason"), [("CLUSTER_SIZE=1", "cluster of one"), ("NODE_PORT=2114", "would come back as")]
+)
+def test_a_member_that_would_not_rejoin_is_refused(host: Host, variable: str, reason: str) -> None:
+    host.join_cluster()
+    host.change(host.unit, f"Environment=EVENTSTORE_{variable}")
+    host.require_refusal(reason)
+
+
+def test_started_waits_until_the_node_has_caught_up_unless_a_repair_may_be_pending(host: Host) -> None:
+    wait = host.join_cluster()
+    host.run("stopped")
+    for count in (1, 2):  # the second time it runs already, as after a boot
+        host.run("started", check=True)
+        host.run("started")
+        assert wait.call_count == count
+    host.change(host.unit, "Nice=1")
+    host.run("started")
+    assert wait.call_count == 2
+
+
+@pytest.mark.parametrize(("how", "is_check"), [({"check": True}, True), ({"step": "rehearse"}, True), ({}, False)])
+def test_a_dry_run_does_not_move_the_leader(host: Host, how: dict[str, t.Any], is_check: bool) -> None:
+    host.join_cluster()
+    host.patch(control.as_node, "prepare", prepare := MagicMock(return_value={}))
+    host.run(**how)
+    assert prepare.call_args.kwargs == {"is_check": is_check}
+
+
+def test_a_node_with_the_kontrol_plane_is_stopped_only_on_request(host: Host) -> None:
+    host.options = {"isdataplanenode": "True"}
+    host.require_refusal("cluster: {override: es}.*kontrol-plane")
+    assert host.run("stopped", cluster={"override": "es"})["changed"]
+
+
+def test_a_missing_openssl_is_named_and_not_taken_for_a_lost_quorum(host: Host) -> None:
+    host.join_cluster()
+    host.config.write_text(f"{OF_THREE}CertificateFile: /node.p12\n")
+    host.patch(shutil, "which", lambda *_name, **_where: None)
+    host.require_refusal("Install openssl", "stopped")
+
+
+def test_a_stop_takes_the_version_from_the_running_node(host: Host) -> None:
+    host.installed = "24.10.15"
+    assert [host.run(state, step="discover")["version"] for state in ("stopped", "restarted")] == [
+        "24.10.14",
+        "24.10.15",
+    ]
+
+
+def test_a_start_that_would_certainly_fail_the_comparison_is_refused(host: Host) -> None:
+    host.variables = {"EVENTSTORE_DB": "/other"}
+    with pytest.raises(EventStoreError, match="stopped again"):
+        host.run()
+    host.change(host.unit, "Environment=EVENTSTORE_DB=/other")
+    with pytest.raises(EventStoreError, match=f"Nothing was changed.*rm {host.note}"):
+        host.run("started")
+    assert host.told == []
+    host.note.unlink()
+    assert host.run("started")["changed"]
