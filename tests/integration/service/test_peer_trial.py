@@ -158,6 +158,13 @@ def test_a_sound_change_needs_all_hosts(hosts, change, forks):
     assert set(before).isdisjoint(hosts.list_served())
 
 
+def test_the_error_of_a_node_that_stays_outside_names_its_certificate(hosts):
+    hosts.renew(1, **SERVER_ONLY)
+    hosts.hang_up(1)
+    with pytest.raises(ServiceError, match="lacks clientAuth"), peer_trial.explain_absence(lambda: hosts.look(1)):
+        raise ServiceError("it made no progress", codes=["not-back"])
+
+
 def test_hosts_that_are_not_notified_do_not_count(hosts, monkeypatch):
     monkeypatch.setattr(reloads, "ARRIVAL_S", 0)
     hosts.renew(1, common_name="orders")

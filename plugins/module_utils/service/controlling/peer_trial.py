@@ -67,6 +67,19 @@ def ask_before_reload(node: _Node) -> peer_verdict.Verdict | None:
     return ask(node, restarts=False)
 
 
+@contextlib.contextmanager
+def explain_absence(examine: t.Callable[[], _Node]) -> t.Iterator[None]:
+    """Add the peers' verdict to the error of a node that has started but not rejoined. ``examine`` reads it again."""
+    try:
+        yield
+    except ServiceError as error:
+        with contextlib.suppress(EventStoreError):  # the first error matters more
+            verdict = ask(examine(), restarts=False) if "not-back" in error.codes else None
+            if verdict and (cause := verdict["fault"] or peer_verdict.describe(verdict["conflicts"])):
+                error.problem += f"; {cause}"
+        raise
+
+
 def ask(node: _Node, *, restarts: bool) -> peer_verdict.Verdict | None:
     """Return the verdict of the peers that answer; None without TLS or peers, or if the files cannot be read here."""
     found, answers, effective = node.found, node.found.answers, node.effective
