@@ -180,7 +180,7 @@ def _check_other_processes(running: ServiceProcesses, own: t.Container[int]) -> 
         f"{procfs.describe(pid)} runs with a configuration file of {running.definition.name}; stop it, or use "
         "state: restarted"
         for pid in running.find_with_same_files()
-        if pid not in own
+        if readiness.is_stranger(pid, own)
     ]
 
 

@@ -145,7 +145,16 @@ def find_other_writers(directory: str, *, config: str, own: t.Container[int]) ->
     return [
         f"{procfs.describe(pid)} has {files[0]} open, which is below Db of {config}; stop the process"
         for pid, files in found.items()
+        if is_stranger(pid, own)
     ]
+
+
+def is_stranger(pid: int, own: t.Container[int]) -> bool:
+    """Tell whether a process still runs, and is neither in ``own`` nor started by one of those.
+
+    Nodes up to 5.x keep starting ``df``, which has their files and their command line for a moment.
+    """
+    return not any(each in own for each in (pid, *procfs.list_ancestors(pid))) and procfs.parent(pid) is not None
 
 
 def inspect(contact: Contact, *, name: str, own: t.Sequence[int]) -> Readiness:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import os
 import socket
+import subprocess
 from unittest.mock import Mock
 
 import pytest
@@ -120,3 +121,12 @@ def test_the_port_is_asked_if_any_process_of_the_service_is_hidden(monkeypatch):
     monkeypatch.setattr(readiness, "procfs", Mock(listening=lambda _pids: [], is_visible=lambda pid: pid != 3))
     monkeypatch.setattr(readiness, "ask", Mock(side_effect=GossipError("no answer")))
     assert readiness.inspect(Mock(), name="es", own=[2, 3, 4]) == readiness.Readiness("no answer")
+
+
+def test_a_new_child_of_the_node_is_no_other_writer(tmp_path) -> None:
+    with (tmp_path / "chaser.chk").open("w") as file:
+        child = subprocess.Popen(["/bin/cat"], stdin=subprocess.PIPE, stdout=file)
+    with child:
+        assert len(readiness.find_other_writers(str(tmp_path), config="", own=())) == 1
+        assert readiness.find_other_writers(str(tmp_path), config="", own={os.getpid()}) == []
+    assert not readiness.is_stranger(child.pid, ())
