@@ -281,9 +281,10 @@ class InstalledControl(Control):
             self._wait_until_in_sync(result, self._read_again(), was_started=False)
 
     def begin(self, result: Outcome, permitted: Permission) -> None:
-        super().begin(result, permitted)
-        if not result.seen and not self._check_mode:
-            self._wait_until_in_sync(result, self._read_again(), was_started=True)
+        with peer_trial.explain_absence(lambda: self._examine()[0]):
+            super().begin(result, permitted)
+            if not result.seen and not self._check_mode:
+                self._wait_until_in_sync(result, self._read_again(), was_started=True)
 
     def _wait_until_in_sync(self, result: Outcome, peers: Peers | None, *, was_started: bool) -> None:
         if peers and peers.targets and peers.size > 1:
