@@ -9,11 +9,13 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import TIMES
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import (
     Stop,
     find_stopped_nodes,
+    missing,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import Comeback
@@ -48,6 +50,20 @@ def wait_until_caught_up(
     elected = wait_until(lambda: look().master, bool, timeout_s=TIMES["wait"] if wait_s is None else wait_s)
     if not elected.ok or not peers:
         return [f"{own.service} runs, but its cluster has no leader yet"]
+    if not was_started and _is_surplus(look(), own):
+        return []
     comeback = Comeback(own, (), look, watch, stall_s=peers.stall_s, calm_s=peers.calm_s if was_started else 0.0)
-    comeback.wait(peers.name, problem, work)
+    try:
+        comeback.wait(peers.name, problem, work)
+    except ServiceError:
+        if was_started or problem():
+            raise
+        # A later task of the play may repair it, and the next stop is checked in any case.
+        return [f"{own.service} runs, but makes no progress: {'; '.join(missing(look(), own))}. Read its log"]
     return []
+
+
+def _is_surplus(cluster: ClusterView, own: Stop) -> bool:
+    """Tell whether the nodes are clones for good, because the cluster has all its voters."""
+    states = {node.state for node in find_stopped_nodes(cluster, own) if node not in cluster.in_sync}
+    return states == {"Clone"} and len(cluster.in_sync) >= cluster.cluster_size

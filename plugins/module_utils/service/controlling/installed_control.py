@@ -119,7 +119,7 @@ class InstalledControl(Control):
         """Report what is certain. What rests on a part of the start that is unknown becomes a warning."""
         effective, unit = self.running.effective, self.running.unit
         if not effective:
-            return self._provider.obstacles(check_mode=self._check_mode)
+            return [*self._find_unit_faults(), *self._compare_version()]
         self._refuse_repetition(effective)
         problems, certain = super().find_obstacles(occasion), []
         if occasion is Occasion.RESTART:
@@ -129,10 +129,13 @@ class InstalledControl(Control):
                 problems += [*self._compare_data(effective), *self._compare_membership(effective)]
                 certain += self._compare_size(effective)
         if problems and unit.has_unknown_change:
-            certain += [*self._provider.obstacles(check_mode=self._check_mode), *self._find_missing()]
+            certain += self._find_unit_faults()
             self._doubts = [problem for problem in problems if problem not in certain]
             return certain
         return [*problems, *certain]
+
+    def _find_unit_faults(self) -> list[str]:
+        return [*self._provider.obstacles(check_mode=self._check_mode), *self._find_missing()]
 
     def _refuse_repetition(self, effective: Effective) -> None:
         """Raise ServiceError if a start is certain to fail the comparison that an earlier restart has left."""
@@ -191,7 +194,7 @@ class InstalledControl(Control):
                 peer_trial.ask(self.running, restarts=True), only_warns=only_warns
             )
         else:
-            self._doubts += [*self._provider.obstacles(check_mode=self._check_mode), *self._find_missing()]
+            self._doubts += self._find_unit_faults()
         result.warnings += [f"{self.name} may not come back: {doubt}" for doubt in self._doubts]
         return super().permit(result, stop)
 

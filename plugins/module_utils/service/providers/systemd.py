@@ -250,7 +250,11 @@ class UnitProvider(Provider):
             with contextlib.suppress(ServiceError):  # systemd does not know the unit yet
                 _run("systemctl", "reset-failed", self._id)
         self.listen()
-        self._systemctl("start", self._id, timeout_s=self._definition.timeout_s + JOB_S)
+        # The unit of an init script stays active after a crash, and a start would do nothing.
+        is_left_active = self._state["SubState"] == "exited" and not self.members()
+        self._systemctl(
+            "restart" if is_left_active else "start", self._id, timeout_s=self._definition.timeout_s + JOB_S
+        )
         self._state = self._show()
 
     def stop(self) -> None:

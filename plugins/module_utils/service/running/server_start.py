@@ -53,6 +53,8 @@ class Start:
     files: list[Path] = field(default_factory=list)
     scripts: list[Path] = field(default_factory=list)
     unreadable: list[Path] = field(default_factory=list)
+    # The paths without which a plain script exits.
+    needed: list[str] = field(default_factory=list)
     # The values of each directive in the unit's section [Service].
     directives: t.Mapping[str, t.Sequence[str]] = field(default_factory=dict)
 

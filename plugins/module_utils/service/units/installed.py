@@ -59,6 +59,7 @@ class Unit:
     start: Start
     stop_timeout_s: float = 0.0  # before which systemd would not kill the node
     kind: str = "database"
+    written: Start | None = None  # what was read from the files alone
 
     @property
     def pids(self) -> list[int]:
@@ -66,8 +67,8 @@ class Unit:
 
     @property
     def has_unknown_change(self) -> bool:
-        """True if a script that is not plain has changed, so that the running node no longer tells what it does."""
-        return bool(self.pid and not self.start.is_plain and unit_start.list_changed(self.start.scripts, self.pid))
+        """True if neither the files nor the running node tell the next command."""
+        return bool(self.pid and self.written and unit_start.may_have_other_command(self.written, self.pid))
 
 
 def locate_note(name: str) -> Path:
@@ -80,7 +81,7 @@ def find(name: str, *, retires: bool = False) -> Unit:
     state = systemd.show(f"{name}.service", "Id", "SubState", "TimeoutStopUSec")
     unit = state["Id"] or f"{name}.service"  # the name may be an alias
     name = unit.removesuffix(unit_name.SUFFIX)
-    start = unit_start.read_unit(unit)
+    start = written = unit_start.read_unit(unit)
     if any(word.endswith(".pyz") for word in start.command[:2]):
         if unit_start.get_last(start, "Type") == "oneshot":
             raise ServiceError(
@@ -100,7 +101,7 @@ def find(name: str, *, retires: bool = False) -> Unit:
             start_it = Shell("", f"systemctl start {shlex.quote(unit)}")
             remedies.append(Remedy("If it runs a node through a program that this module cannot follow", start_it))
         raise ServiceError(problem, where="name", hint=hint, remedies=remedies)
-    return Unit(name, pid, start, parse_timeout(state["TimeoutStopUSec"]))
+    return Unit(name, pid, start, parse_timeout(state["TimeoutStopUSec"]), written=written)
 
 
 def _may_start_node(name: str, start: Start, *, is_running: bool) -> bool:
@@ -168,6 +169,8 @@ def _read_configured(unit: Unit, version: str, config: str) -> list[Effective]:
         backup = process_tree.find_backup_before(Path(path), started) if path and started else None
         if backup:
             starts.append((now, str(backup)))
+    if unit.written and unit.written.command and unit.has_unknown_change:  # it may name a certificate that works
+        starts.append((unit.written, ""))
     configured = []
     for start, file in starts:
         with contextlib.suppress(EventStoreError, OSError):

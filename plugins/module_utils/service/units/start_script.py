@@ -75,6 +75,7 @@ class _Reader:
         self._start = start
         self._exported = set(start.environment)
         self._exports_all = False
+        self._exits_on_error = self._has_conditions = False
         self.assigned: set[str] = set()
 
     def _require(self, is_plain: object) -> None:
@@ -84,7 +85,7 @@ class _Reader:
     def forget_unexported(self) -> None:
         variables = self._start.environment
         self._start.environment = {name: value for name, value in variables.items() if name in self._exported}
-        self._exports_all = False
+        self._exports_all = self._exits_on_error = False
 
     def follow_command(self, words: t.Sequence[str]) -> None:
         """Follow a command: to the node's program, into the text of ``sh -c``, or into a script."""
@@ -141,6 +142,7 @@ class _Reader:
 
     def _follow_text(self, text: str, arguments: t.Sequence[str]) -> None:
         """Follow the commands of a shell up to the first that starts a node."""
+        self._has_conditions |= "&&" in text
         self.assigned.update(re.findall(r"\b(\w+)=", text))
         self._require(not re.search(r"(?m)^[^#\n]*#.*\\$", text))  # a comment is never continued
         self._require(all(map(_PLAIN_LINE.fullmatch, text.replace(" \\\n", " ").split("\n"))))
@@ -181,6 +183,8 @@ class _Reader:
 
     def _follow_shell_command(self, words: t.Sequence[str]) -> None:
         start, first, rest = self._start, words[0], words[1:]
+        if first in ("cd", ".", "source") and start.is_plain and self._exits_on_error and not self._has_conditions:
+            start.needed += rest[:1]
         if first == "cd" and rest:
             directory = os.path.join(start.directory, rest[0])
             self._require(os.path.isdir(directory))
@@ -194,6 +198,8 @@ class _Reader:
             self.follow_command(rest)
         elif first == "set":
             self._require(_PLAIN_SET.fullmatch(" ".join(rest) + " "))
+            for sign in re.findall(r"([-+])(?:[a-z]*e|o errexit)", " ".join(rest)):
+                self._exits_on_error = sign == "-"
             for sign in _ALL_EXPORT.findall(" ".join(rest)):
                 self._exports_all = sign == "-"
         elif is_node_program(first) or (os.path.basename(first) in _LAUNCHERS and any(map(is_node_program, rest))):

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import glob
 import os
+import shutil
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
@@ -36,7 +37,12 @@ def find_missing(start: Start, provided: t.Container[str | None] = ()) -> t.Iter
     for directive, parent in _MADE_BELOW.items():
         made += [f"{parent}/{name}/" for name in _list_words(start, directive)]
     for directive, path in _list_paths(start):
-        if _is_required(path) and path not in provided and not os.path.exists(path):
+        if not _is_required(path) or path in provided:
+            continue
+        if os.path.exists(path):
+            if directive.startswith("Exec") and not shutil.which(path):
+                yield f"its unit runs {path} ({directive}), which is not executable"
+        else:
             real = os.path.realpath(path)
             if not any(each.startswith(f"{real}/") or real.startswith(each) for each in made):
                 yield f"its unit needs {path} ({directive}), which does not exist"
@@ -59,6 +65,15 @@ def _list_paths(start: Start) -> t.Iterator[tuple[str, str]]:
     for directive in ("ReadWritePaths", "ReadOnlyPaths", "InaccessiblePaths"):
         for path in _list_words(start, directive):
             yield directive, path
+    for directive in ("StandardOutput", "StandardError"):  # such as append:PATH
+        yield directive, os.path.dirname(unit_start.get_last(start, directive).partition(":")[2])
+    if not start.directives.keys() & {"SetCredential", "SetCredentialEncrypted"}:  # which are defaults
+        for directive in ("LoadCredential", "LoadCredentialEncrypted"):
+            for value in start.directives.get(directive, ()):
+                yield directive, value.partition(":")[2]
+    if "ExecStartPre" not in start.directives:
+        for path in start.needed:
+            yield "in its script", path
     for directive in ("ExecStartPre", "ExecStart", "ExecStartPost"):
         for line in start.directives.get(directive, ()):
             yield directive, "".join(unit_start.split(line)[:1]).lstrip("@:+!")

@@ -102,9 +102,8 @@ def complete(start: Start, pid: int) -> Start:
     if start.is_plain:
         taken = {name: value for name, value in now.environment.items() if name in start.unknown}
         return replace(start, environment={**start.environment, **taken})
-    changed = "\n".join(map(foreign_unit.read_text, list_changed(start.files, pid)))
     environment = dict(now.environment)
-    for name in start.environment.keys() & re.findall(r"\b(\w+) *=", changed):
+    for name in start.environment.keys() & _list_rewritten(start, pid):
         if name not in start.unknown or name not in environment:
             environment[name] = start.environment[name]
     return replace(start, command=now.command, directory=now.directory, environment=environment)
@@ -114,6 +113,22 @@ def list_changed(paths: t.Iterable[Path], pid: int) -> list[Path]:
     """List the files that were written after a process was started."""
     started = procfs.started_at(pid) or float("inf")
     return [path for path in dict.fromkeys(paths) if procfs.is_later(path, started)]
+
+
+def may_have_other_command(start: Start, pid: int) -> bool:
+    """Tell whether the sources of an unknown command have changed, so that the node ``pid`` no longer tells it."""
+    if start.is_plain:
+        return False
+    if list_changed(start.scripts, pid):
+        return True
+    command = "\n".join([get_last(start, "ExecStart"), *map(foreign_unit.read_text, start.scripts)])
+    inputs = {"ExecStart", "WorkingDirectory", *re.findall(r"\$\{?(\w+)", command)}
+    return bool(inputs & _list_rewritten(start, pid)) and start.command != server_start.read_process(pid).command
+
+
+def _list_rewritten(start: Start, pid: int) -> set[str]:
+    """Return the directives and variables in the files that were written after a process was started."""
+    return set(re.findall(r"\b(\w+) *=", "\n".join(map(foreign_unit.read_text, list_changed(start.files, pid)))))
 
 
 def describe_unknown_change(start: Start, pid: int) -> str:

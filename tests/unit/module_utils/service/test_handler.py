@@ -11,6 +11,7 @@ import os
 import shutil
 import time
 import typing as t
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from unittest.mock import MagicMock
@@ -26,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
     discovery,
+    opened,
     process_tree,
     readiness,
 )
@@ -97,6 +99,7 @@ class Host:
 
     def use_script(self) -> None:
         self.script.write_text('#!/bin/sh\n. "$(dirname "$0")/settings"\nstart_the_node\n')
+        self.script.chmod(0o755)
         self.unit.write_text(f"[Service]\nExecStart={self.script}\n")
         self.boot()
 
@@ -205,7 +208,8 @@ def test_a_running_node_is_left_alone_and_its_changed_unit_is_reported(host: Hos
 def test_a_mistake_in_the_unit_is_refused(host: Host, has_script: bool, line: str, reason: str) -> None:
     if has_script:
         host.use_script()
-    host.change(host.unit, line)
+    (host.unit.parent / "es.service.d").mkdir()
+    host.change(host.unit.parent / "es.service.d/first.conf", f"[Service]\n{line}")
     host.require_refusal(reason)
 
 
@@ -392,3 +396,153 @@ def test_a_start_that_would_certainly_fail_the_comparison_is_refused(host: Host)
     assert host.told == []
     host.note.unlink()
     assert host.run("started")["changed"]
+
+
+@pytest.mark.parametrize("where", ["script", "unit"])
+def test_a_file_that_only_the_former_command_named_may_be_gone(host: Host, where: str) -> None:
+    host.use_script()
+    moved, host.options = host.config.rename(host.folder / "moved.conf"), {"clustersize": "1"}
+    host.require_refusal("the configuration file is missing")
+    host.change(
+        *((host.script, "# moved") if where == "script" else (host.unit, f"ExecStart=\nExecStart={host.script} 2"))
+    )
+    host.patch(host, "boot", lambda: (Host.boot(host), host.command.__setitem__(2, str(moved))))
+    assert host.run("started")["restart_needed"]
+    assert host.run()["changed"]
+    assert "the configuration file is missing" in "".join(host.warnings)
+
+
+@pytest.mark.parametrize(("line", "reason"), [("StatsPeriodSek: 1", "StatsPeriodSek"), ("Log: [", "node.conf")])
+def test_a_mistake_in_the_file_itself_is_refused_beside_a_changed_script(host: Host, line: str, reason: str) -> None:
+    host.use_script()
+    host.options = {"clustersize": "1"}
+    host.change(host.script, "# changed")
+    host.change(host.config, line)
+    host.require_refusal(reason)
+
+
+def test_a_script_that_cannot_run_is_refused(host: Host) -> None:
+    host.use_script()
+    host.script.chmod(0o644)
+    host.require_refusal("not executable")
+    host.script.chmod(0o755)
+    host.script.write_text(f"#!/bin/sh\nset -e\n. /absent\nexec {' '.join(host.command)}\n")
+    host.require_refusal("needs /absent")
+
+
+def test_a_stop_that_is_refused_at_the_last_moment_leaves_no_note(host: Host) -> None:
+    permitted = MagicMock(is_confirmed=False, **{"confirm.side_effect": control.ServiceError("a rival")})
+    host.patch(control.permission, "permit", lambda *_of, **_how: contextlib.nullcontext(permitted))
+    for has_note in (False, True):
+        with pytest.raises(EventStoreError, match="a rival") as raised:
+            host.run()
+        assert (host.told, host.note.exists(), raised.value.has_changed) == ([], has_note, False)
+        opened.keep(host.note, opened.Before())
+
+
+@pytest.mark.parametrize("state", ["started", "restarted"])
+def test_the_next_run_finishes_a_restart_that_was_killed(host: Host, state: str) -> None:
+    for is_running in (True, False):
+        opened.keep(host.note, opened.Before(f"{host.folder}/orders", 1, ["api"]))
+        host.pid *= is_running
+        host.run(state)
+        assert (host.told[-1], host.note.exists()) == ("api", False)
+
+
+def test_a_restart_does_not_take_a_wrong_database_for_the_right_one(host: Host) -> None:
+    opened.keep(host.note, opened.Before(f"{host.folder}/orders"))
+    host.variables = {"EVENTSTORE_DB": "/other"}
+    host.use_script()
+    with pytest.raises(EventStoreError, match="stopped again"):
+        host.run()
+
+
+@pytest.mark.parametrize("is_booted", [True, False])
+def test_a_stopped_node_may_get_another_database(host: Host, is_booted: bool) -> None:
+    host.run("stopped")
+    host.change(host.unit, "Environment=EVENTSTORE_DB=/other")
+    host.variables = {"EVENTSTORE_DB": "/other"}
+    if is_booted:
+        host.boot()
+    host.run("started")
+    assert ("another database" in host.warnings[0], host.note.exists()) == (True, False)
+
+
+@pytest.mark.parametrize("has_script", [True, False])
+def test_a_node_that_exits_at_once_fails_the_task(host: Host, has_script: bool) -> None:
+    if has_script:
+        host.use_script()
+    host.patch(host, "boot", lambda: None)
+    with pytest.raises(EventStoreError, match="it exited") as raised:
+        host.run()
+    assert raised.value.has_changed
+
+
+def test_a_script_that_opens_no_database_fails_the_task(host: Host) -> None:
+    host.use_script()
+    host.variables = {"EVENTSTORE_DB": ""}
+    with pytest.raises(EventStoreError, match="ran no node"):
+        host.run(timeout=0)
+
+
+def test_a_node_that_answers_in_another_version_fails_the_task(host: Host) -> None:
+    with pytest.raises(EventStoreError, match=r"answers as 24\.10\.14, and not as 24\.10\.15"):
+        host.run(version="24.10.15")
+
+
+def test_a_changed_configuration_is_a_pending_restart(host: Host) -> None:
+    host.change(host.config, "StatsPeriodSec: 5")
+    result = host.run("started")
+    assert (str(host.config) in result["restart_needed"][0], result["answer"]["version"]) == (True, host.version)
+
+
+@pytest.mark.parametrize(
+    ("how", "only_warns"),
+    [({}, False), ({"step": "rehearse"}, False), ({"check": True}, True), ({"cluster": {"override": "es"}}, True)],
+)
+def test_the_peers_judge_the_certificate_before_a_restart(host: Host, how: dict[str, t.Any], only_warns: bool) -> None:
+    host.join_cluster()
+    host.patch(installed_control.peer_verdict, "check_restart", check := MagicMock(return_value=[]))
+    host.run(**how)
+    assert check.call_args.kwargs == {"only_warns": only_warns}
+
+
+def test_tls_is_not_turned_off_on_one_member(host: Host) -> None:
+    host.join_cluster()
+    found = discovery.discover([1], [])
+    found.answers.has_tls = True
+    host.patch(discovery, "discover", lambda *_node: found)
+    host.require_refusal("Insecure has changed")
+    assert host.run(cluster={"override": "es"})["changed"]
+
+
+def test_a_member_may_come_to_listen_on_all_addresses(host: Host) -> None:
+    host.join_cluster()
+    host.change(host.config, "NodeIp: 0.0.0.0")
+    assert host.run(check=True)["changed"]
+    host.change(host.unit, "Environment=EVENTSTORE_NODE_IP=127.0.0.9")
+    host.require_refusal("would come back as")
+
+
+@pytest.mark.parametrize(
+    ("state", "is_in_cluster"), [("Leader", True), ("Follower", True), ("ReadOnlyReplica", True), ("Unknown", False)]
+)
+def test_the_controller_learns_the_place_of_the_node(host: Host, state: str, is_in_cluster: bool) -> None:
+    member = SimpleNamespace(state=state, is_master=state == "Leader", is_in_sync=state in ("Leader", "Follower"))
+    found = replace(discovery.discover([1], []), member=member)
+    host.patch(discovery, "discover", lambda *_node: found)
+    told = host.run(step="discover", cluster={"name": "orders", "tls": None})
+    assert (told["is_leader"], told["is_in_cluster"], told["needs_password"]) == (
+        state == "Leader",
+        is_in_cluster,
+        False,
+    )
+    assert told["cluster"] == {"name": "orders", "endpoints": [], "cluster_size": None}
+
+
+def test_the_node_and_not_its_script_is_the_process_to_signal(host: Host) -> None:
+    provider = installed_control.InstalledProvider(systemd.Definition("es", "database"))
+    host.patch(provider, "members", lambda: [1, 2, 3])
+    host.patch(process_tree, "is_node", lambda pid: pid > 1)
+    host.patch(procfs, "parent", {3: 2}.get)
+    assert provider.pid() == 3

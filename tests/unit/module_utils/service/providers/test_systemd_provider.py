@@ -253,3 +253,11 @@ def test_an_invalid_unit_is_never_loaded_under_a_running_node(host: Systemd) -> 
         with pytest.raises(ServiceError, match="bad unit file setting"):
             host.install(**change)
     assert (host.told, host.unit.read_text()) == ([], text)
+
+
+def test_an_init_script_whose_node_has_crashed_is_run_again(host: Systemd, monkeypatch: pytest.MonkeyPatch) -> None:
+    host.state |= {"ActiveState": "active", "SubState": "exited"}
+    for pids, verb in (([7], "start"), ([], "restart")):
+        monkeypatch.setattr(procfs, "all_pids", pids.copy)
+        SystemdProvider(replace(NODE, run_dir=host.units / "run")).start()
+        assert host.told[-1] == verb

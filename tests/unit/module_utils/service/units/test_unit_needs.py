@@ -22,7 +22,7 @@ def find(lines: str, *provided: str) -> list[str]:
     [
         *("EnvironmentFile=/absent", "WorkingDirectory=/absent", "ReadWritePaths=/usr /absent"),
         *("ExecStartPre=+/absent now", "ExecStart=/absent", "User=absent", "Group=absent"),
-        "SupplementaryGroups=root absent",
+        *("SupplementaryGroups=root absent", "LoadCredential=key:/absent", "StandardOutput=append:/absent/log"),
     ],
 )
 def test_what_is_required_must_exist(line: str) -> None:
@@ -34,6 +34,7 @@ def test_what_is_required_must_exist(line: str) -> None:
     "lines",
     [
         *("EnvironmentFile=-/absent", "WorkingDirectory=-/absent", "ExecStartPre=+-/absent", "ExecReload=/absent"),
+        *("LoadCredential=key:/absent\nSetCredential=key:value", "StandardOutput=append:/absent"),
         *("User=%u", "User=54321", "User=absent\nDynamicUser=yes", "User=absent\nUser=", "WorkingDirectory=/%h"),
         *("StateDirectory=absent\nWorkingDirectory=/var/lib/absent", "RootDirectory=/srv\nExecStart=/absent"),
     ],

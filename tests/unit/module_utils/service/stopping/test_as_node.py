@@ -1,0 +1,33 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""What the host asks of the preparation of a stop."""
+
+from __future__ import annotations
+
+from unittest.mock import MagicMock
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+
+
+@pytest.mark.parametrize(("is_check", "override"), [(True, ""), (False, ""), (False, "orders")])
+def test_the_own_node_is_named_and_a_dry_run_stays_one(
+    monkeypatch: pytest.MonkeyPatch, is_check: bool, override: str
+) -> None:
+    given = {**dict.fromkeys(("leaving", "batch", "may_skip", "unfiltered"), ()), "host": "es1", "is_exempt": False}
+    given["is_decided"] = bool(override)
+    peers = Peers(
+        {"name": "orders", "endpoints": ["127.0.0.1:1", "127.0.0.2:1"], "override": override, "as_node": given}
+    )
+    monkeypatch.setattr(peers, "sweep", MagicMock())
+    monkeypatch.setattr(as_node.conditions, "find_stopped_nodes", lambda *_of: [MagicMock(target=peers.targets[1])])
+    monkeypatch.setattr(as_node.preparation.PlannedStop, "await_turn", MagicMock())
+    monkeypatch.setattr(as_node.preparation, "prepare", prepare := MagicMock())
+    assert as_node.prepare(peers, Stop("es", ()), is_check=is_check) == {}
+    assert not as_node.prepare(peers, Stop("es", (frozenset(),)), is_check=is_check)["needs_password"]
+    planned, *_others, decide = prepare.call_args.args
+    assert (planned.is_check, planned.is_forced) == (is_check, bool(override))
+    assert [target.host == "es1" for target in peers.targets] == [False, True]
+    assert decide(lambda: ["a backlog"]) == ([] if override else ["a backlog"])
