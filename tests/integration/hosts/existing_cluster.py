@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -23,6 +24,7 @@ from tests.watcher import Watcher, Writer, trusting
 PROJECT = Path("/run/project")
 ADDRESSES = {f"node{number}": f"192.168.1.1{number}" for number in (1, 2, 3)}
 CLUSTER_DNS = "orders.example.test"
+FAILING = "/etc/systemd/system/kurrentdb.service.d/failing.conf"
 
 Options = t.Callable[[str, str], dict[str, object]]
 
@@ -75,8 +77,8 @@ class Cluster:
         script = f"mkdir -p {os.path.dirname(path)}; cat >{path}"
         subprocess.run([HERE / "machine", "exec", host, "sh", "-ec", script], input=content, check=True)
 
-    def give_certificate(self, host: str, *names: str) -> None:
-        pair = certificates.leaf(*names, key=certificates.rsa_key())
+    def give_certificate(self, host: str, *names: str, **how: t.Any) -> None:
+        pair = certificates.leaf(*names, key=certificates.rsa_key(), **how)
         self.put(host, f"{self.folder}/node.crt", pair.certificate_pem)
         self.put(host, f"{self.folder}/node.key", pair.key_pem())
         self.put(host, f"{self.folder}/ca/ca.crt", certificates.authority().certificate_pem)
@@ -182,10 +184,12 @@ def with_the_plays_of_the_manual() -> None:
         tuning = b"[Service]\nEnvironment=DOTNET_gcServer=0\nLimitNOFILE=4000\n"
         cluster.put(host, "/etc/systemd/system/kurrentdb.service.d/10-tuning.conf", tuning)
     cluster.start()
+    refuse_rejected_certificates(cluster)
     epoch = cluster.read_epoch()
     with cluster.under_writes():
         said = cluster.execute("ansible-playbook", "set_an_option.yml")
     assert "WARNING" not in said
+    assert "waiting for another stop" not in said
     assert said.count("is the leader in place of") == 1
     assert cluster.read_epoch() == epoch + 1
     for node in cluster.nodes:
@@ -197,6 +201,72 @@ def with_the_plays_of_the_manual() -> None:
         assert "WARNING" not in cluster.execute("ansible-playbook", "upgrade_the_package.yml")
     assert all(cluster.ask(node, "/info")["esVersion"].startswith("26.0.4") for node in cluster.nodes)
     assert set(changed(cluster.execute("ansible-playbook", "upgrade_the_package.yml")).values()) == {0}
+    fail_one_start(cluster)
+
+
+def refuse_rejected_certificates(cluster: Cluster) -> None:
+    """Give each certificate its host's name as the common name. Leave a sound renewal for the next restart."""
+    for host, ip in cluster.hosts.items():
+        cluster.give_certificate(host, ip, common_name=host)
+    cluster.require_refusal("certificate-denied")
+    said = cluster.play(cluster.make_task("reloaded"), status=2)
+    assert "would expect the common name" in said
+    assert set(changed(said).values()) == {0}
+    for host, ip in cluster.hosts.items():
+        cluster.give_certificate(host, ip)
+
+
+def fail_one_start(cluster: Cluster) -> None:
+    """Give all hosts a change that fails only at the start. One node is down afterwards."""
+    for host in cluster.hosts:
+        cluster.put(host, FAILING, b"[Service]\nRestart=no\nExecStartPre=/bin/false\n")
+    starts, epoch = cluster.list_starts(), cluster.read_epoch()
+    said = cluster.play(cluster.make_task("restarted"), status=2)
+    states = cluster.list_states()
+    assert sorted(states) == ["down", "follower", "leader"]
+    failed = list(cluster.hosts)[states.index("down")]
+    spared = re.findall(rf"fatal: \[(node\d)\].*because kurrentdb on {failed} failed to start", said)
+    assert {failed, *spared} == set(cluster.hosts)
+    assert (len(starts & cluster.list_starts()), cluster.read_epoch()) == (2, epoch)
+
+
+def with_a_failed_start() -> None:
+    cluster = Cluster("26.0.3")
+    cluster.start()
+    starts = cluster.list_starts()
+    fail_one_start(cluster)
+    cluster.on_all(f"sed -i s/false/true/ {FAILING}")
+    cluster.execute("ansible-playbook", "finish_restarts.yml")
+    assert cluster.is_whole()
+    assert starts.isdisjoint(cluster.list_starts())
+    assert set(changed(cluster.execute("ansible-playbook", "finish_restarts.yml")).values()) == {0}
+
+
+def with_wrong_seeds() -> None:
+    """The advice of a refusal works without any variable, and the handler repairs a cluster that has no leader."""
+    cluster = Cluster("26.0.3")
+    cluster.on_all(f"sed -i /GossipSeed/s/:2113/:2119/g {cluster.shape.config}; systemctl start kurrentdb")
+    wait_for(lambda: "down" not in cluster.list_states(), 120)
+    cluster.on_all(f"sed -i s/:2119/:2113/g {cluster.shape.config}")
+    said = cluster.play(cluster.make_task("stopped"), hosts="node1", check=True, status=2)
+    assert "stop_cluster" not in said
+    assert '"has_quorum": false' in cluster.execute(*shlex.split(re.findall(r"`(ansible .*?)`", said)[0]))
+    option = yaml.safe_load(re.findall(r"add (cluster: \{.*?\})", said)[0])
+    cluster.play(cluster.make_task("stopped", **option), hosts="node1", check=True)
+    cluster.play(cluster.make_task("restarted"))
+    assert cluster.is_whole()
+    cluster.execute("ansible-playbook", "eventstore.cluster.adopt")
+    cluster.execute("ansible-playbook", "eventstore.cluster.status", "-i", "adopted.yml")
+
+
+def with_a_consumer_that_hangs() -> None:
+    cluster = Cluster("23.10.8")
+    cluster.start()
+    url = f"https://{cluster.hosts[cluster.find_leader()]}:2113/lab/subscriptions/orders/mail"
+    request = ("--insecure", "--user", "admin:changeit", "-X", "PUT", "--data", '{"connected": 3, "hanging": 1}')
+    wait_for(lambda: curl(url, *request)[0] == 200, 60)
+    said = cluster.play(cluster.make_task("restarted"), hosts=cluster.find_leader())
+    assert "2 of 3 consumers of orders::mail have reconnected" in " ".join(said.split())
 
 
 def with_names_and_closed_gossip() -> None:
@@ -319,6 +389,9 @@ STORIES: dict[str, t.Callable[[], None]] = {
     "names": with_names_and_closed_gossip,
     "script": with_dns_and_a_start_script,
     "mistakes": with_mistakes,
+    "failed-start": with_a_failed_start,
+    "seeds": with_wrong_seeds,
+    "consumer": with_a_consumer_that_hangs,
     "5.0": with_version_5,
     "single-5.0": lambda: with_a_single_node("5.0.11"),
     "single-26.1": lambda: with_a_single_node("26.1.0"),
