@@ -221,8 +221,10 @@ class ActionModule(HostAction):
             if "cluster" not in found:
                 return self._stop(arguments, is_as_node=False)
             self._found_kind = found["kind"]
-            self._found_endpoints = endpoints = self._name_after_hosts(found["cluster"]["endpoints"])
-            arguments = _add_discovered(_complete_cluster(arguments, endpoints=endpoints), found)
+            if not (arguments.get("cluster") or {}).get("endpoints"):
+                self._found_endpoints = self._name_after_hosts(found["cluster"]["endpoints"])
+                arguments = _complete_cluster(arguments, endpoints=self._found_endpoints)
+            arguments = _add_discovered(arguments, found)
             rank = _choose_rank(found)
             if rank is Rank.STOPPED and self._restarts and not (self._task.check_mode or self._task.async_val):
                 return self._start_stopped(arguments)
@@ -235,8 +237,9 @@ class ActionModule(HostAction):
         return result
 
     def _name_after_hosts(self, endpoints: list[Result]) -> list[Result]:
-        """Let messages name each node by its host in the inventory, if that has no other server."""
-        hosts = [entry.get("host") for entry in endpoint_hosts.complete(endpoints, self.variables).endpoints]
+        """Let messages name each node by its host in the inventory, if that has no other node."""
+        completed = endpoint_hosts.complete(endpoints, self.variables).endpoints
+        hosts = [None if entry.get("kind") == "manager" else entry.get("host") for entry in completed]
         named = []
         for entry, host in zip(endpoints, hosts):
             named.append({"name": host, **entry} if host and hosts.count(host) == 1 else entry)

@@ -432,6 +432,17 @@ def test_on_windows_only_a_failure_after_a_change_ends_the_roll(
         assert message in action.on_windows(SimpleNamespace(commands=commands))["msg"]
 
 
+def test_nodes_are_named_after_their_hosts_unless_the_task_lists_them(turn: Turn) -> None:
+    turn.variables["hostvars"] = {f"es{number}": {"ansible_host": f"10.0.0.{number}"} for number in (1, 2)}
+    endpoints = [*ENDPOINTS, {"address": "10.0.0.1:30778", "kind": "manager"}, {"address": "10.0.0.2:2123"}]
+    handle(turn, "es1", DONE, cluster={"endpoints": endpoints})
+    assert [entry.get("name") for entry in turn.sent["endpoints"]] == ["es1", None, None, None]
+    turn.variables["hostvars"], given = {}, {"endpoints": ["10.0.0.1:2113"]}
+    turn.steps["discover"] = {**FOUND, "cluster": given}
+    turn.run("restarted", executable=None, cluster=given)
+    assert turn.sent["endpoints"] == given["endpoints"]
+
+
 def test_a_stopped_node_waits_for_no_one(turn: Turn) -> None:
     assert handle(turn, "es1", DONE, is_running=False) == DONE
     assert turn.done == ["discover", "progress", "module"]
