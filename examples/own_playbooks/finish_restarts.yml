@@ -7,6 +7,7 @@
   tasks:
     - name: Start the node, and look for a pending restart
       eventstore.cluster.es_service: {name: kurrentdb, state: started}
+      any_errors_fatal: true # if one node still cannot start, restart no other
       register: node
       changed_when: node.restart_needed | default([]) | length > 0
       notify: Restart KurrentDB

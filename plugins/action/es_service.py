@@ -78,6 +78,7 @@ class ActionModule(HostAction):
     _windows: WindowsHost | None = None
     _found_endpoints: t.Sequence[t.Any] = ()
     _found_kind: str | None = None
+    _rank = Rank.FOLLOWER
 
     def run_on_posix(self) -> Result:
         if not self._is_manager:  # which the exporter is
@@ -225,11 +226,11 @@ class ActionModule(HostAction):
                 self._found_endpoints = self._name_after_hosts(found["cluster"]["endpoints"])
                 arguments = _complete_cluster(arguments, endpoints=self._found_endpoints)
             arguments = _add_discovered(arguments, found)
-            rank = _choose_rank(found)
-            if rank is Rank.STOPPED and self._restarts and not (self._task.check_mode or self._task.async_val):
+            self._rank = _choose_rank(found)
+            if self._rank is Rank.STOPPED and self._restarts and not (self._task.check_mode or self._task.async_val):
                 return self._start_stopped(arguments)
             if not (self._task.check_mode or arguments["cluster"].get("override")):
-                let_others_pass(rank)
+                let_others_pass(self._rank)
             result = self._stop(arguments, is_as_node=not found["needs_password"])
         is_new = found.get("uptime_s") is not None and found["uptime_s"] < run_s
         if is_new and self._restarts and "no-majority" in result.get("codes", ()):
@@ -271,7 +272,7 @@ class ActionModule(HostAction):
         return roll.Roll(task, arguments["cluster"], self._own_host, str(arguments.get("name")))
 
     def _restart(self, arguments: Result) -> Result:
-        return self._make_roll(arguments).watch(lambda: self._run(arguments))
+        return self._make_roll(arguments).watch(lambda: self._run(arguments), is_absent=self._rank < Rank.FOLLOWER)
 
     def _stop(self, arguments: Result, *, is_as_node: bool) -> Result:
         """Run a module that stops a node. ``is_as_node``: the host prepares the stop, even if there is a password."""

@@ -63,7 +63,7 @@ class Reader(t.NamedTuple):
         if remedy.facts()["commands"] == [Playbook("start").facts()]:
             return Remedy(remedy.purpose, self._call("es_service", "-a", f"name={self.service} state=started"))
         if playbooks[0].name == "status":
-            status = Shell(_CONTROLLER, "ansible-playbook eventstore.cluster.status -i adopted.yml")
+            status = Shell(_CONTROLLER, f"{str(playbooks[0]).strip('`')} -i adopted.yml")
             return Remedy(remedy.purpose, Playbook("adopt"), status)
         return f"{remedy.purpose}: the playbook {playbooks[0].name} does that, but only after adopt and take_over"
 

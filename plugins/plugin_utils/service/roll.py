@@ -56,11 +56,17 @@ class Roll:
                 )
                 raise ServiceError.of(problem)
 
-    def watch(self, restart: t.Callable[[], Result]) -> Result:
-        """Make the restart, and record a failure for the other hosts. A refusal leaves the record as it is."""
+    def watch(self, restart: t.Callable[[], Result], *, is_absent: bool) -> Result:
+        """Make the restart, and record a failure for the other hosts.
+
+        ``is_absent``: the node is stopped or outside the cluster, perhaps because of the same change in an earlier run.
+        Only then does a refusal count too, unless it is about the quorum of the others.
+        """
         try:
             result = restart()
         except (ServiceError, ConfigError):  # a refusal on Windows
+            if is_absent:
+                self._record(_FAILED)
             raise
         except BaseException:  # a lost connection, or the task's timeout
             self._record(_UNKNOWN)
@@ -71,6 +77,8 @@ class Roll:
             self._record(_FAILED)
         elif "codes" not in result:  # the module has crashed, or was killed
             self._record(_UNKNOWN)
+        elif is_absent and "no-majority" not in result["codes"]:
+            self._record(_FAILED)
         return result
 
     def _record(self, reason: str) -> None:

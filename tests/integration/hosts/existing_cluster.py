@@ -235,6 +235,7 @@ def with_a_failed_start() -> None:
     cluster.start()
     starts = cluster.list_starts()
     fail_one_start(cluster)
+    assert "RUNNING HANDLER" not in cluster.execute("ansible-playbook", "finish_restarts.yml", status=2)
     cluster.on_all(f"sed -i s/false/true/ {FAILING}")
     cluster.execute("ansible-playbook", "finish_restarts.yml")
     assert cluster.is_whole()

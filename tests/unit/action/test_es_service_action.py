@@ -443,6 +443,14 @@ def test_nodes_are_named_after_their_hosts_unless_the_task_lists_them(turn: Turn
     assert turn.sent["endpoints"] == given["endpoints"]
 
 
+@pytest.mark.parametrize("lacking", ["is_running", "is_in_cluster"])
+def test_an_absent_node_that_is_refused_ends_the_roll_too(turn: Turn, lacking: str) -> None:
+    handle(turn, "es1", NO_MAJORITY, **{lacking: False})
+    assert handle(turn, "es2", DONE) == DONE
+    handle(turn, "es1", {**NOT_BACK, "changed": False}, **{lacking: False})
+    assert handle(turn, "es2", DONE)["codes"] == ["roll-ended"]
+
+
 def test_a_stopped_node_waits_for_no_one(turn: Turn) -> None:
     assert handle(turn, "es1", DONE, is_running=False) == DONE
     assert turn.done == ["discover", "progress", "module"]

@@ -12,7 +12,7 @@ import types
 import typing as t
 from dataclasses import dataclass
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA, SEEKING
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
     ALLOWED_LAG_BYTES,
     ClusterView,
@@ -26,7 +26,8 @@ if t.TYPE_CHECKING:
 
 NOT_SETTLED = "not-settled"
 ByNode = t.Mapping["Endpoint", int]  # the key is that of gossip
-_OUTSIDE = SEEKING | {"PreReplica"}
+# Not Initializing: such a node may have been verifying its chunks or rebuilding its index for hours.
+_OUTSIDE = frozenset({"DiscoverLeader", "Unknown", "PreReplica"})
 _UNKNOWN: ByNode = types.MappingProxyType({})
 
 

@@ -722,6 +722,7 @@ def test_a_node_that_stays_outside_for_longer_than_an_election_may_be_restarted(
     [
         pytest.param([alone("Unknown")], NODE2, id="a stop, or a playbook"),
         pytest.param([*[alone("Unknown")] * 6, ONE_DOWN], REPAIR, id="an election"),
+        pytest.param([alone("Initializing")], REPAIR, id="it is opening its database"),
         pytest.param([alone("CatchingUp")], REPAIR, id="it is about to restore the quorum"),
         pytest.param([[node(1, cluster_of("Unknown", "Unknown")), node(2, REFUSED)]], REPAIR, id="hearsay"),
     ],
