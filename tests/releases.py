@@ -27,7 +27,7 @@ COMMITS = {
 
 def read_files(release: str, *folders: str) -> dict[str, bytes]:
     """Return the files below these folders by path. Skip the test in a clone without that history."""
-    command = ["git", "archive", COMMITS[release], *folders]
+    command = ["git", "archive", COMMITS.get(release, release), *folders]
     done = subprocess.run(command, cwd=ROOT, capture_output=True, check=False)
     if done.returncode:
         pytest.skip(f"needs the commit of release {release}: git fetch --unshallow")

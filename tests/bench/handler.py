@@ -19,10 +19,12 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
+from tests import releases
 from tests.integration.hosts.existing_cluster import Cluster
 
 VERSION, ROUNDS, BAR = "26.0.3", 3, 1.25
 RENEWED_BAR = 1.1
+BASELINE, BASELINE_BAR = "d2ba5b99", 1.1  # before systemd judged the unit, and the node was checked after its start
 
 
 def main() -> int:
@@ -46,7 +48,12 @@ def inside() -> int:
         cluster={"name": "orders", "cluster_size": 3, "endpoints": endpoints, "tls": {"ca": "ca.crt"}},
     )
     spelt_out["vars"] = {"eventstore_admin_password": "changeit"}
+    former = Path("/run/baseline")
+    releases.write_files(
+        BASELINE, former / "ansible_collections/eventstore/cluster", "galaxy.yml", "meta", "plugins", "roles"
+    )
     forms = {
+        BASELINE: cluster.make_task("restarted"),
         "handler": cluster.make_task("restarted"),
         "renewed": cluster.make_task("restarted"),
         "spelt out": spelt_out,
@@ -57,6 +64,7 @@ def inside() -> int:
             if name == "renewed":
                 for host, ip in cluster.hosts.items():
                     cluster.give_certificate(host, ip, f"{host}.example.test")
+            cluster.collections = former if name == BASELINE else ROOT / "collections"
             runs[name].append(measure(cluster, task))
     medians = {}
     for name, measured in runs.items():
@@ -66,8 +74,10 @@ def inside() -> int:
     print(f"{ratio:.2f} x (bar {BAR:g} x, and one election)")
     renewed = medians["renewed"] / medians["handler"]
     print(f"{renewed:.2f} x with renewed certificates (bar {RENEWED_BAR:g} x, and one election)")
+    slowdown = medians["handler"] / medians[BASELINE]
+    print(f"{slowdown:.2f} x the handler of {BASELINE} (bar {BASELINE_BAR:g} x)")
     counts = {elections for _seconds, elections in runs["handler"] + runs["renewed"]}
-    return int(ratio > BAR or renewed > RENEWED_BAR or counts != {1})
+    return int(ratio > BAR or renewed > RENEWED_BAR or slowdown > BASELINE_BAR or counts != {1})
 
 
 def measure(cluster: Cluster, task: dict[str, t.Any]) -> tuple[float, int]:

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The wall time and the processor time of an unchanged ``site`` and of ``status``, alternating with release 2.3.0.
+"""The wall time and the processor time of an unchanged ``site`` and of ``status``, alternating with an earlier commit.
 
-``python tests/bench/releases.py [ROUNDS]``, as root. Each release has its own cluster of
+``python tests/bench/releases.py [ROUNDS [COMMIT]]``, as root; by default release 2.3.0. Each has its own cluster of
 three systemd machines. The time is that of the controller and of the modules, without the caches that speed up tests.
 """
 
@@ -68,22 +68,22 @@ def run(*command: str | Path) -> None:
         raise SystemExit(done.stdout + done.stderr)
 
 
-def compare(rounds: int) -> None:
+def compare(rounds: int, baseline: str) -> None:
     for name in ("ANSIBLE_CALLBACK_PLUGINS", "PYTHONDONTWRITEBYTECODE"):
         os.environ.pop(name, None)
     os.environ.update(ANSIBLE_PIPELINING="1", ANSIBLE_CONNECTION_PLUGINS=str(HOSTS / "connection_plugins"))
     run(sys.executable, ROOT / "lab/build", f"--version={SERVER}", "--output=archive", "--python=/usr/bin/python3")
     folders = ("galaxy.yml", "meta", "playbooks", "plugins", "roles")
-    releases.write_files(BASELINE, BOX / "baseline/ansible_collections/eventstore/cluster", *folders)
+    releases.write_files(baseline, BOX / "baseline/ansible_collections/eventstore/cluster", *folders)
     clusters = Cluster(1, BOX / "baseline"), Cluster(2, ROOT / "collections")
     for playbook in ("site", "status"):
         pairs = [[cluster.measure(playbook) for cluster in clusters] for _round in range(rounds)]
         for kind in ("wall", "processor"):
             old, new = (statistics.median(times[kind] for times in runs) for runs in zip(*pairs))
-            print(f"{playbook}, {kind} time: {new:.1f} s, {BASELINE}: {old:.1f} s, ratio {new / old:.2f}", flush=True)
+            print(f"{playbook}, {kind} time: {new:.1f} s, {baseline}: {old:.1f} s, ratio {new / old:.2f}", flush=True)
 
 
 if __name__ == "__main__":
     if "LAB_HOSTS_IMAGE" not in os.environ:
         sys.exit(subprocess.call([HOSTS / "box", sys.executable, __file__, *sys.argv[1:]]))
-    compare(int(sys.argv[1]) if sys.argv[1:] else 5)
+    compare(int(sys.argv[1]) if sys.argv[1:] else 5, sys.argv[2] if sys.argv[2:] else BASELINE)

@@ -32,6 +32,8 @@ Options = t.Callable[[str, str], dict[str, object]]
 class Cluster:
     """Installs and starts the nodes. ``options`` gives those of a host and its address, beyond the usual ones."""
 
+    collections = ROOT / "collections"
+
     def __init__(self, version: str, options: Options = lambda _host, _ip: {}, *, size: int = 3) -> None:
         self.shape, self.is_legacy = packages.shape(version), version.startswith("5.")
         self.hosts = dict(list(ADDRESSES.items())[:size])
@@ -126,7 +128,7 @@ class Cluster:
             "LANG": "C.UTF-8",
             "ANSIBLE_NOCOLOR": "1",
             "ANSIBLE_PIPELINING": "1",
-            "ANSIBLE_COLLECTIONS_PATH": str(ROOT / "collections"),
+            "ANSIBLE_COLLECTIONS_PATH": str(self.collections),
             "ANSIBLE_CONNECTION_PLUGINS": str(HERE / "connection_plugins"),
         }
         command = [*argv, "-i", "hosts.json"]
