@@ -269,7 +269,16 @@ class ActionModule(HostAction):
 
     def _make_roll(self, arguments: Result) -> roll.Roll:
         task = f"{ansible_internals.identify_play()} {self._task.get_path()}"
-        return roll.Roll(task, arguments["cluster"], self._own_host, str(arguments.get("name")))
+        batch = " ".join(self.variables.get("ansible_play_batch", ()))
+        return roll.Roll(task, arguments["cluster"], self._own_host, str(arguments.get("name")), batch)
+
+    def _continue_after_others(self, arguments: Result) -> Result:
+        """Raise ServiceError if the roll has ended. Let a healthy node wait for one that has not joined yet."""
+        restarts = self._make_roll(arguments)
+        restarts.refuse_if_ended()
+        if self._rank >= Rank.FOLLOWER and restarts.has_lone_node():
+            return _complete_cluster(arguments, whole=True)
+        return arguments
 
     def _restart(self, arguments: Result) -> Result:
         return self._make_roll(arguments).watch(lambda: self._run(arguments), is_absent=self._rank < Rank.FOLLOWER)
@@ -292,7 +301,7 @@ class ActionModule(HostAction):
         arguments = _complete_cluster(arguments, owner=self._owner)
         with lock_stops(given, self._owner, shared=bool(given.get("override"))), contextlib.ExitStack() as during:
             if self._is_roll:
-                self._make_roll(arguments).refuse_if_ended()
+                arguments = self._continue_after_others(arguments)
             canary = during.enter_context(make_pulse(given, operator)) if restarts and operator.has_canary else None
             try:
                 if is_as_node or self._needs_certificate(given, operator):

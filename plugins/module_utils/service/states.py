@@ -59,6 +59,7 @@ class Outcome:
     warnings: list[str] = field(default_factory=list)
     seen: dict[str, t.Any] = field(default_factory=dict)
     reload_needed: list[str] = field(default_factory=list)
+    is_alone: bool = False  # it was started, and was not seen to join a cluster
     handed_over: dict[str, t.Any] = field(default_factory=dict)
 
     def change(self, what: str, before: str, after: str) -> None:

@@ -36,9 +36,10 @@ def measure_run_s() -> float:
 
 
 class Roll:
-    """The restart of one service, among those that ``task`` makes in the same cluster."""
+    """The restart of one service, among those that ``task`` makes in the same cluster. ``batch`` names its hosts."""
 
-    def __init__(self, task: str, cluster: t.Mapping[str, t.Any], host: str, service: str) -> None:
+    def __init__(self, task: str, cluster: t.Mapping[str, t.Any], host: str, service: str, batch: str = "") -> None:
+        self._alone_note = f"started alone {task} {batch} {service}"
         self._task, self._members = task, name_locks(cluster)
         self._service, self._node = service, f"{service} on {host}"
 
@@ -56,6 +57,10 @@ class Roll:
                 )
                 raise ServiceError.of(problem)
 
+    def has_lone_node(self) -> bool:
+        """Tell whether a node of this batch was started, and was not seen to join, as with wrong seeds."""
+        return bool(notes.load(self._alone_note))
+
     def watch(self, restart: t.Callable[[], Result], *, is_absent: bool) -> Result:
         """Make the restart, and record a failure for the other hosts.
 
@@ -71,6 +76,8 @@ class Roll:
         except BaseException:  # a lost connection, or the task's timeout
             self._record(_UNKNOWN)
             raise
+        if result.pop("is_alone", False):
+            notes.store(self._alone_note, self._node)
         if not (result.get("failed") or result.get("unreachable")):
             self._record("")
         elif result.get("changed"):

@@ -451,6 +451,16 @@ def test_an_absent_node_that_is_refused_ends_the_roll_too(turn: Turn, lacking: s
     assert handle(turn, "es2", DONE)["codes"] == ["roll-ended"]
 
 
+def test_healthy_nodes_wait_for_one_of_their_batch_that_was_started_and_has_not_joined(turn: Turn) -> None:
+    assert handle(turn, "es1", {**DONE, "is_alone": True}, is_running=False) == DONE
+    for found, waits in (({}, True), ({"is_in_cluster": False}, False)):
+        handle(turn, "es2", DONE, **found)
+        assert turn.sent.get("whole", False) is waits
+    turn.variables["ansible_play_batch"] = ["es3"]  # with serial, a new cluster begins with a lone node
+    handle(turn, "es3", DONE)
+    assert "whole" not in turn.sent
+
+
 def test_a_stopped_node_waits_for_no_one(turn: Turn) -> None:
     assert handle(turn, "es1", DONE, is_running=False) == DONE
     assert turn.done == ["discover", "progress", "module"]

@@ -58,8 +58,9 @@ def wait_until_caught_up(
     except ServiceError:
         if was_started or problem():
             raise
-        # A later task of the play may repair it, and the next stop is checked in any case.
-        return [f"{own.service} runs, but makes no progress: {'; '.join(missing(look(), own))}. Read its log"]
+        text = f"it runs, but has made no progress for {peers.stall_s:g} s: {'; '.join(missing(look(), own))}"
+        hint = "Read its log and correct the cause. Then use state: restarted, which takes this node first"
+        raise ServiceError(text, where=own.service, hint=hint, codes=["not-back"]) from None
     return []
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import os
+import shlex
 import signal
 import typing as t
 from dataclasses import replace
@@ -570,8 +571,10 @@ class Control:
         self._accept_start(result)
 
     def _explain_other_node(self, fault: str, state: str) -> ServiceError:
-        hint = f"{state}. Correct its start script or its options, and restart it"
-        accept = Remedy("If the change is intended, first", Shell("", f"rm {self._note}"))
+        hint = f"{state}. Correct its start script or its options before the host boots again, and restart it"
+        dependants = self.before.dependants if self.before else ()
+        start = shlex.join(["systemctl", "start", "--", self.name, *dependants])
+        accept = Remedy("If the change is intended", Shell("", f"rm {self._note} && {start}"))
         return ServiceError(fault, where=self.name, hint=hint, remedies=[accept])
 
     def _accept_start(self, result: Outcome) -> None:

@@ -29,11 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import (
-    foreign_unit,
-    installed,
-    unit_start,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, installed
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
@@ -92,12 +88,9 @@ class InstalledNode(ServiceProcesses):
     def _list_files(self, pid: int) -> list[Path]:
         return [Path(self.config)] if self.config and pid == self.provider.pid() else []
 
-    def find_restart_reasons(self, pid: int) -> list[str]:
+    def _list_sources(self) -> list[Path]:
         json_files = map(Path, keyed.list_json_files(self.definition.traits, self.start.home))
-        changed = unit_start.list_changed([*self.start.files, *self.start.scripts, *json_files], pid)
-        return super().find_restart_reasons(pid) + [
-            f"{path} was written after pid {pid} was started" for path in changed
-        ]
+        return list(dict.fromkeys([*self.start.files, *self.start.scripts, *json_files]))
 
 
 class InstalledControl(Control):
@@ -291,7 +284,7 @@ class InstalledControl(Control):
 
     def _wait_until_in_sync(self, result: Outcome, peers: Peers | None, *, was_started: bool) -> None:
         if peers and peers.targets and peers.size > 1:
-            result.warnings += wait_until_caught_up(
+            warnings = wait_until_caught_up(
                 self.running.nodes(),
                 lambda: peers,
                 self._check_exits,
@@ -299,6 +292,8 @@ class InstalledControl(Control):
                 was_started=was_started,
                 wait_s=peers.wait_s,
             )
+            result.warnings += warnings
+            result.is_alone = self._restarts and bool(warnings)
 
     def _reload(self, result: Outcome, pid: int | None) -> None:
         if not self._check_mode:  # for the record of the reload; a start by anyone else has not made it

@@ -105,6 +105,13 @@ def _split(value: str) -> list[str]:
     return [word.replace("%%", "%") for word in shlex.split(value)]
 
 
+def is_ours(path: Path) -> bool:
+    """Tell whether this collection has written a file of a unit."""
+    with contextlib.suppress(OSError):
+        return path.read_text("utf-8", "replace").startswith(OURS)
+    return False
+
+
 def list_installed_services() -> list[str]:
     """Return the services that this collection has installed, for whichever cluster."""
     names = {path.name.partition(".service")[0] for path in UNITS.glob("*.service*")}

@@ -121,9 +121,12 @@ class ServiceProcesses:
         names = self._compare_environment(pid)
         if names:
             reasons.append(f"the environment differs in {', '.join(names)}")
-        if self._has_other_arguments(pid):
-            reasons.append("its unit gives it other arguments")
         started = procfs.started_at(pid)
+        for path in self._list_sources():
+            if started is not None and procfs.is_later(path, started):
+                reasons.append(f"{path} was written after pid {pid} was started")
+        if not reasons and self._has_other_arguments(pid):
+            reasons.append("its unit gives it other arguments")
         if started is not None and _was_replaced(self.definition.program, started):
             reasons.append(f"{self.definition.program} was replaced after pid {pid} was started")
         for member in self.pids():
@@ -198,11 +201,16 @@ class ServiceProcesses:
             paths.append(self.effective.value("WatchdogConfig"))
         return [Path(path) for path in paths if path and path.startswith("/")]
 
+    def _list_sources(self) -> list[Path]:
+        """List the operator's drop-ins, files of variables and scripts. The provider compares the collection's own."""
+        return [path for path in (*self.start.files[1:], *self.start.scripts) if not systemd.is_ours(path)]
+
     def _has_other_arguments(self, pid: int) -> bool:
-        """Tell whether a drop-in has replaced the command of the definition by one that does not run yet."""
-        if not self.start.is_plain or self.start.scripts or tuple(self.start.command) == self.definition.argv:
+        """Tell whether the program runs with other arguments than its unit has, as after the removal of a drop-in."""
+        if not self.start.files or not self.start.is_plain:
             return False
-        return self.start.arguments != server_start.read_process(pid).arguments
+        now = server_start.read_process(pid)
+        return now.program == self.start.program and now.arguments != self.start.arguments
 
     def _compare_environment(self, pid: int) -> list[str]:
         has = procfs.environment(pid)

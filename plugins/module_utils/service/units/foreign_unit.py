@@ -133,7 +133,7 @@ def parse_lines(texts: t.Iterable[str]) -> dict[str, list[str]]:
 
 def read_settings(unit: str, fragment: str, pid: int | None) -> list[str]:
     """Return the settings that the node would lose in another unit, as lines of a drop-in."""
-    added = read_lines(path for path in list_drop_ins(unit) if not _is_ours(path))
+    added = read_lines(path for path in list_drop_ins(unit) if not systemd.is_ours(path))
     lines = {name: values for name, values in read_lines([Path(fragment)]).items() if not _USUAL.fullmatch(name)}
     for name, values in added.items():
         lines.setdefault(name, []).extend(values)
@@ -151,10 +151,6 @@ def read_settings(unit: str, fragment: str, pid: int | None) -> list[str]:
         needed = sorted(other for other in state[name].split() if not _IMPLIED.fullmatch(other))
         directives += [f"{name}={other}" for other in needed]
     return list(dict.fromkeys(directives))
-
-
-def _is_ours(path: Path) -> bool:
-    return read_text(path).startswith(systemd.OURS)
 
 
 def _strip_arguments(command: str) -> str:

@@ -68,15 +68,18 @@ def _list_paths(start: Start) -> t.Iterator[tuple[str, str]]:
     for directive in ("StandardOutput", "StandardError"):  # such as append:PATH
         yield directive, os.path.dirname(unit_start.get_last(start, directive).partition(":")[2])
     if not start.directives.keys() & {"SetCredential", "SetCredentialEncrypted"}:  # which are defaults
-        for directive in ("LoadCredential", "LoadCredentialEncrypted"):
-            for value in start.directives.get(directive, ()):
-                yield directive, value.partition(":")[2]
+        for path in unit_start.list_credentials(start):
+            yield "LoadCredential", path
     if "ExecStartPre" not in start.directives:
         for path in start.needed:
             yield "in its script", path
+    earlier = ""  # a command that names a later program may make it
     for directive in ("ExecStartPre", "ExecStart", "ExecStartPost"):
         for line in start.directives.get(directive, ()):
-            yield directive, "".join(unit_start.split(line)[:1]).lstrip("@:+!")
+            program = "".join(unit_start.split(line)[:1]).lstrip("@:+!")
+            if program not in earlier:
+                yield directive, program
+            earlier += line
 
 
 def _list_words(start: Start, directive: str) -> list[str]:

@@ -83,6 +83,7 @@ def read(lines: Lines, unit: str = "", planned: Texts | None = None, own_command
     start.directory = get_last(start, "WorkingDirectory").removeprefix("-") or "/"
     start.is_plain = not set(prefixes) & set("@:") and start.directory != "~"
     _read_variables(start, planned or {})
+    start.files += map(Path, list_credentials(start))
     words = _expand_words(split(line.removeprefix(prefixes)), start.environment)
     literal = replace(start, command=words, environment=dict(start.environment), unknown=set(), scripts=[])
     if any(word.endswith(".pyz") for word in words[:2]):  # the built-in manager names a node's program, too
@@ -144,6 +145,12 @@ def describe_unknown_change(start: Start, pid: int) -> str:
 
 def get_last(start: Start, directive: str) -> str:
     return ["", *start.directives.get(directive, ())][-1]
+
+
+def list_credentials(start: Start) -> list[str]:
+    """List the files that systemd copies for the node at each start."""
+    values = [*start.directives.get("LoadCredential", ()), *start.directives.get("LoadCredentialEncrypted", ())]
+    return [value.partition(":")[2] for value in values if ":/" in value]
 
 
 def get_deciding_account(start: Start) -> tuple[str | None, str | None]:

@@ -546,3 +546,18 @@ def test_the_node_and_not_its_script_is_the_process_to_signal(host: Host) -> Non
     host.patch(process_tree, "is_node", lambda pid: pid > 1)
     host.patch(procfs, "parent", {3: 2}.get)
     assert provider.pid() == 3
+
+
+def test_a_stopped_node_is_not_judged_by_a_file_that_its_unit_may_write(host: Host) -> None:
+    host.pid = 0
+    host.change(host.config, "StatsPeriodSec: often")
+    host.require_refusal("StatsPeriodSec", "started")
+    host.change(host.unit, f"ExecStartPre=/bin/cp /template {host.config}")
+    assert host.run("started", check=True)["changed"]
+
+
+def test_the_controller_learns_of_a_restarted_node_that_has_not_joined(host: Host) -> None:
+    wait = host.join_cluster()
+    assert "is_alone" not in host.run()
+    wait.return_value = ["its cluster has no leader yet"]
+    assert (host.run()["is_alone"], "is_alone" in host.run("started")) == (True, False)

@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 
 def wait(monkeypatch: pytest.MonkeyPatch, *, voters: int, was_started: bool) -> list[str]:
     """Wait for a clone that makes no progress."""
-    peers = MagicMock()
+    peers = MagicMock(stall_s=120)
     peers.sweep.return_value = MagicMock(in_sync=["voter"] * voters, cluster_size=3)
     monkeypatch.setattr(catching_up, "Watch", MagicMock())
     monkeypatch.setattr(catching_up, "find_stopped_nodes", lambda *_of: [MagicMock(state="Clone")])
@@ -29,7 +29,6 @@ def test_a_running_clone_for_which_the_cluster_has_no_place_is_not_waited_for(mo
     assert wait(monkeypatch, voters=3, was_started=False) == []
 
 
-def test_only_a_node_that_the_task_has_started_fails_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    assert "es1 is Clone" in wait(monkeypatch, voters=2, was_started=False)[0]
-    with pytest.raises(ServiceError):
-        wait(monkeypatch, voters=2, was_started=True)
+def test_a_running_node_that_makes_no_progress_fails_the_task(monkeypatch: pytest.MonkeyPatch) -> None:
+    with pytest.raises(ServiceError, match="it runs, but has made no progress for 120 s: es1 is Clone"):
+        wait(monkeypatch, voters=2, was_started=False)

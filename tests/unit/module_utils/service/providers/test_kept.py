@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import json
 import os
+import time
 import typing as t
 from pathlib import Path
 from types import SimpleNamespace
@@ -202,3 +203,15 @@ def test_a_restart_says_that_it_keeps_the_version(host: Host) -> None:
     assert host.warnings == []
     host.run(redefine=[], state="restarted", version="24.10.15", executable="/opt/24.10.15/eventstored")
     assert "es keeps version 24.10.14" in host.warnings[0]
+
+
+def test_a_new_limit_and_a_removed_command_are_pending_restarts(host: Host, monkeypatch: pytest.MonkeyPatch) -> None:
+    host.run()
+    pid, started, command = 2**22 + 1, time.time() + 100, host.running.start.command
+    monkeypatch.setattr(procfs, "started_at", lambda _pid: started)
+    monkeypatch.setattr(procfs, "command_line", lambda _pid: [*command, "--of-a-former-drop-in"])
+    assert host.running.find_restart_reasons(pid) == ["its unit gives it other arguments"]
+    add_drop_in(host, "LimitNOFILE=9999")
+    os.utime(host.units / "es.service.d/override.conf", (started + 1,) * 2)
+    host.run(redefine=[])
+    assert "override.conf was written" in host.running.find_restart_reasons(pid)[0]

@@ -35,6 +35,7 @@ def test_what_is_required_must_exist(line: str) -> None:
     [
         *("EnvironmentFile=-/absent", "WorkingDirectory=-/absent", "ExecStartPre=+-/absent", "ExecReload=/absent"),
         *("LoadCredential=key:/absent\nSetCredential=key:value", "StandardOutput=append:/absent"),
+        "ExecStartPre=/bin/cp /template /absent\nExecStart=/absent",
         *("User=%u", "User=54321", "User=absent\nDynamicUser=yes", "User=absent\nUser=", "WorkingDirectory=/%h"),
         *("StateDirectory=absent\nWorkingDirectory=/var/lib/absent", "RootDirectory=/srv\nExecStart=/absent"),
     ],
