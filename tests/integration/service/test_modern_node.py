@@ -23,13 +23,15 @@ def node(place):
     def arguments(*names: str, **more):
         certificate = {"Insecure": "true"}
         if names:
-            (place.path / "node.crt").write_bytes(certificates.leaf(*names).pem)
+            pair = certificates.leaf(*names, key=certificates.rsa_key())
+            (place.path / "node.crt").write_bytes(pair.certificate_pem)
+            (place.path / "node.key").write_bytes(pair.key_pem())
             file, trusted = place.path / "node.crt", place.path / "ca"
             trusted.mkdir(exist_ok=True)
             (trusted / "ca.crt").write_bytes(certificates.authority().certificate_pem)
             certificate = {
                 "CertificateFile": file,
-                "CertificatePrivateKeyFile": file,
+                "CertificatePrivateKeyFile": place.path / "node.key",
                 "TrustedRootCertificatesPath": trusted,
             }
         place.write("database.yaml", NodeIp=place.ip, ReplicationIp=place.ip, **certificate)
@@ -68,7 +70,7 @@ def test_over_tls_its_certificate_is_that_of_the_file(place, node):
     assert first["reload_needed"] == []
 
     file = place.path / "node.crt"
-    file.write_bytes(certificates.leaf(place.ip).pem)
+    file.write_bytes(certificates.leaf(place.ip, key=certificates.rsa_key()).certificate_pem)
     again = place.run(args)
     assert not again["changed"]
     assert len(again["reload_needed"]) == 1
@@ -79,7 +81,9 @@ def test_one_whose_certificate_has_ended_is_not_stopped_for_a_restart(place, nod
     """It runs on and notices nothing, but would not start again."""
     args = node(place.ip)
     assert place.run(args)["changed"]
-    (place.path / "node.crt").write_bytes(certificates.leaf(place.ip, ends_days=-0.5).pem)
+    (place.path / "node.crt").write_bytes(
+        certificates.leaf(place.ip, ends_days=-0.5, key=certificates.rsa_key()).certificate_pem
+    )
     before = place.processes()
     result = place.run(args, "restarted")
     assert "certificate has expired" in result["msg"]

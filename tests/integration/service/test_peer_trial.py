@@ -63,7 +63,9 @@ class Hosts(ModernNodes):
         text = (self.directory / f"{number}.yaml").read_text()
         effective = layers.effective(option_set("database", VERSION), file=text, arguments=arguments)
         found = discovery.discover([self.processes[number].pid], [effective])
-        return SimpleNamespace(definition=SimpleNamespace(name="db", user=None), effective=effective, found=found)
+        return SimpleNamespace(
+            definition=SimpleNamespace(name="db", user=None, group=None), effective=effective, found=found
+        )
 
     def reload(self, *numbers, batch=3, forks=5, is_check=False, meanwhile=lambda _number: None, **arguments):
         """Return the result of each host."""
