@@ -22,7 +22,7 @@ def link(disks: Disks, monkeypatch: pytest.MonkeyPatch) -> Path:
     """Stand in for systemctl, and return the link that starts the node at boot."""
     path = disks.root / "multi-user.target.wants/node.service"
 
-    def run(_program: str, verb: str, *_units: str) -> str:
+    def run(_program: str, verb: str, *_units: str, **_how: float) -> str:
         if verb == "enable" and not path.is_symlink():
             path.parent.mkdir(exist_ok=True)
             path.symlink_to("../node.service")
@@ -31,7 +31,7 @@ def link(disks: Disks, monkeypatch: pytest.MonkeyPatch) -> Path:
         return ""
 
     def show(_unit: str, *names: str) -> dict[str, str]:
-        state = {"LoadState": "loaded", "UnitFileState": "enabled" if path.is_symlink() else "disabled"}
+        state = {"LoadState": "loaded", "MainPID": "0", "UnitFileState": "enabled" if path.is_symlink() else "disabled"}
         return {name: state.get(name, "") for name in names}
 
     monkeypatch.setattr(systemd, "UNITS", disks.root)
