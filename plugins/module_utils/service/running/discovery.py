@@ -143,12 +143,14 @@ def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Found:
 
 def ask_version(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> str:
     """Return the version in which the node with these processes runs; empty if it does not answer."""
-    answers = _find_http_port(pids, configured)
+    # The options were read for a guessed version, and 5.0 leaves a TLS handshake unanswered.
+    has_key = bool(configured and configured[0].value("CertificatePrivateKeyFile"))
+    answers = _find_http_port(pids, configured, prefers_tls=has_key)
     return answers.version if answers else ""
 
 
 def _ask_node(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Answers | None:
-    answers = _find_http_port(pids, configured)
+    answers = _find_http_port(pids, configured, prefers_tls=bool(configured) and readiness.uses_tls(configured[0]))
     if not answers:
         return None
     context = tls.build_unverified_context() if answers.has_tls else None
@@ -167,14 +169,13 @@ def _ask_node(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Answe
     return answers
 
 
-def _find_http_port(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Answers | None:
+def _find_http_port(pids: t.Sequence[int], configured: t.Sequence[Effective], *, prefers_tls: bool) -> Answers | None:
     """Ask the ports that the node holds for /info, first those that its files name."""
     expected = []
     for options in configured:
         http = addresses.list_http_ports(options.by_name)
         expected += [options.value(name) for name in http]
     held = {address for _pid, address in procfs.listening(pids)}
-    prefers_tls = bool(configured) and readiness.uses_tls(configured[0])
     for address in sorted(held, key=lambda address: (address.port not in expected, -address.port)):
         for has_tls in (prefers_tls, not prefers_tls):
             result = _get(address, "/info", tls.build_unverified_context() if has_tls else None)

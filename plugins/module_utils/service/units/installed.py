@@ -147,11 +147,16 @@ def guess_version(program: str) -> str:
 
 
 def find_version(unit: Unit, *, of_next_start: bool) -> str:
-    """Return the version of the running node, or else of the next start; empty if nothing tells it."""
-    version = program_version.ask(unit.start, unit.pid) if of_next_start or not unit.pid else ""
-    if version or not unit.pid:
-        return version
-    return discovery.ask_version(unit.pids, _read_configured(unit, guess_version(unit.start.program), ""))
+    """Return the version of the next start or of the running node, or else the other one; empty if nothing tells it."""
+
+    def ask_node() -> str:
+        if not unit.pid:
+            return ""
+        return discovery.ask_version(unit.pids, _read_configured(unit, guess_version(unit.start.program), ""))
+
+    if of_next_start:
+        return program_version.ask(unit.start, unit.pid) or ask_node()
+    return ask_node() or program_version.ask(unit.start, unit.pid)
 
 
 def discover(unit: Unit, version: str, config: str = "") -> discovery.Found:

@@ -561,3 +561,8 @@ def test_the_controller_learns_of_a_restarted_node_that_has_not_joined(host: Hos
     assert "is_alone" not in host.run()
     wait.return_value = ["its cluster has no leader yet"]
     assert (host.run()["is_alone"], "is_alone" in host.run("started")) == (True, False)
+
+
+def test_a_stop_asks_the_program_if_the_node_does_not_tell_its_version(host: Host) -> None:
+    host.patch(discovery, "ask_version", lambda *_node: "")
+    assert host.run("stopped", step="discover")["version"] == "24.10.14"
