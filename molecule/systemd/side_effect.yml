@@ -12,9 +12,17 @@
     - name: Restart
       eventstore.cluster.es_service: {name: es-cluster1, state: restarted}
 
-    - name: The cluster is whole at once, according to a manager
+    - name: The cluster is whole at once
+      eventstore.cluster.es_gossip_facts:
+        endpoints: ["192.168.1.11:2113", "192.168.1.12:2113", "192.168.1.13:2113"]
+      register: side_effect_gossip
+      failed_when: side_effect_gossip.ansible_facts.es_gossip.can_lose != 1
+
+    - name: Each manager says so too, once it has heard of the others
       eventstore.cluster.es_gossip_facts:
         endpoints: ["{{ eventstore_int_ip }}:30778"]
+        cluster_size: 3
+        until: healthy
       register: side_effect_gossip
       failed_when: side_effect_gossip.ansible_facts.es_gossip.can_lose != 1
 

@@ -216,8 +216,12 @@ class _Observer:
         self._began_with_managers |= self.may_expand and expansion.has_only_managers(cluster)
         if not self._began_with_managers:
             return cluster
-        asked, self.targets = self.targets, expansion.add_members(cluster)
-        return cluster if asked == self.targets else self._ask()
+        for _round in range(3):  # a manager that has just started lists only some, which in turn list the others
+            asked, self.targets = self.targets, expansion.add_members(cluster)
+            if asked == self.targets:
+                break
+            cluster = self._ask()
+        return cluster
 
     def is_over(self, facts: GossipFacts) -> bool:
         """Tell whether the cluster was watched for long enough, and no problem is left that may be over in a moment."""

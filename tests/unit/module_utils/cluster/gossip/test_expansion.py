@@ -42,6 +42,18 @@ def test_every_address_gives_the_answer_of_the_nodes(network, address, states, h
         assert found[key] == expected[key]
 
 
+def test_a_node_that_a_restarted_manager_does_not_list_yet_is_asked_too(network, monkeypatch):
+    unlisted = {"10.0.0.3": network.words.pop("10.0.0.3")}
+
+    def ask(*given):
+        views = network.ask(*given)
+        network.words.update(unlisted)
+        return views
+
+    monkeypatch.setattr(query, "ask", ask)
+    assert gather(MANAGER)["can_lose"] == 1
+
+
 def test_a_wait_finds_nodes_that_start_later(network, monkeypatch):
     later = [(ip, network.words.pop(ip)) for ip in HEALTHY]
 
