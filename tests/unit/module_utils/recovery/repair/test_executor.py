@@ -69,6 +69,13 @@ def test_what_the_server_knows_of_lost_events_goes_with_them(node: Node, safety:
     assert [path.exists() for path in derived] == [stays] * 3
 
 
+@pytest.mark.parametrize("name", ["kurrent.ddb~", "kurrent.ddb.wal~", "kurrent.ddb.bak"])
+def test_a_saved_copy_of_the_schema_registry_stays_when_events_are_lost(node: Node, name: str) -> None:
+    (node.db / name).write_text("schemas")
+    node.run("apply", node.stage(node.plan_cut(node.at[8], Safety.CONFIRMED)))
+    assert (node.db / name).read_text() == "schemas"
+
+
 @pytest.mark.parametrize(("beyond", "is_kept"), [(0, True), (1, False)])
 def test_a_pending_truncation_is_kept_unless_it_is_beyond_the_cut(node: Node, beyond: int, is_kept: bool) -> None:
     point(node.db / "truncate.chk", node.at[7 + beyond])
