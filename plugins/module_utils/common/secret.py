@@ -168,7 +168,12 @@ def _mask_word(word: str, secrets: t.Container[str]) -> str:
     name, _equals, value = word.partition("=")
     if value in secrets:
         return f"{name}={MASK}"
-    return _IN_WORD.sub(lambda found: found[1] + MASK if tells_of_secret(found[1].strip(" =")) else found[0], word)
+    return _IN_WORD.sub(_mask_assignment, word)
+
+
+def _mask_assignment(found: re.Match[str]) -> str:
+    name = found[1].strip(" =")
+    return found[1] + MASK if tells_of_secret(name) else found[0]
 
 
 def strip_credentials(url: str) -> str:

@@ -85,7 +85,8 @@ def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
     """Report an unknown quorum if a majority cannot be reached at all, and at most replicas with a leader answer."""
     unreached = [node for node in cluster.asked if node.view and node.view.answer.is_unreached]
     has_gossip = any(view.gossip for view in cluster.views) and not _are_voters_hidden(cluster)
-    if not any(node.own for node in cluster.nodes) and sum(n.is_seen_alive for n in unreached) >= cluster.quorum_size:
+    seen_alive = [node for node in unreached if node.is_seen_alive]
+    if len(seen_alive) >= cluster.quorum_size and not any(node.own for node in cluster.nodes):
         has_gossip = False  # only managers answer, and they reach the nodes
     if len(unreached) < cluster.quorum_size or has_gossip:
         return None

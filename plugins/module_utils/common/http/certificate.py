@@ -194,8 +194,10 @@ def _parse_time(time: _Element) -> int:
 
 def _read_attributes(name: bytes) -> list[tuple[bytes, str]]:
     """Return the OID and the text of each attribute of a subject or an issuer."""
+    if not name:
+        return []
     attributes = []
-    for relative in _split_elements(name) if name else ():
+    for relative in _split_elements(name):
         for pair in _split_elements(relative.content):
             kind, value, *_rest = [*_split_elements(pair.content), _Element(0, b"")]
             text = value.content.decode(_ENCODINGS.get(value.tag, "latin-1"), "replace")

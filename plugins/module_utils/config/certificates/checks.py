@@ -247,9 +247,14 @@ def _check_unused_cas(cluster: Cluster) -> t.Iterator[Problem]:
 # --- the others do not accept it as a node ---
 
 
+def is_valid_for(certificate: Certificate, name: str) -> bool:
+    """Tell whether one of a certificate's names covers this host name or address."""
+    return any(covers(pattern, name) for pattern in certificate.names)
+
+
 def _find_uncovered(node: Node, names: t.Iterable[str]) -> list[str]:
     """Return the names that the node's certificate does not cover."""
-    return [name for name in names if not any(covers(pattern, name) for pattern in node.leaf.certificate.names)]
+    return [name for name in names if not is_valid_for(node.leaf.certificate, name)]
 
 
 def _check_names(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:

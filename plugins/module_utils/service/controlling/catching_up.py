@@ -47,7 +47,8 @@ def wait_until_caught_up(
         watch.add(cluster, time.monotonic())
         return cluster
 
-    elected = wait_until(lambda: look().master, bool, timeout_s=TIMES["wait"] if wait_s is None else wait_s)
+    timeout_s = TIMES["wait"] if wait_s is None else wait_s
+    elected = wait_until(lambda: look().master, bool, timeout_s=timeout_s)
     if not elected.ok or not peers:
         return [f"{own.service} runs, but its cluster has no leader yet"]
     if not was_started and _is_surplus(look(), own):

@@ -204,7 +204,9 @@ def refuse_unwritable(running: ServiceProcesses) -> None:
 def find_unwritable(running: ServiceProcesses) -> Problem | None:
     """Report the first directory of a node that the unit makes read-only."""
     writable = running.definition.writable
-    for place in running.places() if writable else ():
+    if not writable:
+        return None
+    for place in running.places():
         log = (
             str(place.effective.value("Log") or "")
             if place.effective and place.effective["Log"].source != layers.DEFAULT

@@ -177,7 +177,7 @@ class _Trial:
             names.append(str(effective.value("ClusterDns")))
 
         def is_covered(shown: Certificate) -> bool:
-            return any(checks.covers(pattern, name) for pattern in shown.names for name in names)
+            return any(checks.is_valid_for(shown, name) for name in names)
 
         if is_covered(self._coming.leaf) or not is_covered(self._served):
             return ""
@@ -205,7 +205,8 @@ class _Trial:
 
     def find_conflicts(self, results: t.Mapping[Endpoint, sweep.Result]) -> t.Iterator[peer_verdict.Conflict]:
         gossip = self._answers.gossip
-        dead = {member.key for member in gossip.members if not member.is_alive} if gossip else set()
+        members = gossip.members if gossip else ()
+        dead = {member.key for member in members if not member.is_alive}
         present: peer_verdict.Files = {**self._coming.files, "common_name": self._served.common_name}
         # A pending change of the reserved name must not make a sound cluster look broken.
         if peer_verdict.rejects_name(present, self._served.common_name):

@@ -115,7 +115,8 @@ def check_reload(verdict: Verdict, willing: t.Sequence[Verdict], failed: t.Seque
 def _compare(own: Files, other: Files, address: str) -> str:
     """Say why two nodes with these files would certainly reject each other; empty if they may not."""
     for judge, judged, who, whom in ((other, own, address, "this node"), (own, other, "this node", address)):
-        if not {name.lower() for name in judged["issuers"]} & {name.lower() for name in judge["roots"]}:
+        trusted = {name.lower() for name in judge["roots"]}
+        if not any(name.lower() in trusted for name in judged["issuers"]):
             return f"{who} would not trust the CA of {whom}, {judged['issuers'][-1]}"
         if rejects_name(judge, judged["common_name"]):
             expected = judge["reserved_name"] or judge["common_name"]

@@ -127,11 +127,11 @@ class Provider(t.Protocol):
 
     unit: str | None = None
 
-    def lock(self, *, create: bool) -> t.ContextManager[None]:  # noqa: ARG002
+    def lock(self, *, create: bool) -> t.ContextManager[None]:  # noqa: ARG002 -- for subclasses
         """Keep other runs away from this service; they wait. ``create``: make the directory of the lock."""
         return contextlib.nullcontext()
 
-    def find_contradictions(self, pids: t.Iterable[int]) -> list[str]:  # noqa: ARG002
+    def find_contradictions(self, pids: t.Iterable[int]) -> list[str]:  # noqa: ARG002 -- for subclasses
         """Report the processes of the service that another provider runs."""
         return []
 
@@ -161,7 +161,7 @@ class Provider(t.Protocol):
         """Return the processes that the provider counts as the service's, children of others among them."""
         return []
 
-    def adopt(self, pid: int) -> None:  # noqa: ARG002
+    def adopt(self, pid: int) -> None:  # noqa: ARG002 -- for subclasses
         """Make sure that the next run finds the running service."""
         return
 
@@ -174,7 +174,7 @@ class Provider(t.Protocol):
     def stop(self) -> None:
         """Ask the service to stop, without waiting for it."""
 
-    def wait_for_stop(self, result: Outcome, meanwhile: t.Callable[[], object]) -> bool:  # noqa: ARG002
+    def wait_for_stop(self, result: Outcome, meanwhile: t.Callable[[], object]) -> bool:  # noqa: ARG002 -- for subclasses
         """Wait if the provider carries out the whole stop, and tell whether it does. ``meanwhile`` is called often."""
         return False
 
@@ -182,7 +182,7 @@ class Provider(t.Protocol):
         """Return the running units that a stop takes along."""
         return []
 
-    def start_dependants(self, units: t.Sequence[str]) -> None:  # noqa: ARG002
+    def start_dependants(self, units: t.Sequence[str]) -> None:  # noqa: ARG002 -- for subclasses
         """Start the units that a stop has taken along, as ``systemctl restart`` does."""
         return
 

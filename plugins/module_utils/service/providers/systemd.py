@@ -150,7 +150,8 @@ def unit_of(pid: int) -> str:
 
 def find_dependants(unit: str) -> list[str]:
     """Return the units that cannot run without this one."""
-    return sorted({other for units in show(unit, *_DEPENDANTS).values() for other in units.split()})
+    listed = " ".join(show(unit, *_DEPENDANTS).values())
+    return sorted(set(listed.split()))
 
 
 def verify(unit: str, planned: t.Mapping[Path, str]) -> list[str]:
@@ -200,7 +201,7 @@ class UnitProvider(Provider):
         self._of_package = self._belongs_to_others()
         self.unit: str | None = str(self._drop_in if self._of_package else self._own_unit)
 
-    def obstacles(self, *, check_mode: bool) -> list[str]:  # noqa: ARG002
+    def obstacles(self, *, check_mode: bool) -> list[str]:  # noqa: ARG002 -- for subclasses
         if self._state["LoadState"] == "masked":
             return [f"{self._id} is masked ({Shell('', f'systemctl unmask {self._id}')})"]
         return self._verify()

@@ -126,8 +126,10 @@ def parse_timeout(shown: str) -> float:
 def _find_node(unit: str) -> int | None:
     """Return the process of a unit's node. A script that starts it can have the program's name, too."""
     found = [pid for pid in packaged.nodes() if procfs.unit(pid) == unit]
-    listeners = [pid for pid, _address in procfs.listening(found)] if found[1:] else []
-    return next(iter(listeners or found), None)
+    if len(found) > 1:
+        listeners = [pid for pid, _address in procfs.listening(found)]
+        found = listeners or found
+    return next(iter(found), None)
 
 
 def _refuse_unfit(unit: str, pid: int) -> None:

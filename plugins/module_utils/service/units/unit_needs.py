@@ -54,7 +54,8 @@ def _find_missing_accounts(start: Start, provided: t.Container[str | None]) -> t
         return
     found = [("user", start.user, accounts.resolve_ids(start.user, None, check_mode=True)[0])]
     for group in (start.group, *_list_words(start, "SupplementaryGroups")):
-        found.append(("group", group, accounts.resolve_ids(None, group, check_mode=True)[1]))  # noqa: PERF401
+        _uid, gid = accounts.resolve_ids(None, group, check_mode=True)
+        found.append(("group", group, gid))
     for what, name, number in found:
         if number == accounts.NOT_YET_MADE and name not in provided and UNKNOWN not in str(name):
             yield f"its unit needs the {what} {name}, which does not exist"
