@@ -38,6 +38,7 @@ class Machines:
         self.folder = folder
         self.source = folder / "certificates"
         self.plan = {
+            "cluster_name": "orders",
             "version": "24.10.4",
             "endpoints": [],
             "tls": {"ca": "certificates/ca"},
