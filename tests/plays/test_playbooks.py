@@ -93,13 +93,15 @@ def test_a_wrapper_with_a_vault_gets_the_refusal_once(play: Play, tmp_path: path
 
 
 @pytest.mark.slow
-def test_status_plans_once_in_each_play(play: Play, tmp_path: pathlib.Path) -> None:
+@pytest.mark.parametrize(("playbook", "readings"), [("status", 1), ("own.yml", 2 * (1 + 4))])
+def test_status_plans_once_in_each_play(play: Play, tmp_path: pathlib.Path, playbook: str, readings: int) -> None:
+    """Under an operator's playbook, the search for ignored variables reads the value four more times in each play."""
     (tmp_path / "own.yml").write_text("- import_playbook: eventstore.cluster.status\n" * 2)
     group = cluster("64", "a1", "a2", "a3", ansible_ssh_executable="false", status_fail=False)
     group["hosts"]["a1"]["eventstore_int_ip"] = f"{{{{ lookup('pipe', 'echo 127.0.64.11 | tee -a {tmp_path}/read') }}}}"
-    done = play("own.yml", {"eventstore": group})
+    done = play(playbook, {"eventstore": group})
     assert done.returncode == 0, done.stdout
-    assert len((tmp_path / "read").read_text().split()) == 2
+    assert len((tmp_path / "read").read_text().split()) == readings
 
 
 def test_status_shows_the_cluster_also_with_a_mistake_in_the_plan(play: Play) -> None:
