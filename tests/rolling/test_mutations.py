@@ -116,7 +116,7 @@ MUTATIONS = [
     (FAMILY, "return MANAGER_MODULE in archive.namelist()", "return True"),
     (FAMILY, "for word in words[:2]", "for word in words"),
     (FAMILY, "    if path and procfs.is_later(Path(path), started):", "    if False:"),
-    (FAMILY, "        if backup is None:\n            return None", "        if False:\n            return None"),
+    (FAMILY, "if backup is None:\n            return None", "if backup is None:\n            backup = Path(path)"),
     (FAMILY, " or not procfs.is_visible(pid)", ""),
     (FAMILY, "if known & node.known_as]", "if False]"),
     (FAMILY, "if process.held or (pid", "if (pid"),
