@@ -1172,3 +1172,156 @@ releases:
     - upgrade-way-back.yml
     - what-a-restore-leaves-out.yml
     release_date: '2027-01-01'
+  2.9.0:
+    changes:
+      bugfixes:
+      - From 23.10 on, common names are compared without regard to case, as the server
+        compares them.
+      - 'New keys are written as PKCS #1. According to their source, servers before
+        23.6 cannot read the PKCS #8 form that was written before.'
+      - Several CA certificates with Windows line ends, or without a final line break,
+        can now be read.
+      - The playbooks overlooked the drop-ins of a unit. They restarted a node in
+        every run for a variable there, and stopped it for a misspelt one.
+      - The tests, ``make lab`` and ``make tour`` no longer leave files in ``~/.ansible``
+        or in the temporary directory.
+      - backup_verify, clone, drills - from 24.6 to 25.1, ``Db``, ``Index`` or ``Log``
+        in a JSON file of the host could lead the temporary node to those directories.
+      - clone - on a host where the playbook does not run as root, it copied the whole
+        log to change the passwords. It now uses hard links, as it does for root.
+      - 'es_config - with ``exclusive: false``, a missing or invalid value that the
+        file already had causes a warning instead of a refusal.'
+      - es_distribution - with ``package`` and ``become``, but without pipelining,
+        the downloaded package stayed in the home of the login user.
+      - es_gossip_facts - if too few nodes were queried, the module warns and reports
+        ``quorum-unknown`` instead of ``no-quorum``.
+      - es_service - ``started`` also waits until a node that systemd has started
+        at boot has caught up.
+      - es_service - a harmless change beside a start script was refused, and ``started``
+        could refuse a node that ``stopped`` had stopped.
+      - 'es_service - a node is no longer stopped if its version would refuse its
+        certificates: extra lines in the key file, a key other than RSA, a root in
+        the node''s chain, a CA that is not a root or not the first in its file, or
+        a common name other than the reserved one. Nor is it stopped if its account
+        cannot read a CA file or write to ``Index``.'
+      - es_service - a node that fails to start or rejoin now ends the task's restarts
+        in that cluster, with the code ``roll-ended``. Before, a bad change took down
+        every node that the quorum could spare.
+      - es_service - a node whose ``ClusterSize`` is in a JSON file could be taken
+        for a single node, and be stopped without the quorum check.
+      - es_service - a restart is no longer refused because a process that the node
+        has just started has the database open.
+      - es_service - a task can again keep a former unit stopped and disabled, and
+        remove a variable or an argument on purpose. 2.8.0 refused both.
+      - es_service - a task with only ``kind``, ``executable`` and ``config`` dropped
+        ``--node-executable`` from a manager's unit, which then could not start.
+      - es_service - a unit's first drop-in was not applied by a restart. systemd
+        is now reloaded just before each start.
+      - es_service - asking KurrentDB 26 for its version could delete the node's old
+        log files, also in check mode.
+      - es_service - it accepts comments and trailing commas in ``config/*.json``,
+        Red Hat's ``ca-bundle.trust.crt`` among the CAs, and arguments such as ``--KurrentDB:Section:Name``.
+        With ``DisableTls``, it says that the option is unsupported instead of asking
+        for a certificate.
+      - es_service - on Windows, ``state=absent`` refuses a missing ``executable``
+        before it stops the manager.
+      - es_service - refusals name the option ``cluster.override`` correctly, and
+        do not suggest playbooks that the inventory cannot run.
+      - es_service - refuses a restart into a series that has removed an option of
+        the file, and accepts KurrentDB on ``/var/lib/eventstore`` without ``Db``.
+      - es_service - stop commands and slow dependent units are no longer cut short,
+        and the dependants of dependants are started again.
+      - es_service - the progress of a restart no longer lists healthy read-only replicas,
+        or healthy nodes whose gossip is closed.
+      - es_service - warns if a restart keeps another version than the inventory names.
+      - es_service - without ``executable``, ``restarted`` and ``reloaded`` refuse
+        certificates that the other nodes would reject, and ``reloaded`` asks the
+        nodes again afterwards. Such certificates used to pass, and broke the cluster
+        later. To change the CA or the common name, reload all hosts in one task.
+      - es_service and the playbooks - a node is no longer stopped if systemd would
+        refuse its unit, or if a file, directory or account that the unit names is
+        missing.
+      - promote - a failover or a full stop runs no hooks, and did not mention hosts
+        with unfinished hooks. Its summary now names them.
+      - scale, promote - if the ``after`` hooks that an earlier run had left failed
+        again after the last step, the playbook could end with exit code 0 and leave
+        that host out of service. It now repeats ``before`` and ``after``, and fails
+        if they do.
+      - services role - a restart with the entry point ``state`` applies ``eventstore_environment``
+        again, as it did before 2.8.0.
+      - site - if all nodes run the planned version but a unit names another one,
+        the error now gives the command that corrects the unit.
+      - status, backup, stop, start - a mistake in a setting that they do not deploy,
+        such as a misspelt option, a schedule or a checksum, is now a warning. A licence
+        key that is only on the hosts no longer stops these playbooks, nor ``restore``
+        and the others that leave the nodes' settings alone.
+      known_issues:
+      - Of this release, only the restart of managers has run on a real server, 3.4.0.
+        Rehearse a restart, a restore and an upgrade before you rely on them.
+      - backup_verify - the temporary node runs as the owner of the backup's files.
+        If that is root, make sure that only root can change the server's program.
+      - es_config - it does not warn if the node's unit overrides an option that it
+        has set.
+      - es_service - a node that was stopped because it had opened another database
+        starts again when its host boots.
+      - es_service - with ``throttle`` or fewer forks than hosts, ``reloaded`` may
+        only warn of a certificate that the other nodes reject.
+      minor_changes:
+      - In a clone, ``make lab`` and ``make test`` also work with Python 3.14, for
+        which they install ansible-core 2.20.
+      - The slowest checks of ``make test`` have moved to ``make test-all``. Both
+        have a private network without root too, where user namespaces are allowed.
+      - 'es_config - with ``exclusive: false``, it can set the settings of a section
+        such as ``Licensing``, and keeps the other ones.'
+      - es_gossip_facts - ``endpoints`` may be a manager or the cluster's DNS name.
+      - es_service - a restart without ``executable`` starts stopped nodes first,
+        and accepts a node that stays outside a cluster without quorum. A role with
+        ``serial`` can build a new cluster with this handler.
+      - es_service - accepts ``daemon_reload``, as ``systemd_service`` does.
+      - es_service - after a restart, a node that has opened another database or runs
+        as a cluster of one is stopped, and this task and the next one fail.
+      - es_service - an installed manager is stopped, started and restarted by its
+        name alone, on Linux and Windows.
+      - es_service - warns if a persistent subscription has fewer consumers after
+        a switchover than before it.
+      - status - reports the known defect that a persistent subscription can stop
+        delivering events for 23.10 too.
+      release_summary: This release has security fixes. Releases 2.1.0 to 2.8.0 could
+        leave secrets in the home of the login user on each host; delete those directories
+        as described below. ``es_service`` now checks a node after its restart, ends
+        a rolling restart at the first failure, and controls a manager by its name.
+      security_fixes:
+      - Releases 2.1.0 to 2.8.0 left Ansible's temporary directories in the home of
+        the login user on Linux hosts, after ``site``, ``restore``, upgrades, other
+        playbooks and the roles. Without pipelining, which is off by default, they
+        hold secrets in plain text. These can be the node's private key, its options
+        and environment, the password of ``admin`` if a scavenge is scheduled, the
+        passwords given to ``clone``, the commands of the jobs, and from 2.5.0 on
+        the backup passphrase and the storage's credentials. Only that user and root
+        can read them. Tasks now remove their directories, but not the old ones. To
+        find those, run ``sudo find ~root /home -maxdepth 4 -name 'ansible-tmp-*'``
+        on each host, and delete them while no playbook runs. Replace the secrets
+        if someone who must not know them could log in as that user, or read a backup
+        of that home. The porting guide has the details.
+      - es_service - a password inside ``sh -c`` in a unit's command line appeared
+        in the result. It is now masked.
+      - es_service, es_gossip_facts, take_over - root could run a server program that
+        belongs to another account, to ask for its version. The program now runs as
+        the node's account, the unit's account or its owner.
+      - take_over - going back on Windows ran the former program as an administrator
+        to find its version, which from 26.0 on could also delete old logs. The version
+        is now read from the file's properties if they have it.
+    fragments:
+    - 2.9.0.yml
+    - agree-with-the-server.yml
+    - clone-links-without-root.yml
+    - handler-roll.yml
+    - managers.yml
+    - peers-judge-certificates.yml
+    - quick-tests.yml
+    - reading-a-start.yml
+    - temporary-directories.yml
+    - trial-start-directories.yml
+    - undeployed-mistakes.yml
+    - unfinished-hooks.yml
+    release_date: '2027-01-02'
