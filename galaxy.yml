@@ -18,7 +18,7 @@ tags:
   - windows
 dependencies: {}
 repository: not published # Galaxy's importer requires a value
-# The collection consists of meta, plugins, roles and playbooks with their texts; lab and tests are in the repository only.
+# The collection consists of meta, plugins, roles, playbooks and es_manager with their texts; lab and tests are in the repository only.
 build_ignore:
   - .*
   - __pycache__

@@ -15,7 +15,7 @@ MOST = 20
 
 def main() -> int:
     status = 0
-    for path in sorted([*ROOT.glob("plugins/**/*.py"), *ROOT.glob("roles/**/*.py")]):
+    for path in sorted([*ROOT.glob("plugins/**/*.py"), *ROOT.glob("es_manager/*.py")]):
         for block in cc_visit(path.read_text("utf-8")):
             if isinstance(block, Function) and block.complexity > MOST:
                 where = f"{path.relative_to(ROOT)}:{block.lineno}"

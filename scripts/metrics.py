@@ -10,7 +10,7 @@ from pathlib import Path
 import yaml
 
 ROOT = Path(__file__).resolve().parent.parent
-sys.path[:0] = [str(ROOT / "collections"), str(ROOT / "roles/manager/files")]
+sys.path[:0] = [str(ROOT / "collections"), str(ROOT)]
 
 from es_manager.metrics import METRICS  # noqa: E402 -- needs the path
 
@@ -21,7 +21,7 @@ HEAD = """\
 ..
   SPDX-License-Identifier: GPL-3.0-or-later
 
-  Written by scripts/metrics.py from roles/manager/files/es_manager/metrics.py and examples/prometheus/alerts.yml.
+  Written by scripts/metrics.py from es_manager/metrics.py and examples/prometheus/alerts.yml.
 
 .. _ansible_collections.eventstore.cluster.docsite.metrics:
 

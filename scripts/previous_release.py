@@ -23,7 +23,7 @@ from scripts.test import APART, BIN, ROLL  # noqa: E402 -- needs the path
 from tests.releases import COMMITS  # noqa: E402 -- needs the path
 
 # The product, and the stand-ins and their harness. Tests, inventories and examples are the release's.
-_PRODUCT = ("galaxy.yml", "meta", "playbooks", "plugins", "roles", "site.yml")
+_PRODUCT = ("es_manager", "galaxy.yml", "meta", "playbooks", "plugins", "roles", "site.yml")
 CURRENT = (*_PRODUCT, "lab", "scripts", "tests/doubles", "tests/lab_site.py")
 # These cannot share a cluster: status has a line about what a restore leaves, and the roll changes the inventory.
 SEPARATE = ("tests/plays/test_terminal.py", ROLL)

@@ -46,7 +46,7 @@ def run_timers(site: Site) -> None:
         {"name": f"{host}/database", "host": host, "address": address, "kind": "database"}
         for host, address in zip(HOSTS, site.nodes)
     ]
-    environment = {**os.environ, "PYTHONPATH": f"{ROOT / 'collections'}:{ROOT / 'roles/manager/files'}"}
+    environment = {**os.environ, "PYTHONPATH": f"{ROOT / 'collections'}:{ROOT}"}
     jobs = []
     for host in HOSTS:
         settings = {

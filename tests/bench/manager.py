@@ -21,7 +21,7 @@ import typing as t
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
-sys.path[:0] = [str(ROOT), str(ROOT / "collections"), str(ROOT / "roles/manager/files")]
+sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
 import psutil
 
@@ -139,7 +139,7 @@ def main() -> int:
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         program, node = folder / "es-manager.pyz", folder / "eventstored"
-        zipapp.build(program, package=ROOT / "roles/manager/files/es_manager", main="es_manager.__main__:main")
+        zipapp.build(program, package=ROOT / "es_manager", main="es_manager.__main__:main")
         zipapp.build(node, package=ROOT / "lab/node", main="lab.node.program:main", interpreter=sys.executable)
         machines = [Machine(folder / f"machine{number}", program) for number in range(MACHINES + 2)]
         for machine in machines:

@@ -54,7 +54,7 @@ RUNS, SIDE_BY_SIDE = 20, 4
 CHUNKS, BACKUPS, SEGMENTS = 7500, 30, 8640
 LOSS_S, SPACE_RATIO, RESTORE_RATIO, CORE_SHARE = 15.0, 1.1, 1.2, 0.01
 LISTING_MIB, LISTINGS = 200.0, 50
-ENVIRONMENT = {**os.environ, "PYTHONPATH": f"{ROOT / 'collections'}:{ROOT / 'roles/manager/files'}"}
+ENVIRONMENT = {**os.environ, "PYTHONPATH": f"{ROOT / 'collections'}:{ROOT}"}
 _PACKAGE = "ansible_collections.eventstore.cluster.plugins.module_utils.recovery"
 
 

@@ -20,7 +20,7 @@ ROOT = Path(__file__).parents[2]
 UTILS = "plugins/module_utils"
 GUARD, LEASE, PERMISSION = (
     f"{UTILS}/service/stopping/conditions.py",
-    "roles/manager/files/es_manager/leases.py",
+    "es_manager/leases.py",
     f"{UTILS}/service/stopping/permission.py",
 )
 PEERS, COMEBACK = f"{UTILS}/service/stopping/peers.py", f"{UTILS}/service/stopping/rejoin.py"
@@ -179,7 +179,7 @@ LIMIT_S = 600  # of some seconds of work: a busy computer must not look like a r
 @pytest.fixture(scope="module")
 def copy(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("mutated")
-    for name in ("plugins", "lab", "tests", "roles", "meta", "playbooks", "collections"):
+    for name in ("plugins", "es_manager", "lab", "tests", "roles", "meta", "playbooks", "collections"):
         shutil.copytree(ROOT / name, folder / name, symlinks=True, ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copy(ROOT / "pyproject.toml", folder)
     # By the text's hash, as a mutation can have the time and the size of what it replaces.

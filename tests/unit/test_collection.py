@@ -184,7 +184,7 @@ def test_no_comprehension_takes_the_name_of_a_function_that_another_one_calls() 
     """Python 3.12.1 reads the variable of the one in the other then, and fails: the manager saw no cluster."""
     both = [
         f"{name_of(path)}, {function.get_name()}: {name}"
-        for top in ("plugins", "roles")
+        for top in ("plugins", "es_manager")
         for path in (ROOT / top).rglob("*.py")
         for function in functions(symtable.symtable(path.read_text("utf-8"), str(path), "exec"))
         for name in mixed(function)
@@ -318,7 +318,7 @@ def modules() -> dict[str, set[str]]:
 def parts_of_the_manager() -> dict[str, set[str]]:
     """Each module of the built-in manager with those of its own that it imports."""
     found = {}
-    for path in (ROOT / "roles/manager/files/es_manager").glob("*.py"):
+    for path in (ROOT / "es_manager").glob("*.py"):
         lines = re.findall(
             r"^ *from es_manager(?:\.(\w+))? import (.*)$", path.read_text(encoding="utf-8"), re.MULTILINE
         )

@@ -20,6 +20,7 @@ MARKDOWN = sorted(
     [
         *ROOT.glob("*.md"),
         *ROOT.glob("roles/**/README.md"),
+        ROOT / "es_manager/README.md",
         *ROOT.glob("plugins/**/README.md"),
         *ROOT.glob("[a-z]*/README.md"),
     ]

@@ -61,7 +61,7 @@ ALLOWED = {
 
 def test_no_new_code_deletes_past_the_gate() -> None:
     found = {}
-    for folder in ("plugins", "roles", "playbooks"):
+    for folder in ("plugins", "es_manager", "roles", "playbooks"):
         for path in [*(ROOT / folder).rglob("*.py"), *(ROOT / folder).rglob("*.yml")]:
             count = len(CALL.findall(path.read_text("utf-8")))
             if count:

@@ -63,7 +63,7 @@ def is_prose(text: str) -> bool:
 
 
 def list_sources() -> t.Iterator[tuple[str, str]]:
-    for path in [*ROOT.glob("plugins/**/*.py"), *ROOT.glob("roles/**/*.py")]:
+    for path in [*ROOT.glob("plugins/**/*.py"), *ROOT.glob("es_manager/*.py")]:
         yield str(path.relative_to(ROOT)), path.read_text()
 
 

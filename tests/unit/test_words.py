@@ -52,7 +52,7 @@ def find_former_words(path: Path) -> list[str]:
 
 def test_no_message_task_or_description_has_a_former_word() -> None:
     paths = [ROOT / "scripts/problem_codes.yml"]
-    for directory in ("plugins", "roles", "playbooks"):
+    for directory in ("plugins", "es_manager", "roles", "playbooks"):
         paths += [path for path in (ROOT / directory).rglob("*") if path.suffix in (".py", ".yml")]
     assert {str(path.relative_to(ROOT)): found for path in paths if (found := find_former_words(path))} == {}
 

@@ -17,7 +17,7 @@ from pathlib import Path, PurePosixPath
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 
 MODULE_UTILS = Path(__file__).resolve().parents[2] / "module_utils"
-MANAGER = MODULE_UTILS.parents[1] / "roles" / "manager" / "files" / "es_manager"
+MANAGER = MODULE_UTILS.parents[1] / "es_manager"
 MODULE_UTILS_PACKAGE = "ansible_collections/eventstore/cluster/plugins/module_utils"
 
 # The earliest time that a zip entry can have.

@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import zipapp
 from lab import archive
 
-MANAGER = Path(__file__).resolve().parents[3] / "roles/manager/files/es_manager"
+MANAGER = Path(__file__).resolve().parents[3] / "es_manager"
 NAMES = ("EventStore.ClusterNode.exe", "EventStore.WindowsManager.exe")
 STAND_IN = b"This stands in for a program of the vendor's; tests.doubles.windows does what it would do.\r\n"
 VERSION = "3.4.0"

@@ -17,7 +17,7 @@ REPOSITORY = Path(__file__).resolve().parents[3]
 @pytest.fixture(scope="session")
 def program(tmp_path_factory) -> Path:
     target = tmp_path_factory.mktemp("program") / "es-manager.pyz"
-    build(target, package=REPOSITORY / "roles/manager/files/es_manager", main="es_manager.__main__:main")
+    build(target, package=REPOSITORY / "es_manager", main="es_manager.__main__:main")
     return target
 
 

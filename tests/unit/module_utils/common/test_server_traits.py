@@ -178,7 +178,7 @@ def compared(text):
 
 
 def test_no_other_module_compares_versions():
-    files = [path for folder in ("plugins", "roles", "lab") for path in (ROOT / folder).rglob("*.py")]
+    files = [path for folder in ("plugins", "es_manager", "lab") for path in (ROOT / folder).rglob("*.py")]
     found = {str(path.relative_to(ROOT)): compared(path.read_text()) for path in files}
     assert {name: lines for name, lines in found.items() if lines and not name.endswith(MAY)} == {}
 
