@@ -6,11 +6,16 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import Look
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import ClusterPoller
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import USER, ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    USER,
+    Arguments,
+    ControllerAction,
+    Result,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import WAIT_S, Operator
 
@@ -27,19 +32,19 @@ class ActionModule(ControllerAction):
     }
     rules = query.RULES
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         warnings = self._warn_of_restore(params) if params["restore"] else self._protect(params)
         return {"changed": False, "warnings": warnings}
 
-    def _make_operator(self, params: Result) -> Operator:
+    def _make_operator(self, params: Arguments) -> Operator:
         operator = Operator(self.variables, self._templar)
         if params["password"]:
             operator.user, operator.password = params["user"], params["password"]
         return operator
 
-    def _protect(self, params: Result) -> list[str]:
+    def _protect(self, params: Arguments) -> list[str]:
         trust = self.load_trust(params["tls"])
-        cluster = Look(params["endpoints"], params["cluster_size"], trust)()
+        cluster = ClusterPoller(params["endpoints"], params["cluster_size"], trust)()
         if not (cluster.master and cluster.master.target and cluster.master.target.host in params["stopping"]):
             return []
         operator = self._make_operator(params)
@@ -47,11 +52,11 @@ class ActionModule(ControllerAction):
             return []  # es_service checks them before it stops the leader, with the node's certificate
         return operator.protect_subscriptions(cluster, trust, params["wait"])
 
-    def _warn_of_restore(self, params: Result) -> list[str]:
+    def _warn_of_restore(self, params: Arguments) -> list[str]:
         """Return warnings whatever happens: a restore must work when the cluster does not."""
         try:
             trust = self.load_trust(params["tls"])
-            cluster = Look(params["endpoints"], params["cluster_size"], trust)()
+            cluster = ClusterPoller(params["endpoints"], params["cluster_size"], trust)()
             groups = self._make_operator(params).find_groups(cluster, trust)
             if groups:
                 return backlogs.warn_of_restore(groups, params["wait"])

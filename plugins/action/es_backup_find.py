@@ -30,7 +30,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     Rule,
     pick_latest,
 )
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
+    ControllerAction,
+    Result,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import (
     CommandLine,
     read_command_line,
@@ -57,7 +61,7 @@ class ActionModule(ControllerAction):
         "stored": {"type": "dict"},
     }
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         """Find the backup that the operator means and the hosts that have it; refuse an ambiguous request."""
         self._refuse_misnamed_point()
         machines = params["machines"]
@@ -114,7 +118,7 @@ class ActionModule(ControllerAction):
             if isinstance(misnamed, Problem) and misnamed.code == "point-misnamed":
                 raise ServiceError.of(misnamed)
 
-    def _find_latest(self, params: Result, places: lookup.Places, nodes: Result) -> str:
+    def _find_latest(self, params: Arguments, places: lookup.Places, nodes: Result) -> str:
         """Collect the names that ``latest`` could stand for, and return the preferred one unless it is in doubt."""
         now = move_aside.now()
         local = lookup.find_latest(places, now)
@@ -132,7 +136,7 @@ class ActionModule(ControllerAction):
             raise ServiceError.of(doubt)
         return name
 
-    def _refuse_doubtful_latest(self, name: str, params: Result, places: lookup.Places, nodes: Result) -> None:
+    def _refuse_doubtful_latest(self, name: str, params: Arguments, places: lookup.Places, nodes: Result) -> None:
         """Raise ServiceError if a new restore has no latest backup, or the operator may mean another."""
         unknown = _find_doubt(name, places, nodes)
         is_own = params["source"] == self.plan["cluster_name"]
@@ -162,7 +166,7 @@ def _list_unfinished(nodes: Result) -> list[str]:
     return [RestoreName.parse(str(node["restore"])).backup for node in nodes.values() if node.get("restore")]
 
 
-def _may_search_all_logs(name: str, params: Result, places: lookup.Places, nodes: Result) -> bool:
+def _may_search_all_logs(name: str, params: Arguments, places: lookup.Places, nodes: Result) -> bool:
     """Tell whether a point in a log of the repository may come from any other log, such as that of the nodes.
 
     If the log has a rival, the name chooses it. But an interrupted restore that has not downloaded it goes on as it
@@ -174,7 +178,7 @@ def _may_search_all_logs(name: str, params: Result, places: lookup.Places, nodes
     return is_resumed or not _has_rival(name, params, places, nodes)
 
 
-def _has_rival(name: str, params: Result, places: lookup.Places, nodes: Result) -> bool:
+def _has_rival(name: str, params: Arguments, places: lookup.Places, nodes: Result) -> bool:
     """Tell whether logs compete, or a claim has given up the named log or that of the nodes."""
     log = LogName.parse(name)
     if not (places.stored and log):

@@ -7,7 +7,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin i
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import USER, ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    USER,
+    Arguments,
+    ControllerAction,
+    Result,
+)
 
 
 class ActionModule(ControllerAction):
@@ -22,7 +27,7 @@ class ActionModule(ControllerAction):
     )
     rules = query.RULES
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         trust = self.load_trust(params["tls"])
         there = nodes.find_living_nodes(params["endpoints"], trust)
         event = ""

@@ -28,7 +28,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
 from ansible_collections.eventstore.cluster.plugins.modules.es_collect import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
+    HostAction,
+    Result,
+    TaskFailure,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, Plan
@@ -81,7 +86,7 @@ class ActionModule(HostAction):
             _add(archive, self._collect_cluster(self.plan, params))
         return params, archive
 
-    def _collect_cluster(self, plan: Plan, params: Result) -> Members:
+    def _collect_cluster(self, plan: Plan, params: Arguments) -> Members:
         """Yield the HTTP answers of the cluster, or the error that prevented them."""
         try:
             trust = {"ca": self._find_needle("files", plan["tls"]["ca"])} if plan["tls"] else None
@@ -98,7 +103,7 @@ class ActionModule(HostAction):
         except EventStoreError as error:
             yield "not-collected.txt", f"{error}\n".encode()
 
-    def _collect_answers(self, plan: Plan, params: Result) -> Members:
+    def _collect_answers(self, plan: Plan, params: Arguments) -> Members:
         targets = nodes.list_database_nodes(plan["endpoints"])
         trust = self.load_trust(plan["tls"])
         admin = Admin(trust, "", "")

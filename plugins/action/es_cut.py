@@ -23,7 +23,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import cut_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
 from ansible_collections.eventstore.cluster.plugins.modules.es_cut import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
+    HostAction,
+    Result,
+    TaskFailure,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.limits import TimeIsUp, limit_time
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
@@ -40,7 +45,7 @@ if t.TYPE_CHECKING:
 class ActionModule(es_restore.ActionModule):
     """Runs the steps of es_cut on a POSIX host or on the controller."""
 
-    _params: Result
+    _params: Arguments
 
     @property
     def source(self) -> tuple[str, str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import streams
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.definitions import NODES, DefinitionsAction
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments
 
 
 class ActionModule(DefinitionsAction):
@@ -13,5 +13,5 @@ class ActionModule(DefinitionsAction):
 
     spec = NODES | streams.ACL
 
-    def read_definitions(self, params: Result) -> list[streams.DefaultAcl]:
+    def read_definitions(self, params: Arguments) -> list[streams.DefaultAcl]:
         return [streams.DefaultAcl(params)]

@@ -17,7 +17,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import keys
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.definitions import NODES
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.query_files import read_projections
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import ControllerAction, Result, Spec
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
+    ControllerAction,
+    Result,
+    Spec,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.passwords import require_typed_passwords
 
 DEFINED: Spec = {
@@ -44,7 +49,7 @@ class ActionModule(ControllerAction):
                 self._task.args.get(name), option["options"], name, streams.SERVER_NAMES
             )
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         require_typed_passwords(self._task.args, self.variables, self._templar)
         wanted_users = users.read(params["users"], params["user"])
         has_acl = any((params["default_acl"] or {}).values())

@@ -17,7 +17,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.installed import parse_given_checksum
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.task import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
+    HostAction,
+    Result,
+    TaskFailure,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
@@ -34,7 +39,7 @@ class ActionModule(HostAction):
         except (EventStoreError, OSError) as error:
             raise TaskFailure(f"On the controller: {error}") from None
 
-    def _run_with_transfers(self, params: Result) -> Result:
+    def _run_with_transfers(self, params: Arguments) -> Result:
         if params["url"]:
             check_url(params["url"])  # before it is sent anywhere
         if not params["remote_src"]:
@@ -59,7 +64,7 @@ class ActionModule(HostAction):
         invocation = result.get("invocation")
         return {**self.run_module(args), "invocation": invocation}
 
-    def _check_archive(self, params: Result) -> tuple[str, list[str]]:
+    def _check_archive(self, params: Arguments) -> tuple[str, list[str]]:
         """Check the archive as the host would, and return its path and its top-level entries."""
         path = self._find(params["src"])
         check_checksum(path, parse_given_checksum(params["checksum"]))

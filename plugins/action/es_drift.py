@@ -14,7 +14,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_addresses
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.drift import find_drift
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.starts import compute_effective_options
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import USER, ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    USER,
+    Arguments,
+    ControllerAction,
+    Result,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
@@ -26,7 +31,7 @@ class ActionModule(ControllerAction):
     spec = USER
     silent: t.Container[str] = ()
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         self.plan = follow_addresses(self.plan, self.read_looks())
         targets = [
             target for target in nodes.list_database_nodes(self.plan["endpoints"]) if target.name not in self.silent
@@ -38,7 +43,7 @@ class ActionModule(ControllerAction):
             problems = [error.as_problem("options-unknown")]
         return {"changed": False, "compared": compared, "problems": [problem.facts() for problem in problems]}
 
-    def _compare(self, targets: list[view.Target], params: Result, compared: list[str]) -> t.Iterator[Problem]:
+    def _compare(self, targets: list[view.Target], params: Arguments, compared: list[str]) -> t.Iterator[Problem]:
         plan: Plan = self.plan
         named = {f"{host}/{node['name']}": node for host, machine in plan["hosts"].items() for node in machine["nodes"]}
         admin = Admin.of(targets, self.load_trust(plan["tls"]), params["user"], params["password"] or "")

@@ -16,7 +16,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log im
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import inspection
 from ansible_collections.eventstore.cluster.plugins.modules.es_inspect import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
+    HostAction,
+    Result,
+    TaskFailure,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import page_log, transfer
 
@@ -42,7 +47,7 @@ class _Export:
         self._file.truncate()
         self.count = 0
 
-    def receive(self, host: transfer.End, params: Result) -> Result | None:
+    def receive(self, host: transfer.End, params: Arguments) -> Result | None:
         """Get the whole export over a stream, and return the module's result. After a failure, keep nothing."""
         unpacker, result = zlib.decompressobj(), None
         try:
@@ -116,7 +121,7 @@ class ActionModule(HostAction):
         show(f"{messages.format_count(export.count, 'event')} exported to {path}")
         return result
 
-    def _inspect(self, params: Result, export: _Export | None) -> Result:
+    def _inspect(self, params: Arguments, export: _Export | None) -> Result:
         here = inspection.locate(_locate_here(params)) if params["backup"] and params["fetch"] else {}
         if here.get("rank", []) <= params["rank"]:
             params["fetch"] = None
@@ -142,7 +147,7 @@ class ActionModule(HostAction):
                 show('Events marked "generated" come from projections or the server. Do not append them again')
         return {**result, "changed": bool(params["export"])}
 
-    def _read(self, params: Result, **more: t.Any) -> Result:
+    def _read(self, params: Arguments, **more: t.Any) -> Result:
         if params["fetch"]:
             return inspection.inspect({**_locate_here(params), **more})
         result = self.run_module({**self._task.args, "located": {}, **more})
@@ -150,7 +155,7 @@ class ActionModule(HostAction):
             raise TaskFailure(str(result.get("msg")), codes=result.get("codes"))
         return result
 
-    def _begin_export(self, params: Result, export: _Export) -> Result:
+    def _begin_export(self, params: Arguments, export: _Export) -> Result:
         """Return the summary and the first page. A stream brings everything at once, and leaves that page empty."""
         # Only a module expands ~ and variables in paths for the host.
         is_plain = not {"~", "$"} & {*str([self._task.args.get(name) for name in ("data", "path")])}
@@ -161,7 +166,7 @@ class ActionModule(HostAction):
             params
         )
 
-    def _finish_export(self, params: Result, export: _Export, page: Result, end: int) -> None:
+    def _finish_export(self, params: Arguments, export: _Export, page: Result, end: int) -> None:
         """Write this page and all that follow."""
         with meter.step("exporting", end - page["next"]):
             while True:
@@ -176,14 +181,14 @@ class ActionModule(HostAction):
             raise json_export.explain_empty(params["stream"])
 
 
-def _describe_request(params: Result) -> str:
+def _describe_request(params: Arguments) -> str:
     """Repeat the stream and the span as they were understood."""
     stream = "" if params["stream"] is None else f", stream {params['stream']!r}"
     span = (f", {name} {params[name].replace('.0000000', '')}" for name in ("since", "until") if params[name])
     return stream + "".join(span)
 
 
-def _locate_here(params: Result) -> Result:
+def _locate_here(params: Arguments) -> Result:
     """Return the arguments with which the backups of the controller are read."""
     return {**params, "path": _expand(params["fetch"]), "data": []}
 

@@ -21,7 +21,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.identi
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History, find_last_promotion
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results, settings, units
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
+    ControllerAction,
+    Result,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import (
     backups,
@@ -48,7 +52,7 @@ class ActionModule(ControllerAction):
         "spans": {"type": "list", "elements": "dict"},
     }
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         hosts, variable = self.plan["hosts"], params["registered"] or ""
         infos = self._read_registered(variable)
         scheduled = {host: self._find_jobs(host) for host in hosts}
@@ -88,7 +92,7 @@ class ActionModule(ControllerAction):
         }
 
     def _show_table(
-        self, params: Result, infos: backups.Found, problems: list[ProblemFacts], heartbeat: list[backups.Fact]
+        self, params: Arguments, infos: backups.Found, problems: list[ProblemFacts], heartbeat: list[backups.Fact]
     ) -> None:
         """Print the commands that restore everything, the table of backups, the heartbeat and the problems."""
         away, stored = params["away"], params.get("stored")
@@ -101,7 +105,7 @@ class ActionModule(ControllerAction):
         for line in (*commands, *table, *notes, *format_problem_lines(problems)):
             show(line)
 
-    def _read_protection(self, params: Result) -> backups.Protection | None:
+    def _read_protection(self, params: Arguments) -> backups.Protection | None:
         """Return what the playbook has learnt from the repository; None if it has not read one."""
         results = (
             self.variables["hostvars"][host].get(params.get("protection") or "", {}) for host in self.plan["hosts"]
@@ -131,7 +135,7 @@ class ActionModule(ControllerAction):
         return ages, backups.list_faults(own, scheduled, protection)
 
     def _write_page(
-        self, params: Result, infos: backups.Found, ages: list[backups.Fact], problems: list[ProblemFacts]
+        self, params: Arguments, infos: backups.Found, ages: list[backups.Fact], problems: list[ProblemFacts]
     ) -> None:
         findings = page_backups.Findings(
             infos,

@@ -11,7 +11,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import USER, ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    USER,
+    Arguments,
+    ControllerAction,
+    Result,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import WAIT_S, Operator
 
@@ -32,10 +37,10 @@ class ActionModule(ControllerAction):
     )
     rules = query.RULES
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         trust = self.load_trust(params["tls"])
         endpoints = endpoint_hosts.complete(params["endpoints"], self.variables, keeps_labels=True).endpoints
-        look = nodes.Look(endpoints, params["cluster_size"], trust)
+        look = nodes.ClusterPoller(endpoints, params["cluster_size"], trust)
         cluster = election.await_election_end(look)
         if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
             nodes.require_reached(cluster)

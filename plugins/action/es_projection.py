@@ -6,7 +6,7 @@ from __future__ import annotations
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projection_definitions
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.definitions import NODES, DefinitionsAction
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.query_files import read_projections
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments
 
 
 class ActionModule(DefinitionsAction):
@@ -17,5 +17,5 @@ class ActionModule(DefinitionsAction):
         "reset": {"type": "list", "elements": "str", "default": []},
     }
 
-    def read_definitions(self, params: Result) -> list[projection_definitions.Query]:
+    def read_definitions(self, params: Arguments) -> list[projection_definitions.Query]:
         return read_projections(self, params["projections"], params["reset"])

@@ -7,6 +7,7 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import read_remedy
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
     ControllerAction,
     Result,
     TaskFailure,
@@ -22,5 +23,5 @@ class ActionModule(ControllerAction):
         "remedies": {"type": "list", "elements": "dict", "default": []},
     }
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         raise TaskFailure.of(params["problems"], params["msg"].strip(), list(map(read_remedy, params["remedies"])))

@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
     USER,
+    Arguments,
     ControllerAction,
     Result,
     Spec,
@@ -33,7 +34,7 @@ class ActionModule(ControllerAction):
     spec = query.PARTS | USER | ARGUMENTS
     rules = query.RULES
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         _check_arguments(params)
         trust = self.load_trust(params["tls"])
         living = nodes.find_living_nodes(params["endpoints"], trust)
@@ -41,7 +42,7 @@ class ActionModule(ControllerAction):
         if server_traits.traits(admin.version).managers:
             raise ConfigError(f"version {admin.version} cannot replay in batches", hint="Use the web UI")
         name, check = Name(params["stream"], params["group"]), bool(self._task.check_mode)
-        replay = Replay(nodes.Look(params["endpoints"], params["cluster_size"], trust), admin, name, show)
+        replay = Replay(nodes.ClusterPoller(params["endpoints"], params["cluster_size"], trust), admin, name, show)
         numbers, left = replay.run(limit=params["limit"], start=params["start"], check=check)
         if numbers:
             verb = "would replay" if check else "replayed"
@@ -51,7 +52,7 @@ class ActionModule(ControllerAction):
         return {"changed": bool(numbers), "replayed": len(numbers), "warnings": sorted(replay.warnings)}
 
 
-def _check_arguments(params: Result) -> None:
+def _check_arguments(params: Arguments) -> None:
     if not (params["stream"] and params["group"]):
         hint = "Set replay_stream and replay_group. Put a name that contains $ in single quotes"
         raise ConfigError("expected the names of a stream and a group", hint=hint)

@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     settings,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import ansible_internals, own_group
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments, HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.notes import open_run_state
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
@@ -123,7 +123,7 @@ class ActionModule(HostAction):
             return {"failed": True, "msg": f"rclone could not be installed: {result.get('msg')}. {rclone_setup.SUPPLY}"}
         return result
 
-    def _agree_with_other_hosts(self, wanted: settings.Settings, arguments: Result, result: Result) -> Result:
+    def _agree_with_other_hosts(self, wanted: settings.Settings, arguments: Arguments, result: Result) -> Result:
         """Begin the repository unless another host of this play has one, and require that all hosts find the same."""
         play = [ansible_internals.identify_play(), bool(self._task.check_mode)]
         key = json.dumps([*play, arguments["cluster"], wanted.location, wanted.remotes], sort_keys=True)

@@ -26,7 +26,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.planner import Refusal
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.request import RestoreRequest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import RestoreRun
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, Spec, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Action,
+    Arguments,
+    Result,
+    Spec,
+    TaskFailure,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.ansible_hosts import AnsibleHosts
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_steps import RestoreSteps
@@ -81,7 +87,7 @@ class ActionModule(Action):
         except OSError as error:
             raise TaskFailure(f"{error.filename} on the controller: {error.strerror}") from None
 
-    def _dispatch(self, run: RestoreRun, params: Result) -> Result:
+    def _dispatch(self, run: RestoreRun, params: Arguments) -> Result:
         if params["step"] not in (None, _INSPECT):
             return self.coordinate(run, params["step"])
         if params["phase"]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import streams
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster.definitions import NODES, DefinitionsAction
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments
 
 
 class ActionModule(DefinitionsAction):
@@ -15,5 +15,5 @@ class ActionModule(DefinitionsAction):
         "subscriptions": {"type": "list", "elements": "dict", "required": True, "options": streams.SUBSCRIPTION},
     }
 
-    def read_definitions(self, params: Result) -> list[streams.Subscription]:
+    def read_definitions(self, params: Arguments) -> list[streams.Subscription]:
         return [streams.Subscription(entry) for entry in params["subscriptions"]]

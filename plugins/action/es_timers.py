@@ -11,7 +11,12 @@ from ansible.errors import AnsibleError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import commands
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings, units
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
+    HostAction,
+    Result,
+    Variables,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.zipapp import manager
 
@@ -48,11 +53,11 @@ class ActionModule(HostAction):
             result["problems"] += [{**each, "code": "job-mismatch"} for each in obstacles]
         return result
 
-    def _build_arguments(self, wanted: Result, variables: Result, *, is_complete: bool) -> Result:
+    def _build_arguments(self, wanted: Result, variables: Variables, *, is_complete: bool) -> Arguments:
         """Return the arguments of the module for these schedules."""
         machine, given = self.plan["hosts"][self.host], self._task.args
         undefined = [] if "schedules" in given else settings.list_undefined_jobs(variables)
-        arguments: Result = {
+        arguments: Arguments = {
             "name": settings.build_unit_prefix(machine),
             "program": settings.locate_program(machine),
             "config": join(machine["config_dir"], "jobs.json"),
@@ -81,7 +86,7 @@ class ActionModule(HostAction):
                 raise
         return schedules, False
 
-    def _warn_of_heartbeat(self, arguments: Result, timers: list[str]) -> list[str]:
+    def _warn_of_heartbeat(self, arguments: Arguments, timers: list[str]) -> list[str]:
         """Return a warning if the host has a heartbeat, but no backups for which to send it."""
         if any(f"{arguments['name']}-{job}.timer" in timers for job in units.BACKUP_JOBS):
             return []

@@ -29,7 +29,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import REGISTERED
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import locate_data
 from ansible_collections.eventstore.cluster.plugins.modules.es_upgrade import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
+    HostAction,
+    Result,
+    TaskFailure,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.own_group import add_group_to_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import read_given
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
@@ -50,7 +55,7 @@ STALE_S = 7 * 86400
 class ActionModule(HostAction):
     """Runs one step of es_upgrade."""
 
-    _params: Result
+    _params: Arguments
 
     def act(self) -> Result:
         self._params = self.read_arguments(ARGUMENTS)

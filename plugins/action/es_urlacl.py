@@ -8,7 +8,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import script, urlacl
 from ansible_collections.eventstore.cluster.plugins.modules.es_urlacl import ARGUMENTS, RULES
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments, HostAction, Result
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
@@ -45,7 +45,7 @@ class ActionModule(HostAction):
         }
 
 
-def _make_sddl(host: WindowsHost, params: Result) -> str:
+def _make_sddl(host: WindowsHost, params: Arguments) -> str:
     if params["sddl"] is not None:
         return urlacl.check_sddl(params["sddl"])
     user = params["user"]

@@ -8,7 +8,11 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import nodes, users
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import PLAIN, fetch_versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import ControllerAction, Result
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Arguments,
+    ControllerAction,
+    Result,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.passwords import require_typed_passwords
 
 
@@ -23,7 +27,7 @@ class ActionModule(ControllerAction):
     }
     rules = query.RULES
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         require_typed_passwords(self._task.args, self.variables, self._templar)
         wanted = users.read(params["users"], params["user"])
         context = self.load_trust(params["tls"])

@@ -9,7 +9,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import undeployed, unmanaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import tolerated_problems, unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import support
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import detach_problems
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
@@ -70,7 +70,7 @@ def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str], lost: t.Seque
         # A backup matters most while a host is down, and one voter fewer in the inventory leaves the quorum as it is.
         Display().warning("{text}. {hint}".format_map(plan["problems"][0]))
         plan = {**plan, "problems": []}
-    if plan["problems"] and undeployed.can_leave_problems(plan, playbook):
+    if plan["problems"] and tolerated_problems.can_leave_problems(plan, playbook):
         plan = _leave_problems(plan, playbook)
     if playbook == "site":
         plan = {**plan, "problems": [*plan["problems"], *plan.get("continuous_backup_problems", ())]}

@@ -166,7 +166,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     wanted = settings.Settings.from_dict(json.loads(params["settings"]))
     if params["state"] == "recalled":
         return host_setup.recall(wanted.location, params["cluster"], Path(params["config"]))
-    leave = host_setup.Leave(
+    leave = host_setup.SetupPermissions(
         params["create"], params["forget"], params["seen_by"], params["locked"], params["original"]
     )
     is_checked = params["state"] == "checked"

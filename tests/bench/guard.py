@@ -54,7 +54,7 @@ def measure(name: str, endpoints: list[dict[str, str]]) -> bool:
 
     def decide() -> float:
         began = time.perf_counter()
-        cluster = peers.Peers({**asked, "owner": "bench"})
+        cluster = peers.ClusterClient({**asked, "owner": "bench"})
         with permission.permit(cluster, stop, hold_s=1, check_mode=False):
             return time.perf_counter() - began
 

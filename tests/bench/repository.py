@@ -39,7 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     storage,
     upload,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import Settings
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer
 from tests.doubles import logs, memory_storage, s3_server

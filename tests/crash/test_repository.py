@@ -66,7 +66,7 @@ class Site:
 
     def set_up(self) -> None:
         wanted = settings.Settings(str(self.disk))
-        host_setup.set_up(wanted, "orders", self.settings, host_setup.Leave(creates=True), check=False)
+        host_setup.set_up(wanted, "orders", self.settings, host_setup.SetupPermissions(creates=True), check=False)
 
     def open(self) -> t.Any:
         return node_upload.open_stored(str(self.settings), "orders")

@@ -17,7 +17,7 @@ import pytest
 import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from tests.doubles import certificates
 from tests.lab_site import Site, changed, curl, lose_power, wait_for
 
@@ -124,7 +124,7 @@ def test_a_second_run_changes_nothing_and_says_so_in_a_line(site: Site) -> None:
 def test_nodes_tell_their_size_to_who_has_the_certificate_of_one(site: Site) -> None:
     authority = (site.folder / "certificates/ca/ca.crt").read_text()
     endpoints = [f"{address}:2113" for address in HOSTS.values()]
-    policy = Peers({"name": "c", "endpoints": endpoints, "cluster_size": 3, "tls": {"ca": authority}})
+    policy = ClusterClient({"name": "c", "endpoints": endpoints, "cluster_size": 3, "tls": {"ca": authority}})
     own = site.lab / "node1/config/certs"
     cluster = policy.sweep()
     assert policy.sizes(cluster) == {}

@@ -259,7 +259,7 @@ class Product:
         self.forget_uploaders()
         if self.storage:
             wanted = settings.Settings(self.storage.location, keep_days=KEEP_DAYS)
-            leave = host_setup.Leave(creates=not self.storage.root.exists())
+            leave = host_setup.SetupPermissions(creates=not self.storage.root.exists())
             for node in self.cluster.present:
                 host_setup.set_up(wanted, NAME, Path(_locate_settings(node)), leave, check=False)
 

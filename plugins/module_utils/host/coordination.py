@@ -14,7 +14,8 @@ from urllib.parse import quote
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 
-Result = dict[str, t.Any]  # the arguments or the result of a module or a task
+Arguments = dict[str, t.Any]  # of a module or a task
+Result = dict[str, t.Any]  # likewise
 
 
 class ModuleFailed(Exception):

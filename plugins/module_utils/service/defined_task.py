@@ -23,7 +23,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import obstacles
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import kept, systemd, unit_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
+    keep_installed,
+    systemd,
+    unit_files,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
     Definition,
     Provider,
@@ -39,14 +43,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.units i
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import Upgrade
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Output, Request
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Output, ServiceOptions
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
 
 # A reload takes options that the next start would refuse (measured), so they are checked before it, too.
 NEED_CONFIG = ("started", "restarted", "reloaded")
 
 
-def run(request: Request, output: Output, result: Outcome) -> ServiceProcesses:
+def run(request: ServiceOptions, output: Output, result: Outcome) -> ServiceProcesses:
     """Bring the service to its state, and fill in ``result``. Return the service that runs the node now."""
     state, config, has_units = request.state, request.config, systemd.runs(request.provider)
     stops_node = request.kind == "database" and state in STOPS and not request.replaces
@@ -71,7 +75,7 @@ def run(request: Request, output: Output, result: Outcome) -> ServiceProcesses:
     return control.running
 
 
-def _replace(request: Request, output: Output, result: Outcome, **given: t.Any) -> ServiceProcesses:
+def _replace(request: ServiceOptions, output: Output, result: Outcome, **given: t.Any) -> ServiceProcesses:
     is_node = request.kind == "database" and request.config and request.executable
     if not is_node or request.state not in ("started", "stopped") or not systemd.runs(request.provider):
         raise ServiceError(
@@ -87,8 +91,8 @@ def _replace(request: Request, output: Output, result: Outcome, **given: t.Any) 
     )[0]
 
 
-def _make_control(request: Request, output: Output, **given: t.Any) -> Control:
-    if kept.keeps_anything(request):
+def _make_control(request: ServiceOptions, output: Output, **given: t.Any) -> Control:
+    if keep_installed.keeps_anything(request):
         running = _make_kept(request, output)
         if (
             request.state == "restarted"
@@ -113,7 +117,7 @@ def _make_control(request: Request, output: Output, **given: t.Any) -> Control:
     return control
 
 
-def _make_upgrade(request: Request, output: Output, given: t.Mapping[str, t.Any], **control: t.Any) -> Upgrade:
+def _make_upgrade(request: ServiceOptions, output: Output, given: t.Mapping[str, t.Any], **control: t.Any) -> Upgrade:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import upgrade  # rarely used
 
     if request.state != "restarted":
@@ -126,7 +130,7 @@ def _make_upgrade(request: Request, output: Output, given: t.Mapping[str, t.Any]
     return upgrade.Upgrade(running, Control(previous), files, revive=given["revive"], **control)
 
 
-def _make_kept(request: Request, output: Output) -> ServiceProcesses:
+def _make_kept(request: ServiceOptions, output: Output) -> ServiceProcesses:
     """Describe the service as it is installed, except for the parts that the task may redefine."""
     if not systemd.runs(request.provider):
         from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import daemon  # rarely used
@@ -135,18 +139,18 @@ def _make_kept(request: Request, output: Output) -> ServiceProcesses:
     unit = systemd.read_installed(request.name)
     if unit is None:
         return _make_running(request, output)
-    followed, differs = kept.follow_unit(request, unit)
+    followed, differs = keep_installed.follow_unit(request, unit)
     running = _make_running(followed, output, writes_unit=differs)
     if request.state in PRESENT and obstacles.find_unwritable(running):
         # A run was interrupted between the configuration and the unit, with which the node cannot start.
-        parts = [*(request.redefine or ()), kept.DIRECTORIES]
-        followed, differs = kept.follow_unit(replace(request, redefine=parts), unit)
+        parts = [*(request.redefine or ()), keep_installed.DIRECTORIES]
+        followed, differs = keep_installed.follow_unit(replace(request, redefine=parts), unit)
         return _make_running(followed, output, writes_unit=differs)
     return running
 
 
 def _make_running(
-    request: Request,
+    request: ServiceOptions,
     output: Output,
     *,
     writes_unit: bool = True,
@@ -182,7 +186,7 @@ def _make_running(
 
 
 def _read_own_options(
-    request: Request, output: Output, own: Start, current: t.Callable[[Path], Path]
+    request: ServiceOptions, output: Output, own: Start, current: t.Callable[[Path], Path]
 ) -> Effective | None:
     """Read the options that the task itself gives; None if they are not valid, and the state does not need them."""
     try:
@@ -194,14 +198,14 @@ def _read_own_options(
         return None
 
 
-def _leads_to_start(request: Request, provider: Provider) -> bool:
+def _leads_to_start(request: ServiceOptions, provider: Provider) -> bool:
     """Tell whether the task starts the service, or stops it for an operation that starts it again."""
     if request.state == "started":
         return provider.pid() is None
     return request.state == "restarted" or (request.state == "stopped" and bool(request.get_cluster_option("hold")))
 
 
-def _make_definition(request: Request) -> Definition:
+def _make_definition(request: ServiceOptions) -> Definition:
     environment, traits = dict(request.environment), server_traits.traits(request.version)
     argv: list[str] = []
     if request.executable and request.config:
@@ -225,7 +229,7 @@ def _make_definition(request: Request) -> Definition:
     )
 
 
-def _choose_provider(request: Request, definition: Definition, *, writes_unit: bool) -> Provider:
+def _choose_provider(request: ServiceOptions, definition: Definition, *, writes_unit: bool) -> Provider:
     if request.provider == "windows":
         raise ServiceError("this host is not Windows", where="provider windows", hint="Use provider: auto")
     if request.wrapper:
@@ -243,7 +247,7 @@ def _choose_provider(request: Request, definition: Definition, *, writes_unit: b
     return daemon.ProcessProvider(definition)
 
 
-def _read_unit(request: Request, output: Output, definition: Definition, provider: Provider) -> Start:
+def _read_unit(request: ServiceOptions, output: Output, definition: Definition, provider: Provider) -> Start:
     """Read the start that the unit will have after the task, with the operator's drop-ins."""
     start = unit_start.read_unit(f"{request.name}.service", planned=provider.plan_files(), own_command=definition.argv)
     if start.is_certain:
@@ -259,7 +263,7 @@ def _read_unit(request: Request, output: Output, definition: Definition, provide
 
 
 def _read_effective(
-    request: Request, output: Output, start: Start, current: t.Callable[[Path], Path]
+    request: ServiceOptions, output: Output, start: Start, current: t.Callable[[Path], Path]
 ) -> Effective | None:
     """Return the effective options of a start; None if its file is missing and may be. Else raise ConfigError."""
     if not request.config:

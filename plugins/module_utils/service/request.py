@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, fields
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import REHEARSE, STOPS
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 # The defaults of the times in the option ``cluster``, in seconds.
 TIMES = {"settle": 1.0, "wait": 15.0, "stall": 120.0, "calm": 2.0}
@@ -28,7 +28,7 @@ class Output(t.Protocol):
 
 
 @dataclass(frozen=True)
-class Request:
+class ServiceOptions:
     """The module's documentation describes the fields. ``written``: the options that the task itself has."""
 
     name: str = ""
@@ -62,7 +62,7 @@ class Request:
     @classmethod
     def parse(
         cls, params: t.Mapping[str, t.Any], *, check_mode: bool = False, written: t.Collection[str] = ()
-    ) -> Request:
+    ) -> ServiceOptions:
         """Read the arguments of a task, which Ansible has validated."""
         given = {each.name: params[each.name] for each in fields(cls) if params.get(each.name) is not None}
         given["environment"] = {str(name): str(value) for name, value in given.get("environment", {}).items()}
@@ -80,11 +80,11 @@ class Request:
     def get_cluster_option(self, name: str) -> t.Any:
         return (self.cluster or {}).get(name)
 
-    def make_peers(self, *more: t.Any) -> Peers | None:
-        """Read the option ``cluster`` if the task stops or starts nodes, else None. ``more`` goes to Peers."""
+    def make_peers(self, *more: t.Any) -> ClusterClient | None:
+        """Read the option ``cluster`` if the task stops or starts nodes, else None. ``more`` is passed on."""
         if self.cluster is None or self.state not in (*STOPS, "started"):
             return None
         given = {**TIMES, **self.cluster, "as_node": self.as_node}
         owner = given.get("owner") or f"{accounts.get_user_name(os.geteuid())}@{socket.gethostname()}:{os.getpid()}"
         stall = max(given["stall"], self.timeout)
-        return Peers({**given, "name": given.get("name") or self.name, "owner": owner, "stall": stall}, *more)
+        return ClusterClient({**given, "name": given.get("name") or self.name, "owner": owner, "stall": stall}, *more)

@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.d
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
     USER,
+    Arguments,
     ControllerAction,
     Result,
     Spec,
@@ -28,11 +29,11 @@ class DefinitionsAction(ControllerAction):
 
     rules = query.RULES
 
-    def read_definitions(self, params: Result) -> t.Sequence[Definition]:
+    def read_definitions(self, params: Arguments) -> t.Sequence[Definition]:
         """Return the definitions of the task; raise ConfigError for one that no node would accept."""
         raise NotImplementedError
 
-    def work(self, params: Result) -> Result:
+    def work(self, params: Arguments) -> Result:
         wanted = self.read_definitions(params)
         context = self.load_trust(params["tls"])
         living = nodes.find_living_nodes(params["endpoints"], context)

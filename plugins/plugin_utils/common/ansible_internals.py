@@ -30,6 +30,8 @@ from ansible.utils.display import Display
 from ansible.vars.hostvars import HostVars, HostVarsVars
 from jinja2 import Undefined
 
+Arguments = dict[str, t.Any]  # of a task or a module
+Variables = dict[str, t.Any]  # of a host
 Result = dict[str, t.Any]
 _Action = t.TypeVar("_Action", bound="Base")
 
@@ -57,10 +59,10 @@ class Base(ActionBase):
         """The connection knows; facts may not be gathered, and inventory variables may be wrong."""
         return find_shell(self._connection).SHELL_FAMILY in _WINDOWS_SHELLS
 
-    def execute_module(self, arguments: Result | None, variables: Result, **how: t.Any) -> Result:
+    def execute_module(self, arguments: Arguments | None, variables: Variables, **how: t.Any) -> Result:
         return _copy_warnings(self._execute_module(module_args=arguments, task_vars=variables, **how))
 
-    def execute_action(self, task: t.Any, variables: Result, prepare: t.Callable[..., ActionBase]) -> Result:
+    def execute_action(self, task: t.Any, variables: Variables, prepare: t.Callable[..., ActionBase]) -> Result:
         """Run another task on this connection. ``prepare`` takes the arguments of an action, and returns one."""
         action = prepare(
             task=task,
@@ -102,7 +104,7 @@ class Base(ActionBase):
             "ActionBase", actions.get(name if actions.has_plugin(name) else "ansible.builtin.normal", **given)
         )
 
-    def add_module_defaults(self, name: str, arguments: Result, variables: Result) -> Result:
+    def add_module_defaults(self, name: str, arguments: Arguments, variables: Variables) -> Result:
         if HAS_TAGS:
             apply = vars(module_common)["_apply_action_arg_defaults"]
             return t.cast("Result", apply(name, self._task, arguments, self._templar))

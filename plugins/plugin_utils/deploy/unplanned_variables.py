@@ -22,7 +22,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import settings as jobs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings as repository
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import passwords
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
+    Action,
+    Arguments,
+    Result,
+    TaskFailure,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted import decrypt
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords, ignored_variables
 
@@ -70,7 +75,7 @@ def _check_timers(action: Action) -> t.Iterator[Problem]:
     yield from _try_module(action, "es_timers", {}, Problem(_CODE, "", ""))
 
 
-def _try_module(action: Action, name: str, arguments: Result, kind: Problem) -> t.Iterator[Problem]:
+def _try_module(action: Action, name: str, arguments: Arguments, kind: Problem) -> t.Iterator[Problem]:
     """Yield the failure of a module's dry run. Its warnings are left to the real run."""
     try:
         trial = action.run_step(name, arguments, check=True)

@@ -39,7 +39,7 @@ class Nodes:
     def __init__(
         self, cluster: t.Mapping[str, t.Any], trust: ssl.SSLContext | None, operator: Operator, wait_s: float
     ) -> None:
-        self._look = nodes.Look(cluster["endpoints"], cluster["cluster_size"], trust)
+        self._look = nodes.ClusterPoller(cluster["endpoints"], cluster["cluster_size"], trust)
         self._trust, self._operator, self._wait_s = trust, operator, wait_s
 
     def find_leader(self) -> Leader | None:

@@ -8,7 +8,11 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import (
+    Arguments,
+    ModuleFailed,
+    Result,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import terminal
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 
@@ -27,7 +31,7 @@ class AnsibleHosts:
         """Use the connection and the variables of this action's task."""
         self._action, self._own_module = action, own_module
 
-    def run(self, host: str, module: str, arguments: Result, *, check: bool = False) -> Result:
+    def run(self, host: str, module: str, arguments: Arguments, *, check: bool = False) -> Result:
         """Run a module on a host and return its result, or raise ModuleFailed."""
         given = {name: value for name, value in arguments.items() if value is not None}
         is_here = host == self._action.target
@@ -42,7 +46,7 @@ class AnsibleHosts:
             raise ModuleFailed(result)
         return result
 
-    def _run_on_other_host(self, host: str, arguments: Result) -> Result:
+    def _run_on_other_host(self, host: str, arguments: Arguments) -> Result:
         """Log in to any host of the inventory and run the task's module. A failed login gives a failed result."""
         try:
             with visit_host(self._action, host) as visitor:

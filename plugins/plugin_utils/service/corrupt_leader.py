@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.last_verification import (
     has_corrupt_log,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 
 if t.TYPE_CHECKING:
@@ -35,7 +35,7 @@ def list_corrupt(action: HostAction, arguments: t.Mapping[str, t.Any], seen: t.M
 def _read_leader(action: HostAction, cluster: t.Mapping[str, t.Any], seen: t.Container[str]) -> dict[str, t.Any]:
     # The module has not converted the arguments yet: a number from -e, or from a template up to 2.18, is a string.
     needed = {option: cluster.get(option) for option in ("name", "endpoints", "tls")}
-    peers = Peers({**needed, "cluster_size": int(cluster.get("cluster_size") or 0)})
+    peers = ClusterClient({**needed, "cluster_size": int(cluster.get("cluster_size") or 0)})
     leader = election.await_election_end(peers.sweep).master
     if not leader or leader.name in seen:
         return {}

@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote i
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.peer_verdict import Verdict
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Arguments, Result
 
 # How long to wait for a host that has a free fork to begin the task, and for one that has begun to finish a step.
 ARRIVAL_S, STEP_S = 15.0, 120.0
@@ -104,7 +104,7 @@ def _list_verdicts(entries: _Entries, *phases: str) -> list[Verdict]:
     return [entry["verdict"] for entry in entries.values() if entry["verdict"] and entry["phase"] in phases]
 
 
-def reload(run: t.Callable[[Result], Result], arguments: Result, roster: Roster, *, is_check: bool) -> Result:
+def reload(run: t.Callable[[Result], Result], arguments: Arguments, roster: Roster, *, is_check: bool) -> Result:
     """Ask the peers, reload, and ask them again. ``run`` runs the module; a refusal raises ServiceError."""
     rehearsal = {**arguments, "step": REHEARSE}
     with roster.join():
@@ -132,7 +132,7 @@ def reload(run: t.Callable[[Result], Result], arguments: Result, roster: Roster,
         return _add_verdict(result, run(rehearsal).get("verdict"), reloaded)
 
 
-def _is_forced(arguments: Result, verdict: Verdict) -> bool:
+def _is_forced(arguments: Arguments, verdict: Verdict) -> bool:
     cluster = arguments.get("cluster")
     return isinstance(cluster, dict) and cluster.get("override") in {verdict["service"], cluster.get("name")} - {None}
 

@@ -159,7 +159,7 @@ def hand_over(
     """
     try:
         trust = query.build_sweeper(cluster.get("tls")).tls
-        look = nodes.Look(cluster["endpoints"], int(cluster.get("cluster_size") or 0) or None, trust)
+        look = nodes.ClusterPoller(cluster["endpoints"], int(cluster.get("cluster_size") or 0) or None, trust)
         wait_s = float(cluster.get("wait", WAIT_S))
     except (EventStoreError, ValueError, TypeError, KeyError):
         # The module says what is wrong, but needs no endpoints for a forced stop.

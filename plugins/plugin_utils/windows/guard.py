@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_
 )
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 Commands = t.Sequence[t.Sequence[str]]
 
@@ -34,7 +34,7 @@ LONGEST_PAUSE_S = 2.0
 
 @contextlib.contextmanager
 def permit(
-    host: WindowsHost, peers: Peers | None, stop: conditions.Stop, *, hold_s: float
+    host: WindowsHost, peers: ClusterClient | None, stop: conditions.Stop, *, hold_s: float
 ) -> t.Iterator[permission.Permission]:
     """Do as ``permission.permit``, but yield a ``Claimed`` if the other nodes have to be permitted."""
     if peers and stop.nodes and not peers.override and not host.check_mode:
@@ -50,7 +50,7 @@ def permit(
 class Claimed(permission.ClusterPermission):
     """A stop that the host claims, also with managers: the controller's table of connections shows no rival."""
 
-    def __init__(self, host: WindowsHost, peers: Peers, stop: conditions.Stop, *, hold_s: float) -> None:
+    def __init__(self, host: WindowsHost, peers: ClusterClient, stop: conditions.Stop, *, hold_s: float) -> None:
         super().__init__(peers, stop, hold_s=hold_s, waits=True)
         self._host = host
         self._has_lease = self._exclusion.covers_the_decision

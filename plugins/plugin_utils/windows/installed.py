@@ -15,9 +15,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
     wait_until_caught_up,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import manager_cluster
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registration import KeptRegistration
@@ -71,7 +71,7 @@ class InstalledManager(WindowsService):
 
     def __init__(self, host: WindowsHost, params: Params) -> None:
         super().__init__(host, params)
-        self.request = Request.parse(params)
+        self.request = ServiceOptions.parse(params)
         self._server.prefetch("restarted", self._program)
         self._server.read()
         self._registration = KeptRegistration(host, self._server, params, self._result)
@@ -103,9 +103,9 @@ class InstalledManager(WindowsService):
     def find_running_nodes(self) -> Stop:
         return replace(super().find_running_nodes(), cluster_size=self._manager.running.cluster_size)
 
-    def find_obstacles(self, occasion: Occasion) -> list[str]:
+    def find_obstacles(self, occasion: StartReason) -> list[str]:
         problems = super().find_obstacles(occasion)
-        if occasion is Occasion.RESTART and not (self._peers and self._peers.override):
+        if occasion is StartReason.RESTART and not (self._peers and self._peers.override):
             problems += self.cluster.find_restart_obstacles()
         return problems
 

@@ -22,8 +22,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
     services,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import kept
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import keep_installed
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 
@@ -81,14 +81,14 @@ class Registration:
     def _keeps_launch(self) -> bool:
         """Tell whether the task leaves the command line and the account of an installed server as they are."""
         line = self.launch.line
-        keeps_anything = kept.keeps_anything(Request.parse(self._params))
+        keeps_anything = keep_installed.keeps_anything(ServiceOptions.parse(self._params))
         if not keeps_anything or not command.is_server(line, is_node=self._server.is_node):
             return False
         if self._server.is_node and not command.parse_config(line):  # a run was interrupted after sc.exe create
             return False
         planned = command.parse_program_version(f'"{self._params["executable"]}"')
         is_other_version = command.parse_program_version(line) not in ("", planned, self._params["version"])
-        return kept.keeps_command(self._params["redefine"], is_other_version=is_other_version)
+        return keep_installed.keeps_command(self._params["redefine"], is_other_version=is_other_version)
 
     def differences(self, program: str) -> list[str]:
         """Return the reasons why the running service has to be restarted."""

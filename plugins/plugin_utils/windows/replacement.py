@@ -45,7 +45,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import Params, WindowsService
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 
 class ForeignService:
@@ -125,7 +125,7 @@ class Replacement(WindowsService):
         super().__init__(host, params)
         self._other = ForeignService(host, params["replaces"], self._timeout_s, self._result)
 
-    def bring_to(self, state: str, cluster: Peers | None) -> dict[str, t.Any]:
+    def bring_to(self, state: str, cluster: ClusterClient | None) -> dict[str, t.Any]:
         if not (self._is_node and state in ("started", "stopped") and self._config and self._program):
             hint = "Use it with kind: database, state: started or stopped, executable and config"
             raise ServiceError(
@@ -154,7 +154,7 @@ class Replacement(WindowsService):
 
     # -- to this service -----------------------------------------------------------------------------------------------
 
-    def _finish_take_over(self, cluster: Peers | None) -> dict[str, t.Any]:
+    def _finish_take_over(self, cluster: ClusterClient | None) -> dict[str, t.Any]:
         """Start this service where the other one is stopped already, but never on a directory without the data."""
         if not self._server.found.runs:
             record, files = self._read_record(), self._server.files(required=True)
@@ -168,7 +168,7 @@ class Replacement(WindowsService):
         self._other.set_start_mode(services.DISABLED)
         return super().bring_to("started", cluster)
 
-    def _take_over(self, files: servers.Files, cluster: Peers | None) -> None:
+    def _take_over(self, files: servers.Files, cluster: ClusterClient | None) -> None:
         other, machine = self._other, search.Machine(self._host)
         node = machine.find_node(other.name)
         if node is None:
@@ -225,7 +225,7 @@ class Replacement(WindowsService):
 
     # -- back to the other service -------------------------------------------------------------------------------------
 
-    def _give_back(self, files: servers.Files, cluster: Peers | None) -> None:
+    def _give_back(self, files: servers.Files, cluster: ClusterClient | None) -> None:
         record, other = self._read_record(), self._other
         coming = _make_run(
             other.name, record.data, record.index_directory, self._ask_version(other.find_program() or record.program)
@@ -290,7 +290,7 @@ class Replacement(WindowsService):
 
     # -- both ways -----------------------------------------------------------------------------------------------------
 
-    def _refuse_unfit(self, files: servers.Files, cluster: Peers | None, *, is_stopped: bool) -> None:
+    def _refuse_unfit(self, files: servers.Files, cluster: ClusterClient | None, *, is_stopped: bool) -> None:
         refuse_foreign_start(self._host, self._params, cluster, files, is_stopped=is_stopped)
 
     def _read_record(self) -> foreign.Replaced:

@@ -43,12 +43,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
     SecondaryIndexes,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import make_place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import (
     FILE,
     WindowsHost,
@@ -135,7 +135,7 @@ class WindowsService:
         self._result = states.Outcome()
         self._registration = Registration(host, self._server, params, self._result)
         self._is_new = False
-        self._peers: Peers | None = None
+        self._peers: ClusterClient | None = None
         self._opened = contextlib.ExitStack()
         self._staged: upgrade.StagedFiles | None = None
         self._running: servers.Running | None = None
@@ -143,7 +143,7 @@ class WindowsService:
         # What net.exe gave, where it was run together with the installer.
         self._started: list[answers.Ran] = []
 
-    def bring_to(self, state: str, cluster: Peers | None) -> dict[str, t.Any]:
+    def bring_to(self, state: str, cluster: ClusterClient | None) -> dict[str, t.Any]:
         """Bring the service to one of the states of es_service, and return the result of the task."""
         self._peers = cluster
         with self._opened:
@@ -174,14 +174,14 @@ class WindowsService:
         self._node_files.in_use = frozenset().union(*self._running.addresses.values())
         return Stop(self._name, tuple(self._running.addresses.values()), self._running.cluster_size)
 
-    def find_obstacles(self, occasion: Occasion) -> list[str]:
+    def find_obstacles(self, occasion: StartReason) -> list[str]:
         files = self._files.planned
         if files.effective:
             readiness.make_contact(files.effective)  # which refuses a port of 0
-        if occasion is Occasion.START:  # before a stop, the service itself holds the ports
+        if occasion is StartReason.START:  # before a stop, the service itself holds the ports
             return list(filter(None, [self._explain_taken(files)]))
         # An upgrade has checked its program, and in check mode an earlier task may bring it.
-        is_settled = self._staged or not self._program or (self._host.check_mode and occasion is Occasion.RESTART)
+        is_settled = self._staged or not self._program or (self._host.check_mode and occasion is StartReason.RESTART)
         if is_settled or self._host.kind_of(self._program) == FILE:
             return []
         return [f"the program {self._program} does not exist"]

@@ -47,7 +47,7 @@ def start(program: Path, tmp_path: Path) -> t.Iterator[Start]:
 
 def test_with_ldap_commands_are_sent_and_a_wrong_password_is_refused_first(start: Start) -> None:
     made = start(365, AuthenticationType="ldaps")
-    cluster = nodes.Look(ENDPOINTS, 1, made.tls)()
+    cluster = nodes.ClusterPoller(ENDPOINTS, 1, made.tls)()
     assert cluster.master
     nodes.make_command_sender(cluster, made.tls, *ADMIN)(cluster.master, "/admin/node/priority/7")
     until("it has the priority", lambda: json.loads(made.ask(1, "/gossip").body)["members"][0]["nodePriority"] == 7)
@@ -70,7 +70,7 @@ def test_the_default_password_is_not_tried_on_a_directory(
 def test_with_oauth_the_password_is_not_called_wrong(start: Start) -> None:
     made = start(365, AuthenticationType="oauth")
     with pytest.raises(Unauthorized, match="uses OAuth"):
-        nodes.make_command_sender(nodes.Look(ENDPOINTS, 1, made.tls)(), made.tls, *ADMIN)
+        nodes.make_command_sender(nodes.ClusterPoller(ENDPOINTS, 1, made.tls)(), made.tls, *ADMIN)
     assert "uses OAuth" in Admin(made.tls, *ADMIN).report_refusal(NODE).text
 
 

@@ -54,7 +54,10 @@ def remote(request: pytest.FixtureRequest, tmp_path: Path) -> t.Iterator[dict[st
 def test_a_backup_is_stored_and_wrong_secrets_never_look_like_an_empty_repository(
     remote: dict[str, str], tmp_path: Path
 ) -> None:
-    wanted, leave = settings.Settings("store:plain/all", {"store": remote}, PASSPHRASE), host_setup.Leave(creates=True)
+    wanted, leave = (
+        settings.Settings("store:plain/all", {"store": remote}, PASSPHRASE),
+        host_setup.SetupPermissions(creates=True),
+    )
     wanted = replace(wanted, environment={"no_proxy": "*"})
     assert "warnings" not in host_setup.set_up(wanted, "orders", tmp_path / "settings", leave, check=False)
     repository, database = storage.open_repository(wanted, "orders"), Database(tmp_path / "data")

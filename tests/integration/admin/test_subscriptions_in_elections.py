@@ -12,13 +12,13 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Name
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import Look
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import ClusterPoller
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.replay import Replay
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node, handover
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service import switchover
 from tests.doubles.certificates import authority
 from tests.integration.lab.modern_nodes import ADMIN, ModernNodes, build, until
@@ -59,7 +59,7 @@ def prepare_stop(number: int, cluster: t.Any = (), play: str = "", **variables: 
 def replay(nodes: ModernNodes, name: str, **how: t.Any) -> tuple[range, int]:
     admin = Admin(nodes.tls, *ADMIN)
     admin.version = "26.1.0"
-    return Replay(Look(ENDPOINTS, 3, nodes.tls), admin, Name("orders", name), print).run(**how)
+    return Replay(ClusterPoller(ENDPOINTS, 3, nodes.tls), admin, Name("orders", name), print).run(**how)
 
 
 def test_the_leader_stays_while_a_group_would_skip_events(nodes: ModernNodes) -> None:
@@ -88,7 +88,7 @@ def prepare_as_node(nodes: ModernNodes, number: int, *, is_known: bool = True, *
     settings = {"host": "here", "leaving": [], "batch": [], "may_skip": [], "unfiltered": [], **given}
     cluster = {"name": "c", "endpoints": [f"{ip}:2113" for ip in IPS], "cluster_size": 3, "wait": 2.0}
     cluster["as_node"] = {**settings, "is_exempt": False, "is_decided": False}
-    peers, files = Peers({**cluster, "tls": {"ca": authority().certificate_pem.decode()}}), nodes.files(number)
+    peers, files = ClusterClient({**cluster, "tls": {"ca": authority().certificate_pem.decode()}}), nodes.files(number)
     if is_known:
         peers.introduce((str(files["CertificateFile"]), str(files["CertificatePrivateKeyFile"]), ""))
     return as_node.prepare(peers, Stop("db", (frozenset({Endpoint(nodes.ips[number], 2113)}),), 3), is_check=False)

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The take-over of a unit as operators really have them, with the real systemd.
 
-Faster, with what systemd is known to answer: the unit tests test_packaged.py and test_replacement.py.
+Faster, with what systemd is known to answer: the unit tests test_foreign_services.py and test_replacement.py.
 """
 
 from __future__ import annotations

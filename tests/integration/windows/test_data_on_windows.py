@@ -32,9 +32,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.staged_files import Stager
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import (
     admission,
     backups,
@@ -149,12 +149,12 @@ def admit(windows: Direct, cluster: dict[str, t.Any], others: str, state: str = 
     files = servers.Files(effective, {}, {CONFIG: servers.Node(frozenset(), frozenset(), 3, effective)})
     endpoints = [{"name": f"es{number}/database", "address": f"127.0.0.1:{number}"} for number in (1, 3)]
     seen = {endpoint["name"]: f"/{others}" for endpoint in endpoints}
-    policy = Peers({**cluster, "endpoints": endpoints, "data": seen, "owner": "me", **given})
+    policy = ClusterClient({**cluster, "endpoints": endpoints, "data": seen, "owner": "me", **given})
     params = {"name": "es", "kind": "database", "version": VERSION, "start_empty": False}
     with contextlib.ExitStack() as opened:
         host = windows.host()
         nodes = admission.make_admission(host, params, policy, admission.WindowsNodeFiles(host, files, policy, opened))
-        nodes.decide(Occasion.START if state == "started" else Occasion.HOLD)
+        nodes.decide(StartReason.START if state == "started" else StartReason.HOLD)
         if state == "started":
             opened.enter_context(nodes.let_in(states.Outcome()))
         else:

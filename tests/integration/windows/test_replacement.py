@@ -10,7 +10,7 @@ import typing as t
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import preflight, search
@@ -44,7 +44,9 @@ def connect(node: Node, *, check: bool = False) -> WindowsHost:
     return WindowsHost(t.cast("t.Any", node), "one", check)
 
 
-def exchange(node: Node, state: str, version: str = OLD, *, check: bool = False, cluster: Peers | None = None) -> bool:
+def exchange(
+    node: Node, state: str, version: str = OLD, *, check: bool = False, cluster: ClusterClient | None = None
+) -> bool:
     params = {name: spec.get("default") for name, spec in ARGUMENTS.items()}
     params |= {"name": "es", "kind": "database", "state": state, "version": version, "config": CONFIG}
     params |= {"executable": PROGRAMS[version], "replaces": OTHER}
@@ -98,7 +100,7 @@ def test_a_failed_start_goes_back_in_both_directions_and_an_interrupted_one_is_f
 
 
 def test_a_held_node_and_data_that_are_not_whole_or_not_the_clusters_are_not_exchanged(node: Node) -> None:
-    def refuse(state: str, text: str, cluster: Peers | None = None) -> None:
+    def refuse(state: str, text: str, cluster: ClusterClient | None = None) -> None:
         before = node.machine.read("services")
         with pytest.raises(ServiceError, match=text):
             exchange(node, state, cluster=cluster)
@@ -119,7 +121,9 @@ def test_a_held_node_and_data_that_are_not_whole_or_not_the_clusters_are_not_exc
     Database(data).write(100)
     endpoints = [{"name": f"es{number}/database", "address": f"{IP}:{number}"} for number in (1, 3)]
     restored = {endpoint["name"]: "/restored@then" for endpoint in endpoints}
-    refuse("stopped", "one from before a restore", Peers({"name": "c", "endpoints": endpoints, "data": restored}))
+    refuse(
+        "stopped", "one from before a restore", ClusterClient({"name": "c", "endpoints": endpoints, "data": restored})
+    )
     (data / "writer.chk").unlink()
     refuse("stopped", "has no database")
     for name in (".restore-", "before-restore-"):

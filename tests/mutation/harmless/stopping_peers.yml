@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 Only a node that was asked has its own gossip entry:
-  - "stopping/peers.Peers.sizes: without `node.target`"
+  - "stopping/peers.ClusterClient.sizes: without `node.target`"
 A sweep without requests finds nothing:
-  - "stopping/peers.Peers.sizes: without `new`"
+  - "stopping/peers.ClusterClient.sizes: without `new`"

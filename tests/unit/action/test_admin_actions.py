@@ -47,7 +47,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> t.Any:
     made.hand_over = Mock(return_value=SimpleNamespace(after="node3", warnings=[]))
     made.await_backlogs, made.logins = Mock(return_value=["a backlog"]), []
     for module in (nodes, es_backlogs):
-        monkeypatch.setattr(module, "Look", lambda *_given: lambda: made.view)
+        monkeypatch.setattr(module, "ClusterPoller", lambda *_given: lambda: made.view)
     for module in (client, es_user):
         monkeypatch.setattr(module, "fetch_versions", lambda *_given: [made.version])
     monkeypatch.setattr(es_master.election, "LONGEST_S", 0)

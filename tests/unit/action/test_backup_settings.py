@@ -109,7 +109,7 @@ def test_an_outage_does_not_give_the_jobs_the_proxy_of_a_login(monkeypatch) -> N
 def test_a_clone_tests_its_original_without_the_login_and_stores_new_settings(bucket: Bucket, monkeypatch) -> None:
     monkeypatch.setenv("https_proxy", "http://127.0.0.1:1")
     monkeypatch.setattr(host_setup, "_can_write", lambda _files: "https_proxy" in os.environ)
-    wanted, leave = Settings(str(bucket.root.parent)), host_setup.Leave(original="orders")
+    wanted, leave = Settings(str(bucket.root.parent)), host_setup.SetupPermissions(original="orders")
     (path := bucket.folder / "clone.json").write_text(Settings(str(bucket.folder / "former")).to_text())
     with mock.patch.object(rclone_setup, "choose_environment", return_value=wanted) as choose:
         assert "enough for a clone" in str(host_setup.set_up(wanted, "clone", path, leave, check=False))

@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import installed, reload, replacement, service
@@ -488,7 +488,7 @@ def test_only_a_node_that_this_run_has_started_with_its_files_can_do_without_its
     ],
 )
 def test_the_advice_for_a_handler_needs_no_plan(turn: Turn, remedy: Remedy, advice: str) -> None:
-    error = ServiceError("refused", hint=Peers({"name": "es"}).advise_override(), remedies=[remedy])
+    error = ServiceError("refused", hint=ClusterClient({"name": "es"}).advise_override(), remedies=[remedy])
     turn.variables["ansible_inventory_sources"] = ["hosts.yml"]
     result = handle(turn, "es1", {"failed": True, "exception": str(error), **error.facts()})
     assert advice in result["msg"]

@@ -317,7 +317,7 @@ class Promotion:
         self.looks, self.hostvars = dict[str, t.Any](), dict[str, t.Any]()
         self.answers: list[dict[str, str]] = []  # the states in each sweep; the last one stays
         monkeypatch.setattr(es_promotion, "show", self.shown.append)
-        monkeypatch.setattr(es_promotion, "Look", lambda endpoints, *_more: lambda: self._sweep(endpoints))
+        monkeypatch.setattr(es_promotion, "ClusterPoller", lambda endpoints, *_more: lambda: self._sweep(endpoints))
         monkeypatch.setattr(es_promotion, "report", lambda _cluster: {"members": []})
         monkeypatch.setattr(es_promotion, "find_hold_owner", lambda host: f"holder of {host}")
 

@@ -103,7 +103,7 @@ def test_the_start_is_known_to_the_check_of_projections(monkeypatch: pytest.Monk
 
 @pytest.mark.usefixtures("check_health")
 def test_the_dry_run_of_an_upgrade_checks_the_backlogs_once(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(es_health, "Look", look := Mock())
+    monkeypatch.setattr(es_health, "ClusterPoller", look := Mock())
     monkeypatch.setattr(es_health.Operator, "protect_subscriptions", lambda *asked: [f"waited {asked[-1]:g} s"])
     given: Result = {"upgrade_hop": {"to": NEW}, "upgrade_previous": {**PLAN, "endpoints": ["old"]}, "stop_wait": "40"}
     assert run_health(see(), check=True, **given)["warnings"] == ["waited 40 s"]

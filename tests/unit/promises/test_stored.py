@@ -51,8 +51,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.daemon import Record
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.kept import parse_command_version
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, opened
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.keep_installed import (
+    parse_command_version,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, restart_check
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot, holds
 from es_manager import jobs
 from es_manager.state import State
@@ -327,7 +329,9 @@ def open_upgrade_note(path: Path) -> None:
 
 
 def open_stop_note(path: Path) -> None:
-    assert opened.recall(path) == opened.Before("/var/lib/kurrentdb", 3, ["api.service"], is_restart=True)
+    assert restart_check.recall(path) == restart_check.NodeAtStop(
+        "/var/lib/kurrentdb", 3, ["api.service"], is_restart=True
+    )
 
 
 # The end of a path -> what opens it. The other files are read together with one of these.

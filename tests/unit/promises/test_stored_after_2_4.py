@@ -22,7 +22,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs i
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import sources
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.kept import parse_command_version
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.keep_installed import (
+    parse_command_version,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot, holds
 from es_manager import inspection, jobs
 from tests.doubles.logs import Writer

@@ -41,7 +41,7 @@ def list_database_nodes(endpoints: t.Sequence[t.Any]) -> list[view.Target]:
     return [target for target in query.read_endpoints(endpoints, names=True) if target.kind != view.MANAGER]
 
 
-class Look:
+class ClusterPoller:
     """A callable that returns the current view of the cluster; ``tls`` as for a sweep."""
 
     def __init__(self, endpoints: t.Sequence[t.Any], cluster_size: int | None, tls: ssl.SSLContext | None) -> None:
@@ -55,7 +55,9 @@ class Look:
 
 def find_living_nodes(endpoints: t.Sequence[t.Any], tls: ssl.SSLContext | None) -> list[view.Target]:
     """The nodes that answer, the leader first; GossipError if there is no leader that all agree on."""
-    cluster = election.await_election_end(Look(endpoints, 1 if len(list_database_nodes(endpoints)) == 1 else None, tls))
+    cluster = election.await_election_end(
+        ClusterPoller(endpoints, 1 if len(list_database_nodes(endpoints)) == 1 else None, tls)
+    )
     master = cluster.master.target if cluster.master else None
     if master is None:
         require_reached(cluster)

@@ -39,8 +39,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import View
@@ -73,7 +73,7 @@ def inspect(node: Node, *, registers: bool) -> dict[str, t.Any]:
     ``problems``: the host belongs to another inventory. ``mismatches``: the node does not run with these directories.
     ``versions``: its version is too old. ``outdated``: the jobs have another directory than the inventory.
     """
-    db, peers = node["data"], Peers(node["cluster"])
+    db, peers = node["data"], ClusterClient(node["cluster"])
     problems = list(_check_host(node))
 
     def compare() -> tuple[View, Problem | None]:
@@ -186,7 +186,7 @@ def _advise_on_silence(node: Node) -> str:
 
 def _advise_on_volume(db: str, answer: View) -> str:
     """Say where the node has its log instead of ``db``, and whether it has left a database behind there."""
-    pids, left = packaged.list_contained_nodes(), data_directory.find(db, salvage=True)
+    pids, left = foreign_services.list_contained_nodes(), data_directory.find(db, salvage=True)
     if left and left.identity and not unmanaged.find_writer(db):
         for pid in pids:
             inside = data.used_by(pid)
@@ -198,7 +198,7 @@ def _advise_on_volume(db: str, answer: View) -> str:
                     f"events are still in {db}: do not delete it, and mount it in the container again. Only if you "
                     "want the other database, set eventstore_data_dir to its directory"
                 )
-    known = map(packaged.describe_contained_node, pids)
+    known = map(foreign_services.describe_contained_node, pids)
     return ". ".join(["Set eventstore_data_dir to the directory on the host. It must not be encrypted", *known])
 
 

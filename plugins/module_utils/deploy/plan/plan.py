@@ -37,7 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan imp
     names,
     requested_version,
     starts,
-    undeployed,
+    tolerated_problems,
     unmanaged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import check_single_cluster
@@ -128,7 +128,7 @@ def plan(
 
 def _prevents_planning(problem: Problem) -> bool:
     if problem.code == "wrong-value":
-        return undeployed.is_needed_to_plan(problem.subject)
+        return tolerated_problems.is_needed_to_plan(problem.subject)
     return problem.code in ("not-cluster-wide", "several-clusters")
 
 

@@ -26,7 +26,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import note
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.kept import parse_command_version
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.keep_installed import (
+    parse_command_version,
+)
 
 
 def read_last_versions(machine: InspectedMachine) -> dict[str, str]:

@@ -8,8 +8,8 @@ two databases. A *claim* records the choice.
 
 ``history_began`` is the time of that restore or promotion, or 0. Three things follow from it:
 
-- It identifies the history within its database: ``Stretch.history`` and ``identify_history``.
-- It ranks the histories: ``Stretch.rank``. A claim lowers it to GIVEN_UP, which is no time: ``is_given_up``.
+- It identifies the history within its database: ``EpochRange.history`` and ``identify_history``.
+- It ranks the histories: ``EpochRange.rank``. A claim lowers it to GIVEN_UP, which is no time: ``is_given_up``.
 - It tells a history's own records from those that it has inherited: ``has_own_records``.
 """
 
@@ -33,7 +33,7 @@ GIVEN_UP = -1  # as the beginning of a history, this ranks below every other
 _ANY = "*"
 
 
-class Stretch(t.NamedTuple):
+class EpochRange(t.NamedTuple):
     """What the repository has of one epoch in one history, in segments or as the end of backups.
 
     ``start``, ``end``: positions. ``first``, ``last``: the earliest and the latest known time, in ticks.
@@ -69,7 +69,7 @@ class Stretch(t.NamedTuple):
 class Claim(t.NamedTuple):
     """The operator's word that a log is the current one: the one of this ``database`` and ``history_began``.
 
-    ``given_up``: where each stretch that is no part of it ended at that moment, by ``Stretch.key``. A claim says
+    ``given_up``: where each stretch that is no part of it ended at that moment, by ``EpochRange.key``. A claim says
     nothing about what is written later, so a later restore outranks it, and later events of another log compete again.
     ``demoted``: the keys of those that could outrank this or an earlier claim. The epoch * stands for a whole history.
     """
@@ -79,7 +79,7 @@ class Claim(t.NamedTuple):
     given_up: t.Mapping[tuple[str, int, str], int] = {}
     demoted: frozenset[tuple[str, int, str]] = frozenset()
 
-    def renew(self, history: tuple[str, int], epochs: t.Container[str], stretches: t.Sequence[Stretch]) -> Claim:
+    def renew(self, history: tuple[str, int], epochs: t.Container[str], stretches: t.Sequence[EpochRange]) -> Claim:
         """Return the claim that follows this one, for the log of a history that has these epochs."""
         others = [each for each in stretches if each.history != history or each.epoch_id not in epochs]
         own = {history, *(each.history for each in stretches if each.epoch_id and each.epoch_id in epochs)}
@@ -111,20 +111,20 @@ class Claim(t.NamedTuple):
 
     @property
     def history(self) -> tuple[str, int]:
-        """The claimed history, as ``Stretch.history``."""
+        """The claimed history, as ``EpochRange.history``."""
         return self.database, self.history_began
 
     def demotes(self, database: str, history_began: int, epoch_id: str) -> bool:
         """Tell whether an epoch was given up that could outrank the claimed log of the same database."""
         return (database, history_began, epoch_id) in self.demoted or (database, history_began, _ANY) in self.demoted
 
-    def find_end(self, stretch: Stretch) -> int:
+    def find_end(self, stretch: EpochRange) -> int:
         """Return the position up to which the log of a stretch was given up, in this or an earlier epoch; else 0."""
         if stretch.key in self.given_up or stretch.history == self.history:
             return self.given_up.get(stretch.key, 0)
         return max((end for key, end in self.given_up.items() if key[:2] == stretch.history), default=0)
 
-    def list_dismissed(self, stretches: t.Sequence[Stretch]) -> set[str]:
+    def list_dismissed(self, stretches: t.Sequence[EpochRange]) -> set[str]:
         """Return the other databases that were given up, and have not been restored since."""
         known = {key[:2] for key in self.given_up}
         restored = {each.database for each in stretches if each.history not in known}
@@ -153,7 +153,7 @@ def is_given_up(ranked: Segment | Manifest) -> bool:
 
 
 def identify_history(segment: Segment) -> tuple[str, int]:
-    """Return the history that has uploaded a segment, as ``Stretch.history``."""
+    """Return the history that has uploaded a segment, as ``EpochRange.history``."""
     return segment.database, segment.history_began
 
 
@@ -173,24 +173,24 @@ def infer_histories(backups: t.Iterable[Manifest], listed: t.Iterable[Segment]) 
     return ranked
 
 
-def describe_segment(segment: Segment) -> Stretch:
+def describe_segment(segment: Segment) -> EpochRange:
     """Return the stretch that one segment shows."""
     epoch = (segment.epoch_id, segment.epoch_number, segment.epoch_position)
-    return Stretch(segment.database, segment.history_began, *epoch, segment.end, segment.ticks, segment.ticks)
+    return EpochRange(segment.database, segment.history_began, *epoch, segment.end, segment.ticks, segment.ticks)
 
 
-def describe_backup(manifest: Manifest) -> Stretch:
+def describe_backup(manifest: Manifest) -> EpochRange:
     """Return the stretch that one backup shows. Its date stands in for times that its manifest lacks."""
     backup, made = manifest.backup, read_time(manifest.backup.time) or 0
     epoch = (manifest.epoch_id, manifest.epoch_number, backup.epoch)
     times = (manifest.times.elected or made, manifest.times.ended or made, manifest.times.restored)
-    return Stretch(backup.database, manifest.history_began, *epoch, backup.position, *times)
+    return EpochRange(backup.database, manifest.history_began, *epoch, backup.position, *times)
 
 
-def list_stretches(backups: t.Iterable[Manifest], listed: t.Iterable[Segment]) -> list[Stretch]:
+def list_stretches(backups: t.Iterable[Manifest], listed: t.Iterable[Segment]) -> list[EpochRange]:
     """List what running clusters have stored, the lowest rank first. Imported and cut backups compete with nothing."""
     copies = [each for each in backups if not (each.backup.cut_of or BackupName.parse(each.backup.name).is_imported)]
-    by_key: dict[tuple[str, int, str], Stretch] = {}
+    by_key: dict[tuple[str, int, str], EpochRange] = {}
     for new in (*map(describe_backup, copies), *map(describe_segment, listed)):
         old = by_key.get(new.key, new)
         by_key[new.key] = new._replace(
@@ -208,7 +208,7 @@ class Rival(t.NamedTuple):
     ``has_objected``: its cluster was running when it was superseded, so it competes even without such an event.
     """
 
-    stretch: Stretch
+    stretch: EpochRange
     since: int
     position: int
     has_objected: bool
@@ -219,7 +219,9 @@ def name_objection(history: tuple[str, int], superseded_by: int) -> str:
     return f"running_{history[0]}_{history[1]}_{superseded_by}"
 
 
-def list_rivals(current: Stretch, stretches: t.Sequence[Stretch], claim: Claim, notes: t.Container[str]) -> list[Rival]:
+def list_rivals(
+    current: EpochRange, stretches: t.Sequence[EpochRange], claim: Claim, notes: t.Container[str]
+) -> list[Rival]:
     """List the logs that have gone on since the ``current`` one has taken their place, or was claimed.
 
     ``stretches``: the lowest rank first. ``notes``: the names of the objections.
@@ -238,7 +240,7 @@ def list_rivals(current: Stretch, stretches: t.Sequence[Stretch], claim: Claim, 
 
 
 def _has_objected(
-    end: Stretch, current: Stretch, stretches: t.Sequence[Stretch], claim: Claim, notes: t.Container[str]
+    end: EpochRange, current: EpochRange, stretches: t.Sequence[EpochRange], claim: Claim, notes: t.Container[str]
 ) -> bool:
     """Tell whether a log's cluster has objected to a restore, and no claim or restore of that log has settled it."""
     later = [each for each in stretches if each.database == current.database and each.history <= current.history]
@@ -251,19 +253,19 @@ def _has_objected(
     return False
 
 
-def _list_dead_ends(own: t.Sequence[Stretch], current: Stretch) -> list[Stretch]:
+def _list_dead_ends(own: t.Sequence[EpochRange], current: EpochRange) -> list[EpochRange]:
     """List the epochs of the current history that the next one does not continue, without the current epoch."""
     known = [each for each in own if each.epoch_id and current.epoch_id]
     ends = [each for each, following in zip(known, known[1:]) if _goes_beyond(each, following)]
     return [each for each in (*ends, *known[-1:]) if each.epoch_id != current.epoch_id]
 
 
-def _goes_beyond(earlier: Stretch, later: Stretch) -> bool:
+def _goes_beyond(earlier: EpochRange, later: EpochRange) -> bool:
     """Tell whether an epoch goes on after a later one has begun. Times count only if epochs between are unknown."""
     return earlier.end > later.start or (later.epoch_number > earlier.epoch_number + 1 and earlier.last > later.first)
 
 
-def _find_takeover(end: Stretch, current: Stretch, stretches: t.Sequence[Stretch]) -> int:
+def _find_takeover(end: EpochRange, current: EpochRange, stretches: t.Sequence[EpochRange]) -> int:
     """Return the time at which the current log took another's place; 0 if nobody has decided that."""
     own = [each for each in stretches if each.history == current.history]
     if end.history == current.history:

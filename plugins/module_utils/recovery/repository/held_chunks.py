@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.ch
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import OWN_DESCRIPTORS, open_file
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch
 
 MOST = 12  # each one keeps its disk space after a scavenge
 

@@ -37,7 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 _MODE = 0o600
 
 
-class Leave(t.NamedTuple):
+class SetupPermissions(t.NamedTuple):
     """What the action plugin permits, and what it knows of the other hosts.
 
     ``creates``: begin a repository if there is none. ``forgets``: give up the one that this host has used if it is not
@@ -52,7 +52,7 @@ class Leave(t.NamedTuple):
     original: str = ""
 
 
-def check_first(wanted: Settings, cluster: str, path: Path, leave: Leave) -> dict[str, t.Any]:
+def check_first(wanted: Settings, cluster: str, path: Path, leave: SetupPermissions) -> dict[str, t.Any]:
     """Before a play's first change, raise what ``set_up`` would. The storage is asked only about new settings."""
     if _is_stored(wanted, _load_if_usable(path)):
         rclone_setup.require_version(str(rclone.find_program()))
@@ -61,7 +61,7 @@ def check_first(wanted: Settings, cluster: str, path: Path, leave: Leave) -> dic
     return {"changed": False}
 
 
-def set_up(wanted: Settings, cluster: str, path: Path, leave: Leave, *, check: bool) -> dict[str, t.Any]:
+def set_up(wanted: Settings, cluster: str, path: Path, leave: SetupPermissions, *, check: bool) -> dict[str, t.Any]:
     """Store the repository's settings on this host and test its access; return the result of es_repository.
 
     The key ``needs`` asks the caller for permission to create the repository.
@@ -116,7 +116,7 @@ def _warn_of_environment(former: t.Mapping[str, str], chosen: t.Mapping[str, str
 
 
 def _try_original(
-    wanted: Settings, cluster: str, leave: Leave, *, is_stored: bool, check: bool
+    wanted: Settings, cluster: str, leave: SetupPermissions, *, is_stored: bool, check: bool
 ) -> dict[str, t.Any] | None:
     """Return a warning for a clone that can read its original's repository, but cannot begin one; otherwise None."""
     if leave.original in ("", cluster) or cluster in wanted.ids or leave.creates:
@@ -143,7 +143,7 @@ def _warn_of_move(stored: Settings | None, wanted: Settings, cluster: str, found
 
 
 def _try_repository(
-    wanted: Settings, cluster: str, leave: Leave, stored: Settings | None, *, is_stored: bool, check: bool
+    wanted: Settings, cluster: str, leave: SetupPermissions, stored: Settings | None, *, is_stored: bool, check: bool
 ) -> dict[str, t.Any] | None:
     """Test the access to the repository, and return its ID and any warning; None if it does not exist yet.
 

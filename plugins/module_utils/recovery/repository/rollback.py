@@ -17,8 +17,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import Stretch
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import EpochRange
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
 
 
@@ -40,14 +40,14 @@ def find_history(branch: Branch, survey: Survey, recorded: History) -> History:
     return stored if stored.began == began else _name(began, None)
 
 
-def _begin_after(replaced: t.Sequence[Stretch], branch: Branch) -> History | None:
+def _begin_after(replaced: t.Sequence[EpochRange], branch: Branch) -> History | None:
     """Return the history that begins with the node's first start after these stretches; None if it has had none."""
     later = (span.epoch for span in branch.spans if all(span.epoch.time > each.last for each in replaced))
     epoch = next(later, None) if replaced else None
     return epoch and _name(max(epoch.time, replaced[-1].history_began + SECOND), epoch.position)
 
 
-def _are_rivals(own: t.Sequence[Stretch], others: t.Sequence[Stretch]) -> bool:
+def _are_rivals(own: t.Sequence[EpochRange], others: t.Sequence[EpochRange]) -> bool:
     """Tell whether two nodes have uploaded side by side. A restart of one of them must not decide between them."""
     return any(it != other and it.first < other.last and other.first < it.last for it in own for other in others)
 

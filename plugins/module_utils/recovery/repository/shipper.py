@@ -18,8 +18,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     segments,
     standing,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch, Piece
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.held_chunks import HeldChunks
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch, Piece
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_list import Directories
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect

@@ -34,8 +34,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     layout,
     rollback,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import Claim, Stretch
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import (
+    Claim,
+    EpochRange,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey, read_claims
 
 if t.TYPE_CHECKING:
@@ -127,15 +130,15 @@ class OwnLog(t.NamedTuple):
         own = [each for each in own if self.branch.has(each.epoch_id, each.backup.position)]
         return max(reversed(own), key=lambda each: each.backup.position, default=None)
 
-    def locate(self, stretches: t.Iterable[Stretch]) -> Stretch:
+    def locate(self, stretches: t.Iterable[EpochRange]) -> EpochRange:
         """Return the stretch in which this log ends. An unknown history is taken from the stored ones."""
         began, epochs = self.history.began, self.epochs
         if not self.history.is_known:
             began = max((each.history_began for each in stretches if each.epoch_id in epochs), default=0)
         if not self.branch:
-            return Stretch(self.database, began, "", -1, 0, 0, began, began)
+            return EpochRange(self.database, began, "", -1, 0, 0, began, began)
         epoch, end = self.branch.spans[-1].epoch, self.branch.log.end
-        return Stretch(self.database, began, epoch.id, epoch.number, epoch.position, end, epoch.time, epoch.time)
+        return EpochRange(self.database, began, epoch.id, epoch.number, epoch.position, end, epoch.time, epoch.time)
 
 
 def is_foreign(database: str, backups: t.Sequence[Manifest], claim: Claim) -> bool:
@@ -169,7 +172,7 @@ def find_conflict(survey: Survey, own: OwnLog) -> Defect | None:
     return Defect.SHARED if any(_is_evident(each, end, own, others) for each in rivals) else None
 
 
-def _is_evident(rival: competition.Rival, end: Stretch, own: OwnLog, others: t.Container[str]) -> bool:
+def _is_evident(rival: competition.Rival, end: EpochRange, own: OwnLog, others: t.Container[str]) -> bool:
     """Tell whether a rival counts without a look at its events. ``others``: the other databases that have events."""
     theirs = rival.stretch
     if rival.has_objected or theirs.database != own.database:
@@ -181,7 +184,7 @@ def _is_evident(rival: competition.Rival, end: Stretch, own: OwnLog, others: t.C
     return own.history.origin is not Origin.PROMOTION  # the servers of an old site write events of their own
 
 
-def _find_successor(end: Stretch, stretches: t.Sequence[Stretch], claim: Claim) -> Stretch | None:
+def _find_successor(end: EpochRange, stretches: t.Sequence[EpochRange], claim: Claim) -> EpochRange | None:
     """Return the end of the newest history of the same database, if that is later and was not given up."""
     later = [each for each in stretches if each.database == end.database and each.history_began > end.history_began]
     return next((each for each in reversed(later) if not claim.demotes(*each.key)), None)

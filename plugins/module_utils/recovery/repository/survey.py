@@ -21,8 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import (
     Claim,
+    EpochRange,
     Rival,
-    Stretch,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
@@ -90,13 +90,13 @@ class Survey:
         """The segments that count as stored, with placeholders for those that were not listed."""
         return [each for each in self.segment_list.segments if self.with_archived or each.is_intact]
 
-    def list_stretches(self) -> list[Stretch]:
+    def list_stretches(self) -> list[EpochRange]:
         """List the stretches of the databases that have a backup. Segments alone cannot be restored."""
         databases = {each.backup.database for each in self.backups}
         listed = [each for each in self.segment_list.segments if each.database in databases]
         return competition.list_stretches(self.backups, listed)
 
-    def list_rivals(self, current: Stretch) -> list[Rival]:
+    def list_rivals(self, current: EpochRange) -> list[Rival]:
         """List the logs that may compete with the one that ends in this stretch."""
         return competition.list_rivals(current, self.list_stretches(), self.claims.newest, self.claims.names)
 
@@ -125,7 +125,7 @@ class Survey:
             return False
         return FileKey.parse(key).is_log or any(copy.is_archived for copy in copies)
 
-    def find_writers(self, stretch: Stretch) -> Writers:
+    def find_writers(self, stretch: EpochRange) -> Writers:
         """Find out who has written a stretch: from the backups of its history, and from its last segment."""
         own = [each.backup for each in self.backups if competition.describe_backup(each).history == stretch.history]
         written = [(each.node, each.history) for each in own]

@@ -17,13 +17,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
     find_stopped_nodes,
     missing,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import Comeback
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import RejoinWait
 
 
 def wait_until_caught_up(
     own: Stop,
-    find_peers: t.Callable[[], Peers | None],
+    find_peers: t.Callable[[], ClusterClient | None],
     problem: t.Callable[[], str],
     work: t.Callable[[], float],
     *,
@@ -53,7 +53,7 @@ def wait_until_caught_up(
         return [f"{own.service} runs, but its cluster has no leader yet"]
     if not was_started and _is_surplus(look(), own):
         return []
-    comeback = Comeback(own, (), look, watch, stall_s=peers.stall_s, calm_s=peers.calm_s if was_started else 0.0)
+    comeback = RejoinWait(own, (), look, watch, stall_s=peers.stall_s, calm_s=peers.calm_s if was_started else 0.0)
     try:
         comeback.wait(peers.name, problem, work)
     except ServiceError:

@@ -33,12 +33,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
     lost_log,
-    opened,
     process_tree,
     readiness,
+    restart_check,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node, permission
@@ -47,7 +47,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.units i
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 # How long the kernel may take to remove a killed process.
 KILL_TIMEOUT_S = 10.0
@@ -71,7 +71,7 @@ class Control:
         self,
         running: ServiceProcesses,
         *,
-        cluster: Peers | None = None,
+        cluster: ClusterClient | None = None,
         check_mode: bool = False,
         enabled: bool | None = None,
         start_empty: bool = False,
@@ -88,7 +88,7 @@ class Control:
         self._main: int | None = None
         self._restarts = False
         self._size: int | None = None  # the ClusterSize of the nodes that are stopped
-        self.before: opened.Before | None = None  # until the started node has been compared with it
+        self.before: restart_check.NodeAtStop | None = None  # until the started node has been compared with it
         self._starts: dict[tuple[str, ...], set[tuple[int, int | None]]] = {}
         known = readiness.get_tls_identity(running.effective) if cluster and running.effective else None
         if cluster and known:
@@ -153,10 +153,10 @@ class Control:
             return self._definition.is_dotnet
         return bool(cluster.override) and self._restarts and not (cluster.targets or stop.cluster_size)
 
-    def find_obstacles(self, occasion: Occasion) -> list[str]:
+    def find_obstacles(self, occasion: StartReason) -> list[str]:
         # In check mode an earlier task may bring the certificates, but not before the stop for an operation.
-        has_files = not self._may_lack_files or occasion is Occasion.HOLD
-        stops = occasion is not Occasion.START
+        has_files = not self._may_lack_files or occasion is StartReason.HOLD
+        stops = occasion is not StartReason.START
         prepares = unit_start.may_prepare_files(self.running.start, is_ours=not self._definition.is_foreign)
         problems = obstacles.find(
             self.running, stops=stops, check_mode=self._may_lack_files, has_files=has_files, prepares=prepares
@@ -301,7 +301,7 @@ class Control:
             if self._check_mode:
                 return
             if not self._start_empty:
-                self.before = self.before or opened.recall(self._note)
+                self.before = self.before or restart_check.recall(self._note)
             self._provider.start()
             self._wait_until_ready(result, self._provider.pid(), fresh=True)
             self._compare_opened(result)
@@ -519,7 +519,7 @@ class Control:
             else:
                 end(found)
         finally:
-            signal.alarm(0)  # see Peers
+            signal.alarm(0)  # see ClusterClient
         if active and self._provider.wait_for_stop(result, lambda: clients.release(alive())):
             main = None  # what is left, as with KillMode=process, has had no signal yet
         timeout_s = self._definition.timeout_s
@@ -547,21 +547,21 @@ class Control:
         if not self._restarts:
             return
         is_compared = self._definition.kind == "database" and not self._start_empty
-        now = opened.read(self.running.pids()) if is_compared else None
+        now = restart_check.read(self.running.pids()) if is_compared else None
         effective, size = self.running.effective, self._size
         if size and effective:  # a change that the checks have seen is intended
             size = effective.value("ClusterSize")
-        self.before = opened.Before(now.directory if now else "", size, self._provider.list_dependants())
+        self.before = restart_check.NodeAtStop(now.directory if now else "", size, self._provider.list_dependants())
 
     def _compare_opened(self, result: Outcome) -> None:
         """Once the node has opened a database, stop it if it is not its former self: clients would write to it."""
         before = self.before
-        now = opened.read(self.running.pids()) if before and self._definition.kind == "database" else None
+        now = restart_check.read(self.running.pids()) if before and self._definition.kind == "database" else None
         if not before or not now:
             return
-        fault = opened.find_fault(before, now)
+        fault = restart_check.find_fault(before, now)
         if fault and before.is_restart:
-            result.warnings += opened.keep(self._note, before)
+            result.warnings += restart_check.keep(self._note, before)
             self.stop(result)
             raise self._explain_other_node(fault, "It was stopped again, but clients may have written to it")
         if fault:

@@ -23,21 +23,21 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import provide_run_dir
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
-    opened,
     process_tree,
     readiness,
+    restart_check,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, installed
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.discovery import Found
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.discovery import DiscoveredCluster
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.installed import Unit
 
@@ -66,7 +66,13 @@ class InstalledNode(ServiceProcesses):
     """The node of an installed unit. ``found``: what it has said of itself and of its cluster."""
 
     def __init__(
-        self, definition: Definition, unit: Unit, found: Found, *, is_version_known: bool = True, **files: t.Any
+        self,
+        definition: Definition,
+        unit: Unit,
+        found: DiscoveredCluster,
+        *,
+        is_version_known: bool = True,
+        **files: t.Any,
     ) -> None:
         super().__init__(definition, InstalledProvider(definition), start=unit.start, **files)
         self.unit, self.found, self.is_version_known = unit, found, is_version_known
@@ -99,7 +105,10 @@ class InstalledControl(Control):
     running: InstalledNode
 
     def __init__(
-        self, running: InstalledNode, examine: t.Callable[[], tuple[InstalledNode, Peers | None]], **given: t.Any
+        self,
+        running: InstalledNode,
+        examine: t.Callable[[], tuple[InstalledNode, ClusterClient | None]],
+        **given: t.Any,
     ) -> None:
         super().__init__(running, **given)
         self._examine = examine
@@ -108,14 +117,14 @@ class InstalledControl(Control):
     def find_running_nodes(self) -> Stop:
         return replace(self.running.nodes(), may_repair=self._restarts)
 
-    def find_obstacles(self, occasion: Occasion) -> list[str]:
+    def find_obstacles(self, occasion: StartReason) -> list[str]:
         """Report what is certain. What rests on a part of the start that is unknown becomes a warning."""
         effective, unit = self.running.effective, self.running.unit
         if not effective:
             return [*self._find_unit_faults(), *self._compare_version()]
         self._refuse_repetition(effective)
         problems, certain = super().find_obstacles(occasion), []
-        if occasion is Occasion.RESTART:
+        if occasion is StartReason.RESTART:
             certain = list(self._compare_version())
             # After a failed restart, the running node may have the very mistake that has been corrected since.
             if not self._find_earlier_fault():
@@ -132,13 +141,13 @@ class InstalledControl(Control):
 
     def _refuse_repetition(self, effective: Effective) -> None:
         """Raise ServiceError if a start is certain to fail the comparison that an earlier restart has left."""
-        before, place = opened.recall(self._note), data.make_place(effective, "")
+        before, place = restart_check.recall(self._note), data.make_place(effective, "")
         if not before or not before.is_restart or not self.running.start.is_certain:
             return
         if self.running.unit.pid and not self._find_earlier_fault():  # the note is obsolete
             return
-        coming = opened.Opened("" if place.in_memory else place.db, effective.value("ClusterSize"))
-        fault = opened.find_fault(before, coming)
+        coming = restart_check.Opened("" if place.in_memory else place.db, effective.value("ClusterSize"))
+        fault = restart_check.find_fault(before, coming)
         if fault:
             raise self._explain_other_node(fault, "Nothing was changed")
 
@@ -201,21 +210,21 @@ class InstalledControl(Control):
 
     def _find_earlier_fault(self) -> str:
         """Say how the running node differs from the one before a restart that has failed or was interrupted."""
-        before = opened.recall(self._note)
-        now = opened.read(self.running.pids()) if before else None
-        return opened.find_fault(before, now) if before and now and before.is_restart else ""
+        before = restart_check.recall(self._note)
+        now = restart_check.read(self.running.pids()) if before else None
+        return restart_check.find_fault(before, now) if before and now and before.is_restart else ""
 
     def _remember(self, result: Outcome) -> None:
         """Also write the note: nothing else tells a later run where a foreign node had its data."""
         super()._remember(result)
-        now, earlier = opened.read(self.running.pids()), opened.recall(self._note)
-        before = self.before or opened.Before(now.directory if now else "", self._size, is_restart=False)
+        now, earlier = restart_check.read(self.running.pids()), restart_check.recall(self._note)
+        before = self.before or restart_check.NodeAtStop(now.directory if now else "", self._size, is_restart=False)
         if earlier and (not now or self._find_earlier_fault()):
             before = replace(earlier, dependants=before.dependants)
         if earlier:
             before = replace(before, dependants=sorted({*earlier.dependants, *before.dependants}))
         self.before = before
-        result.warnings += opened.keep(self._note, before)
+        result.warnings += restart_check.keep(self._note, before)
 
     def take_down(self, result: Outcome, permitted: Permission) -> None:
         had_note = self._note.exists()
@@ -238,7 +247,9 @@ class InstalledControl(Control):
 
         timeout_s = self._definition.timeout_s
         now = wait_until(
-            lambda: opened.read(self._provider.members()), lambda seen: bool(seen) or has_ended(), timeout_s=timeout_s
+            lambda: restart_check.read(self._provider.members()),
+            lambda seen: bool(seen) or has_ended(),
+            timeout_s=timeout_s,
         ).last
         if not now and has_ended():
             return main  # the caller finds out why
@@ -249,7 +260,7 @@ class InstalledControl(Control):
             raise self._explain_failure(f"it was started, but ran no node with readable options within {timeout_s:g} s")
         return self._provider.pid()
 
-    def _read_again(self) -> Peers | None:
+    def _read_again(self) -> ClusterClient | None:
         self.running, peers = self._examine()
         self.running.provider, self._definition = self._provider, self.running.definition
         return peers
@@ -268,7 +279,7 @@ class InstalledControl(Control):
             raise self._explain_other_node(fault, "It was left running, and clients may write to it")
         if self._check_mode:
             return
-        self.before = opened.recall(self._note)
+        self.before = restart_check.recall(self._note)
         self._compare_opened(result)
         member = self.running.found.member
         # A pending change may be the repair without which the node cannot join.
@@ -282,7 +293,7 @@ class InstalledControl(Control):
             if not result.seen and not self._check_mode:
                 self._wait_until_in_sync(result, self._read_again(), was_started=True)
 
-    def _wait_until_in_sync(self, result: Outcome, peers: Peers | None, *, was_started: bool) -> None:
+    def _wait_until_in_sync(self, result: Outcome, peers: ClusterClient | None, *, was_started: bool) -> None:
         if peers and peers.targets and peers.size > 1:
             warnings = wait_until_caught_up(
                 self.running.nodes(),

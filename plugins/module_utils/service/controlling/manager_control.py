@@ -12,10 +12,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.control
     wait_until_caught_up,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.manager_cluster import (
         ManagerCluster,
     )
@@ -27,7 +27,7 @@ if t.TYPE_CHECKING:
 class ManagerControl(Control):
     """``found``: the manager's cluster before the task."""
 
-    def __init__(self, running: ServiceProcesses, found: ManagerCluster, request: Request) -> None:
+    def __init__(self, running: ServiceProcesses, found: ManagerCluster, request: ServiceOptions) -> None:
         super().__init__(
             running,
             cluster=found.make_peers(request, signal.alarm),
@@ -37,9 +37,9 @@ class ManagerControl(Control):
         )
         self._found, self._request = found, request
 
-    def find_obstacles(self, occasion: Occasion) -> list[str]:
+    def find_obstacles(self, occasion: StartReason) -> list[str]:
         problems = super().find_obstacles(occasion)
-        if occasion is not Occasion.RESTART:
+        if occasion is not StartReason.RESTART:
             return problems
         for program in {self.running.start.resolve_program(command[0]) for command in self.running.node_commands}:
             if not (self._may_lack_files or shutil.which(program)):

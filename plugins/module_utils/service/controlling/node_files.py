@@ -11,8 +11,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_directory import check_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import admission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
@@ -28,10 +28,10 @@ class LinuxNodeFiles:
         self._running, self._verifies = running, verifies
         self.keeps_down = running.definition.kind == "manager"
 
-    def look(self, occasion: Occasion) -> list[Node]:
+    def look(self, occasion: StartReason) -> list[Node]:
         pids = self._running.pids()
         nodes = [self._describe(place, pids, occasion) for place in self._running.places()]
-        if self._verifies and occasion is not Occasion.HOLD:
+        if self._verifies and occasion is not StartReason.HOLD:
             self._verifies = False
             return [self._verify(node) for node in nodes]
         return nodes
@@ -43,12 +43,12 @@ class LinuxNodeFiles:
             return node
         return replace(node, corruption=diagnosis.diagnose_service(self._running, node.place, seconds=float("inf")))
 
-    def _describe(self, place: Place, pids: t.Sequence[int], occasion: Occasion) -> Node:
+    def _describe(self, place: Place, pids: t.Sequence[int], occasion: StartReason) -> Node:
         used = data.find_open_databases(place.config, pids)
-        if occasion is Occasion.HOLD:
+        if occasion is StartReason.HOLD:
             return admission.read_node(place, runs=bool(used))
         compared = [] if self._running.definition.is_foreign else used  # InstalledControl compares those
-        losses = [*data.losses(place, compared), *packaged.find_forgotten_data(place)]
+        losses = [*data.losses(place, compared), *foreign_services.find_forgotten_data(place)]
         faults = [] if place.in_memory else check_index(place.db, place.index)
         return admission.read_node(place, runs=bool(used), losses=losses, index_faults=faults)
 

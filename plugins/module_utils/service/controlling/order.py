@@ -8,7 +8,7 @@ import contextlib
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
 
@@ -39,7 +39,7 @@ class Service(t.Protocol):
     def find_running_nodes(self) -> Stop:
         """Return the database nodes that a stop takes down: as they run, not as the task says."""
 
-    def find_obstacles(self, occasion: Occasion, /) -> list[str]:
+    def find_obstacles(self, occasion: StartReason, /) -> list[str]:
         """Report why its program would not come up."""
 
     def prepare(self, result: Outcome, /, *, present: bool | None) -> None:
@@ -68,13 +68,13 @@ def bring_to(service: Service, state: str, result: Outcome) -> None:
     occasion = _choose_occasion(state, steps, has_operation=admission.has_operation)
     if occasion:
         obstacles = service.find_obstacles(occasion) if steps.starts or steps.stops else []
-        running = service.find_running_nodes() if occasion is Occasion.RUNNING and admission.may_discard else stop
+        running = service.find_running_nodes() if occasion is StartReason.RUNNING and admission.may_discard else stop
         result.warnings += admission.decide(occasion, obstacles, (running.cluster_size or 0) if running else 0)
     if not steps.ends:
         service.prepare(result, present=None if state == "reloaded" else True)
     with service.permit(result, stop) if stop else _UNASKED as permitted:
         # Before the stop, so that no kill leaves a node stopped and free.
-        newly_held = admission.hold() if occasion is Occasion.HOLD else []
+        newly_held = admission.hold() if occasion is StartReason.HOLD else []
         if stop:
             result.change(service.name, "running\n", "stopped\n" if steps.ends else "running, started again\n")
             try:
@@ -108,13 +108,13 @@ def _describe_stop(service: Service, steps: Steps) -> Stop:
     return stop if stop.cluster_size else service.admission.ask_size(stop, restarts=steps.starts)
 
 
-def _choose_occasion(state: str, steps: Steps, *, has_operation: bool) -> Occasion | None:
+def _choose_occasion(state: str, steps: Steps, *, has_operation: bool) -> StartReason | None:
     """Tell why the conditions of a start apply to this task; None if they do not."""
     if steps.starts:
-        return Occasion.RESTART if steps.stops else Occasion.START
+        return StartReason.RESTART if steps.stops else StartReason.START
     if state == "started":
-        return Occasion.RUNNING
-    return Occasion.HOLD if state == "stopped" and has_operation else None
+        return StartReason.RUNNING
+    return StartReason.HOLD if state == "stopped" and has_operation else None
 
 
 def _bring_up(service: Service, result: Outcome, permitted: Permission, *, runs: bool) -> None:

@@ -34,7 +34,10 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import Certificate
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.discovery import Answers, Found
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.discovery import (
+        Answers,
+        DiscoveredCluster,
+    )
 
 TIMEOUT_S = 5.0
 _OUTSIDE = {state.lower() for state in (*members.SEEKING, "PreReplica", "PreReadOnlyReplica", "ReadOnlyLeaderless")}
@@ -45,7 +48,7 @@ _STORE = ".dotnet/corefx/cryptography/x509stores/ca"
 class _Node(t.Protocol):
     definition: Definition
     effective: Effective | None
-    found: Found
+    found: DiscoveredCluster
 
 
 class _Next(t.NamedTuple):

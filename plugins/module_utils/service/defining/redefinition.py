@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
@@ -40,7 +40,7 @@ class _Server:
     nodes: t.Sequence[data.Place]
 
 
-def check(running: ServiceProcesses, request: Request) -> list[str]:
+def check(running: ServiceProcesses, request: ServiceOptions) -> list[str]:
     """Return warnings about what the unit would lose; raise ServiceError if a node would lose its data or not start."""
     definition, unit = running.definition, f"{running.definition.name}.service"
     if not systemd.show(unit, "FragmentPath")["FragmentPath"]:
@@ -109,7 +109,7 @@ def _list_lost(old: Start, new: Start) -> list[str]:
     return lost + [f"the argument {flag}" for flag in _list_flags(old) if flag not in _list_flags(new)]
 
 
-def _find_harms(old: _Server, new: _Server, request: Request) -> list[str]:
+def _find_harms(old: _Server, new: _Server, request: ServiceOptions) -> list[str]:
     """Report why a server that starts in the old way would not start, or not join its cluster, in the new way."""
     if old.effective is None:
         return []
@@ -136,7 +136,7 @@ def _find_harms(old: _Server, new: _Server, request: Request) -> list[str]:
     return harms
 
 
-def _list_vital_changes(old: layers.Effective, new: layers.Effective, request: Request) -> t.Iterator[str]:
+def _list_vital_changes(old: layers.Effective, new: layers.Effective, request: ServiceOptions) -> t.Iterator[str]:
     """Yield the vital options that the unit has set, and that would get another value from the file or by default.
 
     A task that has ``environment`` or ``arguments`` leaves an entry out on purpose.

@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged, program_version
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services, program_version
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
@@ -46,7 +46,7 @@ class OthersProvider(systemd.UnitProvider):
 
     def __init__(self, definition: Definition) -> None:
         super().__init__(definition)
-        self._bar = self._drop_in.with_name(packaged.BARRED)
+        self._bar = self._drop_in.with_name(foreign_services.BARRED)
 
     def obstacles(self, *, check_mode: bool) -> list[str]:  # noqa: ARG002
         return [] if self._is_there() else [f"there is no {self._id}: its package was removed"]
@@ -97,12 +97,12 @@ class Others(ServiceProcesses):
 
     def is_barred(self) -> bool:
         """Tell whether a take-over keeps the service from being started."""
-        return (systemd.UNITS / f"{self.definition.name}.service.d" / packaged.BARRED).exists()
+        return (systemd.UNITS / f"{self.definition.name}.service.d" / foreign_services.BARRED).exists()
 
 
 def others(name: str, *, version: str, timeout_s: float) -> Others:
     """Return the node of a service that this collection did not write; raise ServiceError if there is none."""
-    service = packaged.find(f"{name}.service")
+    service = foreign_services.find(f"{name}.service")
     if service is None:
         raise ServiceError(
             f"{name}.service does not run a database node, or was written by this collection",
@@ -250,7 +250,7 @@ def _refuse_service_without_node(service: Others, *, is_back: bool) -> None:
     remedies = []
     if is_begun:
         hint = f"Nothing was stopped. If {unit} only runs the node, name the node's program in its ExecStart"
-        barred = f"{systemd.UNITS}/{unit}.d/{packaged.BARRED}"
+        barred = f"{systemd.UNITS}/{unit}.d/{foreign_services.BARRED}"
         free = Shell("", f"rm {barred} && systemctl daemon-reload && systemctl enable --now {unit}")
         remedies.append(Remedy("If it does other work too, take the node out of its configuration, and then", free))
     text = "runs no database node, and neither its command nor its script starts one"

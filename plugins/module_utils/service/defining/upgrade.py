@@ -33,8 +33,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.opened import Before
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.restart_check import NodeAtStop
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
 
@@ -95,7 +95,7 @@ class Change(Control):
         return False, ""
 
     def _roll_back(
-        self, result: Outcome, permitted: Permission, failure: ServiceError, before: Before | None
+        self, result: Outcome, permitted: Permission, failure: ServiceError, before: NodeAtStop | None
     ) -> t.NoReturn:
         def revive() -> None:
             self.back(result)

@@ -24,7 +24,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import acc
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
     exit_reasons,
-    kept,
+    keep_installed,
     restarter,
     systemd,
 )
@@ -38,7 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 
 MAX_RECORD_BYTES = 1024 * 1024
@@ -234,14 +234,16 @@ class ProcessProvider(Provider):
         write(self._pid_file, restarter.format_record(record.__dict__), 0o644)
 
 
-def follow_record(request: Request) -> Request:
+def follow_record(request: ServiceOptions) -> ServiceOptions:
     """Return the request with the command line of the last start, and the account of a running daemon."""
     record = Record.read(Path(request.run_dir) / f"{request.name}.pid")
     if record is None:
         return request
-    if not kept.keeps_command(request.redefine or (), is_other_version=kept.is_other_version(request, record.argv)):
+    if not keep_installed.keeps_command(
+        request.redefine or (), is_other_version=keep_installed.is_other_version(request, record.argv)
+    ):
         return request
-    followed = kept.follow_command(request, record.argv)
+    followed = keep_installed.follow_command(request, record.argv)
     if os.geteuid() == 0 and record.is_running():
         with contextlib.suppress(OSError):  # it has just exited
             process = os.stat(f"/proc/{record.pid}")

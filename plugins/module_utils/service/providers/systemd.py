@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, kept
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, keep_installed
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
     Definition,
     Provider,
@@ -81,14 +81,16 @@ def read_installed_account(name: str) -> tuple[str | None, str | None]:
     return directives.get("User"), directives.get("Group")
 
 
-def read_installed(name: str) -> kept.Installed | None:
+def read_installed(name: str) -> keep_installed.Installed | None:
     """Return what a unit or a drop-in of ours defines; None if there is none."""
     command = read_installed_command(name)
     if not command:
         return None
     directives = _read_own_directives(name)
     writable, has_file = _split(directives.get("RequiresMountsFor", "")), bool(directives.get("EnvironmentFile"))
-    return kept.Installed(command, *read_installed_account(name), read_installed_environment(name), writable, has_file)
+    return keep_installed.Installed(
+        command, *read_installed_account(name), read_installed_environment(name), writable, has_file
+    )
 
 
 def _read_own_directives(name: str) -> dict[str, str]:

@@ -55,7 +55,7 @@ class Answers:
 
 
 @dataclass(frozen=True)
-class Found:
+class DiscoveredCluster:
     """The cluster of a node. ``answers`` is None if the node does not answer.
 
     ``own``: the address among ``endpoints`` that is the node's. ``ca_paths`` is empty without TLS.
@@ -108,7 +108,7 @@ class Found:
         return [{**each, "host": host} if each["address"] == str(self.own) else each for each in self.endpoints]
 
 
-def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Found:
+def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> DiscoveredCluster:
     """Find the cluster of the node with these processes.
 
     ``configured``: its options according to its files, first those of the next start. It may be empty.
@@ -135,7 +135,9 @@ def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Found:
         size = max(size, _count_voters(listed.values()))
     endpoints = [_describe_endpoint(address, answers, options) for address in sorted(found)]
     identity = answers.identity if answers else next(iter(_list_identities(configured)), None)
-    return Found(answers, endpoints, own, member, _list_ca_paths(answers, configured), running_size, size, identity)
+    return DiscoveredCluster(
+        answers, endpoints, own, member, _list_ca_paths(answers, configured), running_size, size, identity
+    )
 
 
 # -- the running node --------------------------------------------------------------------------------------------------

@@ -20,8 +20,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 TIMEOUT_S = readiness.ANSWER_TIMEOUT_S
 
@@ -70,7 +70,7 @@ class ManagerCluster:
         in_sync = [node for node in self._own if node.is_alive and node.member and node.member.is_in_sync]
         return self._is_single or len(in_sync) >= len(self.manager.running.nodes or self.manager.nodes)
 
-    def describe(self, request: Request, *, is_running: bool, uptime_s: float | None = None) -> dict[str, t.Any]:
+    def describe(self, request: ServiceOptions, *, is_running: bool, uptime_s: float | None = None) -> dict[str, t.Any]:
         """Return the result of the step ``discover``."""
         return {
             "changed": False,
@@ -84,8 +84,8 @@ class ManagerCluster:
             "needs_password": True,
         }
 
-    def make_peers(self, request: Request, *more: t.Any) -> Peers | None:
-        """Do as ``Request.make_peers``; None if no other node is known, which refuses a stop."""
+    def make_peers(self, request: ServiceOptions, *more: t.Any) -> ClusterClient | None:
+        """Do as ``ServiceOptions.make_peers``; None if no other node is known, which refuses a stop."""
         cluster = self._describe_cluster(request)
         if self._is_single:  # which has no quorum to keep
             cluster.setdefault("override", cluster["name"])
@@ -97,7 +97,7 @@ class ManagerCluster:
         """Find the cluster of the nodes in the files, after their start."""
         return ManagerCluster(replace(self.manager, running=self.manager.planned, listening=()))
 
-    def _describe_cluster(self, request: Request) -> dict[str, t.Any]:
+    def _describe_cluster(self, request: ServiceOptions) -> dict[str, t.Any]:
         """Return the option ``cluster``; what the task gives wins."""
         given = {key: value for key, value in (request.cluster or {}).items() if value is not None}
         endpoints = self._list_endpoints((request.as_node or {}).get("host", ""))

@@ -24,13 +24,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     truncation,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import conditions, holds, joining
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Case, Node, Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
+    Node,
+    StartContext,
+    StartReason,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions as stopping
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 REPAIR = "repair"
 
@@ -43,7 +47,7 @@ class NodeFiles(t.Protocol):
 
     keeps_down: bool
 
-    def look(self, occasion: Occasion, /) -> list[Node]:
+    def look(self, occasion: StartReason, /) -> list[Node]:
         """Return the facts of each node."""
 
     def put_aside(self, place: Place, /) -> str:
@@ -68,7 +72,7 @@ class Admission:
     def __init__(
         self,
         files: NodeFiles,
-        peers: Peers | None,
+        peers: ClusterClient | None,
         *,
         service: str,
         version: str,
@@ -77,10 +81,10 @@ class Admission:
         check_mode: bool,
     ) -> None:
         self._files, self._peers = files, peers
-        self._case = Case(
+        self._case = StartContext(
             service,
             version,
-            Occasion.START,
+            StartReason.START,
             nodes=(),
             cluster=describe_cluster(peers) if peers else None,
             is_manager=is_manager,
@@ -126,7 +130,7 @@ class Admission:
         sizes = [told[node.key] for node in stopping.find_stopped_nodes(cluster, stop) if node.key in told]
         return replace(stop, cluster_size=max(sizes, default=cluster.cluster_size))
 
-    def decide(self, occasion: Occasion, obstacles: t.Sequence[str] = (), size_before: int = 0) -> list[str]:
+    def decide(self, occasion: StartReason, obstacles: t.Sequence[str] = (), size_before: int = 0) -> list[str]:
         """Raise ServiceError unless the nodes may run; return warnings. It changes nothing."""
         nodes = self._files.look(occasion)
         case = replace(self._case, occasion=occasion, nodes=nodes, obstacles=obstacles, size_before=size_before)
@@ -146,11 +150,11 @@ class Admission:
 
     def refuse_foreign_start(self, *, is_stopped: bool) -> None:
         """Raise ServiceError if a node is held, or is stopped with unfit data: a foreign service checks neither."""
-        occasion = Occasion.START if is_stopped else Occasion.HOLD
+        occasion = StartReason.START if is_stopped else StartReason.HOLD
         case = replace(self._case, occasion=occasion, nodes=self._files.look(occasion), start_empty=False)
         self._refuse(conditions.find_refusals(case))
 
-    def _ask_cluster(self, case: Case, *, has_started: bool = False) -> list[Problem]:
+    def _ask_cluster(self, case: StartContext, *, has_started: bool = False) -> list[Problem]:
         """Apply the conditions on the cluster, and wait for a quorum that is about to come."""
         if not conditions.needs_sweep(case):
             return []
@@ -286,7 +290,7 @@ class Admission:
 
         ``runs``: the service runs already. Yield whether a node that was kept down may start now.
         """
-        nodes = self._files.look(Occasion.RUNNING if runs else self._case.occasion)
+        nodes = self._files.look(StartReason.RUNNING if runs else self._case.occasion)
         with contextlib.ExitStack() as given_up:
             is_let_in = False
             for node in nodes:
@@ -383,7 +387,7 @@ class Admission:
             history_marker.record(place.config, directory, mark._replace(history=known.pop()))
 
 
-def describe_cluster(peers: Peers) -> conditions.Cluster:
+def describe_cluster(peers: ClusterClient) -> conditions.Cluster:
     """Return the facts of the option ``cluster`` that a start depends on."""
     members = []
     for target in peers.targets:

@@ -48,7 +48,7 @@ HasData = t.Mapping[str, t.Optional[bool]]
 Problems = t.Iterator[Problem]
 
 
-class Occasion(enum.Enum):
+class StartReason(enum.Enum):
     """Why the question is asked."""
 
     START = "nothing of the service runs"
@@ -108,7 +108,7 @@ class Cluster:
 
 
 @dataclass(frozen=True)
-class Case:
+class StartContext:
     """A service that is to run. ``obstacles``: why its program would not come up, as its platform has found them.
 
     ``size_before``: the ClusterSize with which it runs until its stop. ``keeps_down``: it is a built-in manager, which
@@ -118,7 +118,7 @@ class Case:
 
     service: str
     version: str
-    occasion: Occasion
+    occasion: StartReason
     nodes: t.Sequence[Node]
     cluster: Cluster | None = None
     obstacles: t.Sequence[str] = ()
@@ -157,7 +157,7 @@ class Sweep(t.NamedTuple):
 # -- the decision ------------------------------------------------------------------------------------------------------
 
 
-def find_refusals(case: Case) -> list[Problem]:
+def find_refusals(case: StartContext) -> list[Problem]:
     """Return the first reason against the start that needs no other node; empty if there is none."""
     for condition in CONDITIONS:
         problems = list(condition(case))
@@ -170,47 +170,47 @@ def find_refusals(case: Case) -> list[Problem]:
     return [advise_to_empty(problem, case.machine) for problem in faults]
 
 
-def find_cluster_refusals(case: Case, sweep: Sweep) -> list[Problem]:
+def find_cluster_refusals(case: StartContext, sweep: Sweep) -> list[Problem]:
     """Return the reasons against the start that the other nodes give; empty if there are none."""
     return [problem for condition in CLUSTER_CONDITIONS for problem in condition(case, sweep)]
 
 
-def needs_sweep(case: Case) -> bool:
+def needs_sweep(case: StartContext) -> bool:
     """Tell whether the answers of the other nodes matter."""
     if _would_be_alone(case):
         return True
     return bool(_find_new_size(case) or list_discarding(case) or _check_new_nodes(case) or _may_copy_corruption(case))
 
 
-def find_data_faults(case: Case, node: Node) -> list[Problem]:
+def find_data_faults(case: StartContext, node: Node) -> list[Problem]:
     """Return why a node must not start with the data that it has, or without those that it had."""
-    if case.occasion is Occasion.HOLD:
+    if case.occasion is StartReason.HOLD:
         return []
     return [problem for condition in DATA_CONDITIONS for problem in condition(case, node)]
 
 
-def list_discarding(case: Case) -> list[Node]:
+def list_discarding(case: StartContext) -> list[Node]:
     """List the nodes that give up their data, because the operator has said start_empty."""
     return [node for node in case.nodes if case.start_empty and find_data_faults(case, node)]
 
 
-def list_kept_down(case: Case) -> list[Node]:
+def list_kept_down(case: StartContext) -> list[Node]:
     """List the nodes without their data beside which a manager starts: its other nodes may be what the quorum needs."""
     lost = [node for node in case.nodes if node.losses]
-    may_start = case.keeps_down and case.occasion is Occasion.START and len(lost) < len(case.nodes)
+    may_start = case.keeps_down and case.occasion is StartReason.START and len(lost) < len(case.nodes)
     return lost if may_start and not case.start_empty else []
 
 
-def list_new_voters(case: Case) -> list[Node]:
-    return [node for node in case.nodes if node.is_new and node.place.votes and case.occasion is Occasion.START]
+def list_new_voters(case: StartContext) -> list[Node]:
+    return [node for node in case.nodes if node.is_new and node.place.votes and case.occasion is StartReason.START]
 
 
-def is_all_new(case: Case) -> bool:
+def is_all_new(case: StartContext) -> bool:
     """Tell whether no voting node of the service has data, so that the others' quorum cannot depend on its start."""
     return all(node.is_new for node in case.nodes if node.place.votes and not node.place.in_memory)
 
 
-def expects_quorum(case: Case) -> bool:
+def expects_quorum(case: StartContext) -> bool:
     """Tell whether enough other nodes have data to elect a leader, and are about to if this one gives up its own."""
     if not case.cluster:
         return False
@@ -251,30 +251,32 @@ def advise_to_empty(problem: Problem, machine: str) -> Problem:
 # -- the conditions on the machine -------------------------------------------------------------------------------------
 
 
-def _is_still_held_by_its_operation(case: Case) -> Problems:
+def _is_still_held_by_its_operation(case: StartContext) -> Problems:
     for node in case.nodes if case.hold_owner else ():
         yield from filter(None, [holds.check_own(node.hold, case.hold_owner, node.place.name)])
 
 
-def _is_held_by_no_other(case: Case) -> Problems:
+def _is_held_by_no_other(case: StartContext) -> Problems:
     for node in case.nodes:
         is_released = case.release_hold and node.hold and node.hold.may_be_released
         if node.hold and not is_released and node.hold.operation != case.operation:
             yield holds.explain(node.hold, node.place.name, case.machine)
 
 
-def _can_run(case: Case) -> Problems:
+def _can_run(case: StartContext) -> Problems:
     if case.obstacles:
         yield Problem("cannot-start", "; ".join(dict.fromkeys(case.obstacles)), "Nothing was changed")
 
 
-def _deletes_nothing_as_its_index(case: Case) -> Problems:
+def _deletes_nothing_as_its_index(case: StartContext) -> Problems:
     for node in case.nodes:
-        if case.occasion in (Occasion.START, Occasion.RESTART) or (case.occasion is Occasion.RUNNING and not node.runs):
+        if case.occasion in (StartReason.START, StartReason.RESTART) or (
+            case.occasion is StartReason.RUNNING and not node.runs
+        ):
             yield from node.index_faults
 
 
-CONDITIONS: tuple[t.Callable[[Case], Problems], ...] = (
+CONDITIONS: tuple[t.Callable[[StartContext], Problems], ...] = (
     _is_still_held_by_its_operation,
     _is_held_by_no_other,
     _can_run,
@@ -285,29 +287,29 @@ CONDITIONS: tuple[t.Callable[[Case], Problems], ...] = (
 # -- the conditions on the data of a node ------------------------------------------------------------------------------
 
 
-def _joins(case: Case, node: Node) -> bool:
+def _joins(case: StartContext, node: Node) -> bool:
     """Tell whether the data of a node are in question: one that runs has joined with them already."""
     return not node.runs or case.start_empty
 
 
-def _is_not_half_restored(case: Case, node: Node) -> Problems:
+def _is_not_half_restored(case: StartContext, node: Node) -> Problems:
     if node.is_half_restored and _joins(case, node):
         text = f"a restore or repair was interrupted, and has replaced only a part of the data in {node.place.db}"
         see = Remedy("To see the commands that finish or abandon it", Playbook("status"))
         yield Problem(holds.RESTORE_UNFINISHED, text, EMPTY_HINT, remedies=[see])
 
 
-def _has_its_data(case: Case, node: Node) -> Problems:
-    if case.occasion is not Occasion.RUNNING or case.start_empty:  # else the manager says why it keeps the node down
+def _has_its_data(case: StartContext, node: Node) -> Problems:
+    if case.occasion is not StartReason.RUNNING or case.start_empty:  # else the manager says why it keeps the node down
         yield from node.losses
 
 
-def _is_not_corrupt(case: Case, node: Node) -> Problems:
-    if node.corruption and (case.occasion is not Occasion.RUNNING or _joins(case, node)):
+def _is_not_corrupt(case: StartContext, node: Node) -> Problems:
+    if node.corruption and (case.occasion is not StartReason.RUNNING or _joins(case, node)):
         yield report_corruption(node.corruption, case.machine)
 
 
-def _is_not_older_than_its_data(case: Case, node: Node) -> Problems:
+def _is_not_older_than_its_data(case: StartContext, node: Node) -> Problems:
     """Where the record vouches for the data, the machine knows its last version, and preflight or a rollback decide."""
     mark = node.last.mark if node.data and _joins(case, node) else None
     if mark and is_newer(mark.version, case.version) and not node.last.is_vouched_for:
@@ -318,14 +320,14 @@ def _is_not_older_than_its_data(case: Case, node: Node) -> Problems:
         )
 
 
-def _list_others_to_compare(case: Case, node: Node) -> list[Member]:
+def _list_others_to_compare(case: StartContext, node: Node) -> list[Member]:
     """List the nodes whose data must fit those of this one; none if it has no events, or all get a new database."""
     if not case.cluster or case.cluster.is_new or not (node.data and node.data.log_end and _joins(case, node)):
         return []
     return case.cluster.split([node.place])[1]
 
 
-def _has_the_database_of_the_others(case: Case, node: Node) -> Problems:
+def _has_the_database_of_the_others(case: StartContext, node: Node) -> Problems:
     own = NodeData(True, node.data.identity if node.data else "", node.last.history)
     others = [member.name for member in _list_others_to_compare(case, node) if member.data.differs_from(own)]
     if others:
@@ -338,7 +340,7 @@ def _has_the_database_of_the_others(case: Case, node: Node) -> Problems:
         )
 
 
-def _is_compared_after_an_exchange(case: Case, node: Node) -> Problems:
+def _is_compared_after_an_exchange(case: StartContext, node: Node) -> Problems:
     others = _list_others_to_compare(case, node)
     is_alone = case.cluster and case.cluster.was_seen and all(member.data.has_data is None for member in others)
     if others and is_alone and node.last.is_exchanged:
@@ -351,7 +353,7 @@ def _is_compared_after_an_exchange(case: Case, node: Node) -> Problems:
         )
 
 
-def _is_a_replica_of_the_voters(case: Case, node: Node) -> Problems:
+def _is_a_replica_of_the_voters(case: StartContext, node: Node) -> Problems:
     """Refuse a reinstalled replica that may be of a site that was given up: it would delete that site's last events."""
     unseen = [member.name for member in _list_others_to_compare(case, node) if member.data.has_data is None]
     may_be_all_voters = case.cluster and case.cluster.was_seen and len(unseen) >= max(case.cluster.size, 1)
@@ -368,7 +370,7 @@ def _is_a_replica_of_the_voters(case: Case, node: Node) -> Problems:
         )
 
 
-DATA_CONDITIONS: tuple[t.Callable[[Case, Node], Problems], ...] = (
+DATA_CONDITIONS: tuple[t.Callable[[StartContext, Node], Problems], ...] = (
     _is_not_half_restored,
     _has_its_data,
     _is_not_corrupt,
@@ -382,7 +384,7 @@ DATA_CONDITIONS: tuple[t.Callable[[Case, Node], Problems], ...] = (
 # -- the conditions on the cluster -------------------------------------------------------------------------------------
 
 
-def _find_new_size(case: Case) -> int:
+def _find_new_size(case: StartContext) -> int:
     """Return the ClusterSize with which a voting node joins, if it does not run with it already; else 0."""
     cluster, effective = case.cluster, case.nodes[0].place.effective if case.nodes else None
     if not cluster or not cluster.members or cluster.is_overridden or case.is_manager or not effective:
@@ -390,16 +392,18 @@ def _find_new_size(case: Case) -> int:
     if "ReadOnlyReplica" in effective and effective.value("ReadOnlyReplica"):
         return 0
     size = int(effective.value("ClusterSize"))
-    is_changed = case.occasion is not Occasion.RUNNING and case.size_before not in (0, size)
-    return size if case.occasion is Occasion.START or is_changed else 0
+    is_changed = case.occasion is not StartReason.RUNNING and case.size_before not in (0, size)
+    return size if case.occasion is StartReason.START or is_changed else 0
 
 
-def _would_be_alone(case: Case) -> bool:
+def _would_be_alone(case: StartContext) -> bool:
     """Tell whether a restart would make a cluster of one out of a member of a larger cluster."""
-    return case.occasion is Occasion.RESTART and case.cluster is not None and case.size_before > 1 and 1 in case.sizes
+    return (
+        case.occasion is StartReason.RESTART and case.cluster is not None and case.size_before > 1 and 1 in case.sizes
+    )
 
 
-def _stays_a_member(case: Case, sweep: Sweep) -> Problems:
+def _stays_a_member(case: StartContext, sweep: Sweep) -> Problems:
     """Refuse that, unless the operator has overridden the quorum check and the other nodes are seen to be down."""
     if not case.cluster or not _would_be_alone(case):
         return
@@ -418,7 +422,7 @@ def _stays_a_member(case: Case, sweep: Sweep) -> Problems:
     )
 
 
-def _has_a_place(case: Case, sweep: Sweep) -> Problems:
+def _has_a_place(case: StartContext, sweep: Sweep) -> Problems:
     size = _find_new_size(case)
     if size and not _would_be_alone(case):
         view = ClusterView(sweep.view.views, max(sweep.view.cluster_size, size))
@@ -426,7 +430,7 @@ def _has_a_place(case: Case, sweep: Sweep) -> Problems:
         yield from filter(None, [check_surplus(view, own, size, before=case.size_before, sizes=sweep.sizes)])
 
 
-def _check_new_nodes(case: Case) -> Problem | None:
+def _check_new_nodes(case: StartContext) -> Problem | None:
     """Return the problem that the nodes without data are, unless the others have quorum."""
     cluster, new = case.cluster, list_new_voters(case)
     # Where no one has looked at the machines, the first start of a cluster cannot be told from one after a loss.
@@ -436,30 +440,30 @@ def _check_new_nodes(case: Case) -> Problem | None:
     return check_empty_nodes([_name_members(case, new)], has_data, cluster.name) if has_data else None
 
 
-def _cannot_outvote_the_others(case: Case, sweep: Sweep) -> Problems:
+def _cannot_outvote_the_others(case: StartContext, sweep: Sweep) -> Problems:
     problem = _check_new_nodes(case)
     if problem and not (case.is_check and expects_quorum(case)):
-        others = stopping.Case([sweep.view], _name_stop(case, list_new_voters(case)), sweep.sizes)
+        others = stopping.StopContext([sweep.view], _name_stop(case, list_new_voters(case)), sweep.sizes)
         if others.cluster.master not in others.left or len(others.left) < others.needed:
             yield replace(problem, hint=f"{problem.hint} (es_service: cluster.new)")
 
 
-def _can_be_refilled(case: Case, sweep: Sweep) -> Problems:
+def _can_be_refilled(case: StartContext, sweep: Sweep) -> Problems:
     if list_discarding(case) and not (case.is_check and expects_quorum(case)):
         yield from filter(None, [check_refill(case, sweep.view)])
 
 
-def _may_copy_corruption(case: Case) -> bool:
-    is_new = case.occasion is Occasion.START and any(node.is_new for node in case.nodes)
+def _may_copy_corruption(case: StartContext) -> bool:
+    is_new = case.occasion is StartReason.START and any(node.is_new for node in case.nodes)
     return bool(is_new and case.cluster and case.cluster.corrupt)
 
 
-def _has_an_intact_source(case: Case, sweep: Sweep) -> Problems:
+def _has_an_intact_source(case: StartContext, sweep: Sweep) -> Problems:
     if _may_copy_corruption(case):
         yield from filter(None, [_check_source(case, sweep.view)])
 
 
-def _check_source(case: Case, view: ClusterView) -> Problem | None:
+def _check_source(case: StartContext, view: ClusterView) -> Problem | None:
     """Return the problem if an empty node would replicate from a leader that is known to be corrupt."""
     if case.cluster and view.master:
         for member in case.cluster.split(case.places)[1]:
@@ -468,7 +472,7 @@ def _check_source(case: Case, view: ClusterView) -> Problem | None:
     return None
 
 
-CLUSTER_CONDITIONS: tuple[t.Callable[[Case, Sweep], Problems], ...] = (
+CLUSTER_CONDITIONS: tuple[t.Callable[[StartContext, Sweep], Problems], ...] = (
     _stays_a_member,
     _has_a_place,
     _cannot_outvote_the_others,
@@ -477,7 +481,7 @@ CLUSTER_CONDITIONS: tuple[t.Callable[[Case, Sweep], Problems], ...] = (
 )
 
 
-def check_refill(case: Case, view: ClusterView) -> Problem | None:
+def check_refill(case: StartContext, view: ClusterView) -> Problem | None:
     """Return the problem unless the others have quorum: a node that starts empty copies everything from them."""
     if not case.cluster:
         text = "start_empty is set and cluster is not, so the quorum of the other nodes cannot be checked"
@@ -571,11 +575,11 @@ def check_empty_nodes(empty: t.Sequence[str], has_data: HasData, cluster: str) -
     )
 
 
-def _name_stop(case: Case, nodes: t.Iterable[Node]) -> stopping.Stop:
+def _name_stop(case: StartContext, nodes: t.Iterable[Node]) -> stopping.Stop:
     return stopping.Stop(case.service, tuple(node.place.addresses for node in nodes))
 
 
-def _name_members(case: Case, nodes: t.Iterable[Node]) -> str:
+def _name_members(case: StartContext, nodes: t.Iterable[Node]) -> str:
     own = case.cluster.split(node.place for node in nodes)[0] if case.cluster else []
     return ", ".join(member.name for member in own) or case.service
 
@@ -588,12 +592,12 @@ __all__ = [
     "EMPTY",
     "EMPTY_HINT",
     "RECOVER_FIRST",
-    "Case",
     "Cluster",
     "HasData",
     "Member",
     "Node",
-    "Occasion",
+    "StartContext",
+    "StartReason",
     "Sweep",
     "advise_refill",
     "advise_to_empty",

@@ -15,10 +15,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 
-def prepare(peers: Peers, stop: conditions.Stop, *, is_check: bool) -> dict[str, t.Any]:
+def prepare(peers: ClusterClient, stop: conditions.Stop, *, is_check: bool) -> dict[str, t.Any]:
     """Check the subscriptions and move the leader, as ``peers.as_node`` asks. Return a report for the controller.
 
     Raise ServiceError if the stop would make a subscription skip events.

@@ -49,7 +49,7 @@ class Stop:
         return self.service if cluster_name == self.service else f"{self.service} of {cluster_name}"
 
 
-class Case:
+class StopContext:
     """A stop and what is known of the cluster; ``sweeps``: those of the settle window, the latest last.
 
     ``sizes``: the ClusterSize with which nodes run, of those that say it.
@@ -80,7 +80,7 @@ def find_refusals(
 
     ``whole``: a majority is not enough, as the machine will be away for long: no other node may be away.
     """
-    case = Case(sweeps, stop, sizes)
+    case = StopContext(sweeps, stop, sizes)
     stops_voter = any(votes(node) for node in case.stopped) or not case.stopped
     asked = CONDITIONS if stops_voter else REPLICA_CONDITIONS
     found = [problem for condition in asked for problem in condition(case)]
@@ -155,7 +155,7 @@ def _describe_lag(cluster: ClusterView, node: ServerView) -> str:
 # -- the conditions ----------------------------------------------------------------------------------------------------
 
 
-def _its_nodes_are_known(case: Case) -> t.Iterator[Problem]:
+def _its_nodes_are_known(case: StopContext) -> t.Iterator[Problem]:
     for addresses in case.stop.nodes:
         if not any(addresses & node.addresses for node in case.stopped):
             shown = ", ".join(str(address) for address in sorted(addresses)) or "none that can be seen"
@@ -166,7 +166,7 @@ def _its_nodes_are_known(case: Case) -> t.Iterator[Problem]:
             )
 
 
-def _its_nodes_belong_to_no_other_cluster(case: Case) -> t.Iterator[Problem]:
+def _its_nodes_belong_to_no_other_cluster(case: StopContext) -> t.Iterator[Problem]:
     """Refuse a node that does not count here but may count in its own cluster: endpoints can be mixed up."""
     for node in case.stopped:
         own = node.own
@@ -187,7 +187,7 @@ def _its_nodes_belong_to_no_other_cluster(case: Case) -> t.Iterator[Problem]:
             )
 
 
-def _there_is_one_leader(case: Case) -> t.Iterator[Problem]:
+def _there_is_one_leader(case: StopContext) -> t.Iterator[Problem]:
     claimants = case.cluster.claimants
     if len(claimants) > 1:
         names = ", ".join(node.name for node in claimants)
@@ -207,12 +207,12 @@ def _there_is_one_leader(case: Case) -> t.Iterator[Problem]:
         )
 
 
-def _all_views_agree(case: Case) -> t.Iterator[Problem]:
+def _all_views_agree(case: StopContext) -> t.Iterator[Problem]:
     if not case.cluster.agreed:
         yield Problem("disagree", "the nodes do not agree on leader and states", _WAIT, remedies=[SEE_STATUS])
 
 
-def _size_is_right(case: Case) -> t.Iterator[Problem]:
+def _size_is_right(case: StopContext) -> t.Iterator[Problem]:
     cluster = case.cluster
     # Also of those that are not asked: a cluster of five of which three are given is no cluster of three.
     counted = [node for node in cluster.nodes if node.member and node.member.is_alive and node.member.is_in_sync]
@@ -224,7 +224,7 @@ def _size_is_right(case: Case) -> t.Iterator[Problem]:
         )
 
 
-def _a_majority_is_left(case: Case) -> t.Iterator[Problem]:
+def _a_majority_is_left(case: StopContext) -> t.Iterator[Problem]:
     cluster = case.cluster
     if len(case.left) < case.needed:
         names = f" ({', '.join(node.name for node in case.left)})" if case.left else ""
@@ -236,7 +236,7 @@ def _a_majority_is_left(case: Case) -> t.Iterator[Problem]:
         )
 
 
-def _those_left_are_caught_up(case: Case) -> t.Iterator[Problem]:
+def _those_left_are_caught_up(case: StopContext) -> t.Iterator[Problem]:
     cluster = case.cluster
     late = [node for node in case.left if not _is_caught_up(cluster, node)]
     if late and len(case.left) - len(late) < case.needed <= len(case.left):
@@ -244,14 +244,14 @@ def _those_left_are_caught_up(case: Case) -> t.Iterator[Problem]:
         yield Problem("behind", f"remaining nodes have not caught up: {names}", _WAIT, remedies=[SEE_STATUS])
 
 
-def _nothing_has_just_changed(case: Case) -> t.Iterator[Problem]:
+def _nothing_has_just_changed(case: StopContext) -> t.Iterator[Problem]:
     if len({make_fingerprint(cluster) for cluster in case.sweeps}) > 1:
         yield Problem(
             NOT_SETTLED, "a node was restarted or a leader elected within the settle time", _WAIT, remedies=[SEE_STATUS]
         )
 
 
-def _no_other_is_away(case: Case) -> t.Iterator[Problem]:
+def _no_other_is_away(case: StopContext) -> t.Iterator[Problem]:
     """Refuse while another node is away. Only ``whole`` asks for this, so it is not in CONDITIONS."""
     there = [*case.cluster.in_sync, *filter(_is_replica, case.cluster.nodes), *case.stopped]
     away = [node.name for node in case.cluster.asked if node not in there]
@@ -264,7 +264,7 @@ def _no_other_is_away(case: Case) -> t.Iterator[Problem]:
         )
 
 
-CONDITIONS: tuple[t.Callable[[Case], t.Iterator[Problem]], ...] = (
+CONDITIONS: tuple[t.Callable[[StopContext], t.Iterator[Problem]], ...] = (
     _its_nodes_are_known,
     _its_nodes_belong_to_no_other_cluster,
     _there_is_one_leader,
@@ -283,7 +283,7 @@ _WAIT = "This may last up to 15 s after a change: run the task again"
 _ALONE = "The cluster cannot lose all nodes of this service at the same time"
 
 
-def _advise_on_absent(case: Case) -> str:
+def _advise_on_absent(case: StopContext) -> str:
     counted = {node.key for node in case.cluster.in_sync}
     gone = {node.key for node in case.stopped}
     absent = [node for node in case.cluster.nodes if node.key not in counted | gone and votes(node)]

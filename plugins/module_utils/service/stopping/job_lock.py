@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
     LeaseClient,
     LeaseHeld,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.restart_lock import (
     ByClaim,
     ByLease,
@@ -58,7 +58,7 @@ class Exclusive:
     """One such job. ``cluster``: as in es_service. ``refused``: the start of a refusal, such as "not scavenged"."""
 
     def __init__(self, cluster: t.Mapping[str, t.Any], refused: str) -> None:
-        self._peers, self._refused = Peers(cluster), refused
+        self._peers, self._refused = ClusterClient(cluster), refused
         self.tls = self._peers.tls
         self.warnings: list[str] = []
 

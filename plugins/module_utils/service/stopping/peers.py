@@ -37,7 +37,7 @@ _TYPED = {
 }
 
 
-class Peers:
+class ClusterClient:
     """The parsed option ``cluster``, and the queries to the nodes that it names.
 
     ``alarm``: signal.alarm, in a process that may be killed if it is paused before a stop; the caller then sets it

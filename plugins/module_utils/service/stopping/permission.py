@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.claim import PORTS, Claim
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LEASE_S, MAX_S, LeaseHeld
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import Comeback
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import RejoinWait
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.restart_lock import (
     ByClaim,
     ByLease,
@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 # A cluster must be stable for so long before a stop: the next election came 1.0 s after that of a rejoin, and a node
 # exited 1.6 s later (measured on 5.0.11).
@@ -76,7 +76,9 @@ class Permission:
 
 
 @contextlib.contextmanager
-def permit(peers: Peers | None, stop: conditions.Stop, *, hold_s: float, check_mode: bool) -> t.Iterator[Permission]:
+def permit(
+    peers: ClusterClient | None, stop: conditions.Stop, *, hold_s: float, check_mode: bool
+) -> t.Iterator[Permission]:
     """Permit what harms no cluster, or what was asked for by name; ServiceError for all else.
 
     ``hold_s``: the time of the stop itself.
@@ -101,7 +103,7 @@ def permit(peers: Peers | None, stop: conditions.Stop, *, hold_s: float, check_m
 class ClusterPermission(Permission):
     """A permission that depends on the other nodes. The methods stand in the order in which a restart needs them."""
 
-    def __init__(self, peers: Peers, stop: conditions.Stop, *, hold_s: float, waits: bool) -> None:
+    def __init__(self, peers: ClusterClient, stop: conditions.Stop, *, hold_s: float, waits: bool) -> None:
         super().__init__()
         if not peers.targets:
             raise ServiceError("endpoints are missing", where="cluster", hint="Set the endpoints of all its nodes")
@@ -245,7 +247,7 @@ class ClusterPermission(Permission):
             return self._sweep(size)
 
         peers, before = self._peers, self._cluster.in_sync
-        comeback = Comeback(self._stop, before, look, self._watch, stall_s=peers.stall_s, calm_s=peers.calm_s)
+        comeback = RejoinWait(self._stop, before, look, self._watch, stall_s=peers.stall_s, calm_s=peers.calm_s)
         return comeback.wait(peers.name, problem, work)
 
     def keep(self) -> None:

@@ -19,7 +19,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
 
 
-class Comeback:
+class RejoinWait:
     """The wait after one restart. ``before``: the nodes in sync before the stop. ``watch`` records the sweeps.
 
     ``stall_s``: the longest time without progress. ``calm_s``: how long leader and epoch must be stable.

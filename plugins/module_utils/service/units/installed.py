@@ -33,8 +33,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.server_start import Start
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import (
+    foreign_services,
     foreign_unit,
-    packaged,
     program_version,
     unit_name,
     unit_start,
@@ -125,7 +125,7 @@ def parse_timeout(shown: str) -> float:
 
 def _find_node(unit: str) -> int | None:
     """Return the process of a unit's node. A script that starts it can have the program's name, too."""
-    found = [pid for pid in packaged.nodes() if procfs.unit(pid) == unit]
+    found = [pid for pid in foreign_services.nodes() if procfs.unit(pid) == unit]
     if len(found) > 1:
         listeners = [pid for pid, _address in procfs.listening(found)]
         found = listeners or found
@@ -161,7 +161,7 @@ def find_version(unit: Unit, *, of_next_start: bool) -> str:
     return ask_node() or program_version.ask(unit.start, unit.pid)
 
 
-def discover(unit: Unit, version: str, config: str = "") -> discovery.Found:
+def discover(unit: Unit, version: str, config: str = "") -> discovery.DiscoveredCluster:
     """Find the node's cluster. ``version`` may be empty."""
     return discovery.discover(unit.pids, _read_configured(unit, version or guess_version(unit.start.program), config))
 
@@ -189,14 +189,14 @@ def _read_configured(unit: Unit, version: str, config: str) -> list[Effective]:
 def find_only_node() -> Unit:
     """Return the one database node of this host, which need not run or have a unit; raise ServiceError otherwise."""
     hint = "Set the option endpoints or cluster"
-    pids = list(packaged.nodes())
+    pids = list(foreign_services.nodes())
     if not all(map(procfs.is_visible, pids)):
         hint = f"Run the task as root, with become: true. Or else: {hint.lower()}"
         raise ServiceError("the database node of this host cannot be inspected", hint=hint, codes=["not-root"])
     pids = list(dict.fromkeys(pid for pid, _address in procfs.listening(pids))) or pids
     found = [Unit("", pid, server_start.read_process(pid)) for pid in pids]
     if not found and systemd.BOOTED.is_dir():
-        names = [service.unit.removesuffix(unit_name.SUFFIX) for service in packaged.list_services()]
+        names = [service.unit.removesuffix(unit_name.SUFFIX) for service in foreign_services.list_services()]
         for name in systemd.list_installed_services() or names:
             with contextlib.suppress(ServiceError):
                 found.append(find(name))

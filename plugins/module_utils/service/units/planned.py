@@ -32,8 +32,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import read_if_exists
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree, server_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.packaged import Service
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.foreign_services import Service
 
 # The options that say where data are.
 WHERE = ("Db", "Index", "MemDb")
@@ -82,7 +82,7 @@ ENABLED = ("enabled", "enabled-runtime")
 
 def find_foreign_services(machine: MachinePlan) -> dict[str, str]:
     """Map each planned node to the name of the foreign service that runs it, or that has run it before."""
-    services = packaged.list_services() if machine["nodes"] else []
+    services = foreign_services.list_services() if machine["nodes"] else []
     names = {}
     for service in services:
         for node in machine["nodes"]:
@@ -95,7 +95,7 @@ def find_service(pid: int) -> Service | None:
     """Return the service whose node this process is; None if it has none, or one of this collection."""
     is_here = systemd.BOOTED.is_dir() and process_tree.is_node(pid) and not procfs.is_of_container(pid)
     unit = procfs.unit(pid) if is_here else ""
-    return packaged.describe_service(unit, pid) if unit else None
+    return foreign_services.describe_service(unit, pid) if unit else None
 
 
 def explain_port_holder(pid: int) -> tuple[str, str] | None:
@@ -103,11 +103,11 @@ def explain_port_holder(pid: int) -> tuple[str, str] | None:
     warning = "Do not stop the node: a new, empty database would begin in its place"
     without_service = f"{warning}. Plan another port, or take the node over. {OWN_SERVICE}. {ADOPT}"
     is_published = os.path.basename(procfs.program(pid)) in _PORT_PUBLISHERS
-    for node in packaged.list_contained_nodes() if is_published or procfs.is_of_container(pid) else ():
+    for node in foreign_services.list_contained_nodes() if is_published or procfs.is_of_container(pid) else ():
         if is_published:
-            return f"{packaged.describe_contained_node(node)}, and {procfs.describe(pid)}", without_service
+            return f"{foreign_services.describe_contained_node(node)}, and {procfs.describe(pid)}", without_service
         if node == pid:
-            return f"{packaged.describe_contained_node(node)}, which", without_service
+            return f"{foreign_services.describe_contained_node(node)}, which", without_service
     if not process_tree.is_node(pid):
         return None
     service = find_service(pid)
@@ -115,7 +115,7 @@ def explain_port_holder(pid: int) -> tuple[str, str] | None:
     if service and not service.sharing:
         return (
             f"{service.title} runs a database node with its data in {directory}, which",
-            f"{warning}. {Remedy('To take it over', packaged.TAKE_OVER)}",
+            f"{warning}. {Remedy('To take it over', foreign_services.TAKE_OVER)}",
         )
     kind = f"without a service of its own, below {service.unit}," if service else "without a service"
     return f"{procfs.describe(pid)} is a database node {kind} with its data in {directory}, which", without_service
@@ -123,12 +123,12 @@ def explain_port_holder(pid: int) -> tuple[str, str] | None:
 
 def find_service_conflicts(machine: MachinePlan) -> t.Iterator[Problem]:
     """Yield the conflicts between the planned nodes and the stopped foreign services of this machine."""
-    known = packaged.list_services() if machine["nodes"] else []
+    known = foreign_services.list_services() if machine["nodes"] else []
     for service in known:
         if service.pid is not None:
             continue
         for node in machine["nodes"]:
-            yield from packaged.find_forgotten_data(locate_data(node), [service]) or _check_second_service(
+            yield from foreign_services.find_forgotten_data(locate_data(node), [service]) or _check_second_service(
                 service, node, known
             )
 
@@ -195,7 +195,7 @@ def _list_paths(service: str, machine: MachinePlan) -> list[str]:
 
 def find_second_services(nodes: t.Sequence[NodePlan]) -> list[Problem]:
     """Report services that would start a planned node a second time at boot. Needs no permission to read data."""
-    known = packaged.list_services()
+    known = foreign_services.list_services()
     stopped = [service for service in known if service.pid is None]
     return [problem for service in stopped for node in nodes for problem in _check_second_service(service, node, known)]
 
@@ -218,7 +218,9 @@ def _check_second_service(service: Service, node: NodePlan, known: t.Sequence[Se
                 f"{service.title} runs {node['name']}, and is stopped",
                 "",
                 remedies=[
-                    Remedy("On each such host", Shell("", f"systemctl start {service.unit}"), packaged.TAKE_OVER)
+                    Remedy(
+                        "On each such host", Shell("", f"systemctl start {service.unit}"), foreign_services.TAKE_OVER
+                    )
                 ],
             )
         ]

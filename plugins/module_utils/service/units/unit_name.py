@@ -10,7 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, packaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services, foreign_unit
 
 SUFFIX = ".service"
 LIST_UNITS = Remedy("To list the services", Shell("", "systemctl list-units --all --type=service"))
@@ -28,7 +28,7 @@ def refuse_wrong(name: str, config: str | None, *, retires: bool = False) -> Non
     ``retires``: the task switches the unit off for good, so a unit of this collection may have taken its place.
     """
     unit = f"{name}{SUFFIX}"
-    units = {pid: procfs.unit(pid) for pid in packaged.nodes()}
+    units = {pid: procfs.unit(pid) for pid in foreign_services.nodes()}
     others = {pid: other for pid, other in units.items() if other not in ("", unit)}
     if not others or unit in units.values():
         return
@@ -53,5 +53,5 @@ def refuse_wrong(name: str, config: str | None, *, retires: bool = False) -> Non
 
 
 def _can_start(unit: str) -> bool:
-    is_barred = (systemd.UNITS / f"{unit}.d" / packaged.BARRED).exists()
+    is_barred = (systemd.UNITS / f"{unit}.d" / foreign_services.BARRED).exists()
     return systemd.show(unit, "LoadState")["LoadState"] == "loaded" and not is_barred

@@ -27,11 +27,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
     discovery,
-    opened,
     process_tree,
     readiness,
+    restart_check,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed
 from tests.doubles.database import Database
 
@@ -108,7 +108,7 @@ class Host:
         self.change(self.config, OF_THREE)
         self.boot()
         self.peers, self.options = [{"address": f"127.0.0.{last}:2113"} for last in (1, 2, 3)], {"clustersize": "3"}
-        self.patch(Peers, "sweep", MagicMock())
+        self.patch(ClusterClient, "sweep", MagicMock())
         self.patch(
             control,
             "Admission",
@@ -128,10 +128,10 @@ class Host:
             raise EventStoreError("; ".join(obstacles))
         return []
 
-    def _discover(self, pids: t.Sequence[int], _configured: object) -> discovery.Found:
+    def _discover(self, pids: t.Sequence[int], _configured: object) -> discovery.DiscoveredCluster:
         answers = discovery.Answers(ADDRESS, False, self.version, self.options, None, self.gossip) if pids else None
         size = int(self.options.get("clustersize", 0))
-        return discovery.Found(answers, self.peers, ADDRESS, None, (), size, size)
+        return discovery.DiscoveredCluster(answers, self.peers, ADDRESS, None, (), size, size)
 
     def _run(self, argv: t.Sequence[str], **_how: object) -> tuple[int, str, str]:
         verb, unit = argv[1], argv[-1]
@@ -437,20 +437,20 @@ def test_a_stop_that_is_refused_at_the_last_moment_leaves_no_note(host: Host) ->
         with pytest.raises(EventStoreError, match="a rival") as raised:
             host.run()
         assert (host.told, host.note.exists(), raised.value.has_changed) == ([], has_note, False)
-        opened.keep(host.note, opened.Before())
+        restart_check.keep(host.note, restart_check.NodeAtStop())
 
 
 @pytest.mark.parametrize("state", ["started", "restarted"])
 def test_the_next_run_finishes_a_restart_that_was_killed(host: Host, state: str) -> None:
     for is_running in (True, False):
-        opened.keep(host.note, opened.Before(f"{host.folder}/orders", 1, ["api"]))
+        restart_check.keep(host.note, restart_check.NodeAtStop(f"{host.folder}/orders", 1, ["api"]))
         host.pid *= is_running
         host.run(state)
         assert (host.told[-1], host.note.exists()) == ("api", False)
 
 
 def test_a_restart_does_not_take_a_wrong_database_for_the_right_one(host: Host) -> None:
-    opened.keep(host.note, opened.Before(f"{host.folder}/orders"))
+    restart_check.keep(host.note, restart_check.NodeAtStop(f"{host.folder}/orders"))
     host.variables = {"EVENTSTORE_DB": "/other"}
     host.use_script()
     with pytest.raises(EventStoreError, match="stopped again"):

@@ -13,9 +13,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import installed_task
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import discovery, server_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed
 
 
@@ -36,9 +36,11 @@ class Host:
         self.program.write_text(f"#!/bin/sh\n{script or f'echo version {running}'}\n")
         self.program.chmod(0o755)
         answers = discovery.Answers(Endpoint("10.0.0.1", 2113), False, running)
-        self._patch(installed, "discover", lambda *_given: discovery.Found(answers, [], None, None, (), 0, 3))
+        self._patch(
+            installed, "discover", lambda *_given: discovery.DiscoveredCluster(answers, [], None, None, (), 0, 3)
+        )
         output = SimpleNamespace(hide=self.hidden.extend, warn=print)
-        return installed_task.Task(Request("eventstore", state="restarted"), output)
+        return installed_task.Task(ServiceOptions("eventstore", state="restarted"), output)
 
 
 @pytest.fixture
@@ -84,7 +86,7 @@ def manager(host: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
     provider = SimpleNamespace(pid=lambda: None, members=list, obstacles=lambda **_how: [])
     monkeypatch.setattr(installed_task.systemd, "UnitProvider", lambda _definition: provider)
     monkeypatch.setattr(query, "ask", lambda *_given: [])
-    return lambda **task: installed_task.make_task(Request("es", **task), MagicMock()).make_control()
+    return lambda **task: installed_task.make_task(ServiceOptions("es", **task), MagicMock()).make_control()
 
 
 def test_a_mistake_in_the_file_of_a_managers_node_prevents_a_restart_but_no_stop(host: Host, manager) -> None:
@@ -96,7 +98,9 @@ def test_a_mistake_in_the_file_of_a_managers_node_prevents_a_restart_but_no_stop
 
 def test_a_manager_is_not_restarted_without_the_program_of_its_nodes(manager) -> None:
     control = manager(state="restarted", arguments=["--node-executable", "/gone"])
-    assert "the program of its nodes, /gone, is missing or not executable" in control.find_obstacles(Occasion.RESTART)
+    assert "the program of its nodes, /gone, is missing or not executable" in control.find_obstacles(
+        StartReason.RESTART
+    )
 
 
 @pytest.mark.parametrize(

@@ -20,7 +20,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, packaged, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import (
+    foreign_services,
+    foreign_unit,
+    planned,
+)
 from tests.unit.module_utils.service.running.test_process_tree import Processes
 
 NODE = "{python} {path}/eventstored"
@@ -37,7 +41,7 @@ def start(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Start]:
     (tmp_path / "unit").touch()
     monkeypatch.setattr(systemd, "BOOTED", tmp_path)
     monkeypatch.setattr(systemd, "UNITS", tmp_path / "units")
-    monkeypatch.setattr(packaged, "package_of", lambda _path: "")
+    monkeypatch.setattr(foreign_services, "package_of", lambda _path: "")
     with contextlib.ExitStack() as stack:
 
         def run(script: str, count: int, unit: str = "store.service", *, has_main: bool = True) -> int:
@@ -166,7 +170,7 @@ def test_a_unit_whose_main_process_is_elsewhere_is_not_the_nodes(
 @pytest.mark.usefixtures("processes")
 def test_only_a_node_under_systemd_has_a_service_to_take_over(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     service = types.SimpleNamespace(title="store", sharing="", directory="/planned")
-    monkeypatch.setattr(packaged, "describe_service", lambda _unit, _pid: service)
+    monkeypatch.setattr(foreign_services, "describe_service", lambda _unit, _pid: service)
     monkeypatch.setattr(data, "used_by", lambda _pid: "/open")
     for booted, directory in ((tmp_path, "/planned"), (tmp_path / "absent", "/open")):
         monkeypatch.setattr(systemd, "BOOTED", booted)
@@ -182,8 +186,8 @@ def test_the_operator_is_told_not_to_stop_what_publishes_the_port_of_a_node(
     processes: Processes, monkeypatch: pytest.MonkeyPatch, facts: dict[str, t.Any], is_warned: bool
 ) -> None:
     processes.add(4, "proxy", **facts)
-    monkeypatch.setattr(packaged, "list_contained_nodes", lambda: [3])
-    monkeypatch.setattr(packaged, "describe_contained_node", str)
+    monkeypatch.setattr(foreign_services, "list_contained_nodes", lambda: [3])
+    monkeypatch.setattr(foreign_services, "describe_contained_node", str)
     assert bool(planned.explain_port_holder(4)) is is_warned
 
 

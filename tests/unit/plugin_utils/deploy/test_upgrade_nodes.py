@@ -57,7 +57,7 @@ class Cluster:
 def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     made = Cluster()
     WaitedTime(monkeypatch)
-    monkeypatch.setattr(upgrade_nodes.nodes, "Look", lambda *_given: lambda: made.view)
+    monkeypatch.setattr(upgrade_nodes.nodes, "ClusterPoller", lambda *_given: lambda: made.view)
     monkeypatch.setattr(upgrade_nodes.nodes, "make_command_sender", made.log_in)
     monkeypatch.setattr(upgrade_nodes, "show", print)
     return made

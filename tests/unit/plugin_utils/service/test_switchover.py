@@ -77,7 +77,7 @@ class Cluster(preparation.Caller):
 def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Cluster:
     made = Cluster()
     monkeypatch.setattr(notes, "open_run_state", lambda: RunState(str(tmp_path)))
-    monkeypatch.setattr(nodes, "Look", made.look)
+    monkeypatch.setattr(nodes, "ClusterPoller", made.look)
     monkeypatch.setattr(nodes, "make_command_sender", lambda *_access: None)
     monkeypatch.setattr(handover, "await_switchover", made.await_switchover)
     monkeypatch.setattr(handover, "hand_over", made.switch)

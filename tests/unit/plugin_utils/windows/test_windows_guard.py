@@ -75,7 +75,7 @@ def host(monkeypatch: pytest.MonkeyPatch, clock: list[float]) -> Host:
 
 
 def permit(host: Host, lease: Lease | None = None, stop: Stop = STOP, **given: t.Any) -> t.ContextManager[t.Any]:
-    cluster: t.Any = peers.Peers({"name": "c", "endpoints": NODES, "cluster_size": 3, **given})
+    cluster: t.Any = peers.ClusterClient({"name": "c", "endpoints": NODES, "cluster_size": 3, **given})
     cluster.make_lease_client = lambda: lease
     return guard.permit(host, cluster, stop, hold_s=10)
 

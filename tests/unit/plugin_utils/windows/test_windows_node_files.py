@@ -16,8 +16,8 @@ pytest.importorskip("tree_sitter_powershell")  # it needs Python 3.10
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, Occasion
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, StartReason
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import servers
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admission import (
     WindowsNodeFiles,
@@ -33,12 +33,12 @@ CONFIG = "c:\\es\\database.yaml"
 ENDPOINTS = [{"name": f"n{number}", "address": f"10.0.0.{number}:2113"} for number in (1, 2)]
 
 
-def look(folder: Path, occasion: Occasion, db: str = "c:\\db", *, runs: bool = False, **seen: t.Any) -> Node:
+def look(folder: Path, occasion: StartReason, db: str = "c:\\db", *, runs: bool = False, **seen: t.Any) -> Node:
     effective = servers.parse_options(
         "database", "4.1.4", f"IntIp: 10.0.0.1\nExtIp: 10.0.0.1\nClusterSize: 3\nDb: {db}\n", CONFIG
     )
     files = servers.Files(effective, {}, {CONFIG: servers.Node(frozenset(), frozenset(), 3, effective)})
-    peers = Peers({"name": "c", "endpoints": ENDPOINTS, "data": seen})
+    peers = ClusterClient({"name": "c", "endpoints": ENDPOINTS, "data": seen})
     with contextlib.ExitStack() as opened:
         node_files = WindowsNodeFiles(Direct(Machine(folder)).host(), files, peers, opened)
         node_files.in_use = frozenset({peers.targets[0].address} if runs else ())
@@ -48,16 +48,16 @@ def look(folder: Path, occasion: Occasion, db: str = "c:\\db", *, runs: bool = F
 
 @pytest.mark.parametrize("runs", [True, False])
 def test_a_node_that_is_down_below_a_running_manager_is_compared_before_the_restart(tmp_path: Path, runs: bool) -> None:
-    assert look(tmp_path, Occasion.RESTART, runs=runs).runs is runs
+    assert look(tmp_path, StartReason.RESTART, runs=runs).runs is runs
 
 
 def test_the_node_of_a_new_cluster_is_known_with_its_options(tmp_path: Path) -> None:
-    assert look(tmp_path, Occasion.START, n1=False, n2=False).place.effective
+    assert look(tmp_path, StartReason.START, n1=False, n2=False).place.effective
 
 
 @pytest.mark.parametrize("has_data", [True, False])
 def test_with_a_relative_db_preflight_says_whether_a_node_is_new(tmp_path: Path, has_data: bool) -> None:
-    assert look(tmp_path, Occasion.START, "data", n1=has_data, n2=True).is_new is not has_data
+    assert look(tmp_path, StartReason.START, "data", n1=has_data, n2=True).is_new is not has_data
 
 
 # -- the records and the data, on a host that keeps its files ----------------------------------------------------------
@@ -80,7 +80,7 @@ def plan_files(options: str) -> servers.Files:
 @contextlib.contextmanager
 def open_files(host: MemoryHost, options: str = DB, **cluster: t.Any) -> t.Iterator[WindowsNodeFiles]:
     host.add_directories("c:\\es")
-    peers = Peers({"name": "c", "owner": "me", "endpoints": ENDPOINTS, **cluster}) if cluster else None
+    peers = ClusterClient({"name": "c", "owner": "me", "endpoints": ENDPOINTS, **cluster}) if cluster else None
     with contextlib.ExitStack() as opened:
         yield WindowsNodeFiles(host, plan_files(options) if options else servers.Files(), peers, opened)
 
@@ -88,16 +88,16 @@ def open_files(host: MemoryHost, options: str = DB, **cluster: t.Any) -> t.Itera
 @pytest.mark.parametrize(
     ("occasion", "cluster", "held"),
     [
-        (Occasion.START, {}, [True]),
-        (Occasion.START, NEW, [False]),
-        (Occasion.RESTART, NEW, [True]),
-        (Occasion.RUNNING, {}, []),
-        (Occasion.RUNNING, {"hold": "restore"}, [True]),
-        (Occasion.RUNNING, {"release_hold": True}, [True]),
+        (StartReason.START, {}, [True]),
+        (StartReason.START, NEW, [False]),
+        (StartReason.RESTART, NEW, [True]),
+        (StartReason.RUNNING, {}, []),
+        (StartReason.RUNNING, {"hold": "restore"}, [True]),
+        (StartReason.RUNNING, {"release_hold": True}, [True]),
     ],
 )
 def test_a_hold_is_read_unless_preflight_has_just_done_so(
-    occasion: Occasion, cluster: dict[str, t.Any], held: list[bool]
+    occasion: StartReason, cluster: dict[str, t.Any], held: list[bool]
 ) -> None:
     with open_files(MemoryHost({HOLD: b""}), **cluster) as files:
         assert [bool(node.hold) for node in files.look(occasion)] == held
@@ -105,7 +105,7 @@ def test_a_hold_is_read_unless_preflight_has_just_done_so(
 
 def test_a_manager_without_nodes_has_no_records_to_wait_for() -> None:
     with open_files(MemoryHost(), "") as files:
-        assert (files.look(Occasion.START), files.is_mirrored) == ([], False)
+        assert (files.look(StartReason.START), files.is_mirrored) == ([], False)
 
 
 @pytest.mark.parametrize(
@@ -122,30 +122,30 @@ def test_a_manager_without_nodes_has_no_records_to_wait_for() -> None:
 def test_what_a_start_would_lose_is_found(content: Content, codes: list[str]) -> None:
     host = MemoryHost(content)
     with open_files(host) as files:
-        (node,) = files.look(Occasion.START)
+        (node,) = files.look(StartReason.START)
         host.calls.clear()
-        assert (files.look(Occasion.START), host.calls) == ([node], [])  # the start goes by what was decided on
+        assert (files.look(StartReason.START), host.calls) == ([node], [])  # the start goes by what was decided on
     assert ([problem.code for problem in (*node.losses, *node.index_faults)], node.runs) == (codes, False)
 
 
 @pytest.mark.parametrize(("options", "is_new"), [(IN_MEMORY, False), (RELATIVE, True)])
 def test_a_node_in_memory_is_never_new(options: str, is_new: bool) -> None:
     with open_files(MemoryHost(), options, **NEW) as files:
-        assert files.look(Occasion.START)[0].is_new is is_new
+        assert files.look(StartReason.START)[0].is_new is is_new
 
 
 def test_a_node_is_not_new_because_another_one_is() -> None:
     with open_files(MemoryHost(), RELATIVE, data={"n1": True, "n2": False}) as files:
-        assert not files.look(Occasion.START)[0].is_new
+        assert not files.look(StartReason.START)[0].is_new
 
 
 def test_a_node_with_unreadable_data_can_be_held() -> None:
     host = MemoryHost(DATA)
     host.errors["EsEntries", "d:\\db"] = 1392
     with open_files(host) as files:
-        (node,) = files.look(Occasion.HOLD)
+        (node,) = files.look(StartReason.HOLD)
         holds.acquire(node.place.config, "restore", "me")
-        assert files.look(Occasion.HOLD)[0].hold
+        assert files.look(StartReason.HOLD)[0].hold
         files.save()
     assert (node.runs, b'"restore"' in host.files[HOLD]) == (True, True)
 
@@ -162,7 +162,7 @@ def test_a_node_with_unreadable_data_can_be_held() -> None:
 def test_a_marker_is_written_unless_its_absence_says_the_same(content: Content, history: str, is_written: bool) -> None:
     host, line = MemoryHost({**DATA, **content}), f"{'b' * 32} {history} 4.1.4\n"
     with open_files(host) as files:
-        place = files.look(Occasion.START)[0].place
+        place = files.look(StartReason.START)[0].place
         history_marker.record(place.config, place.db, history_marker.Mark(*line.split()))
         files.save()
     assert host.files.get(MARK) == host.files.get(MARKS) == (line.encode() if is_written else None)
@@ -172,7 +172,7 @@ def test_data_that_go_aside_are_kept_with_their_marker() -> None:
     host = MemoryHost({**DATA, MARK: RESTORED})
     host.answers["EsProbeWriter"] = "OK"
     with open_files(host) as files:
-        aside = files.put_aside(files.look(Occasion.START)[0].place)
+        aside = files.put_aside(files.look(StartReason.START)[0].place)
         files.save()
     assert host.files == {f"{aside}\\writer.chk": POSITION, f"{aside}\\log-history": RESTORED}
 
@@ -181,7 +181,7 @@ def test_data_that_replace_unmarked_ones_get_their_marker() -> None:
     host = MemoryHost(DATA)
     host.answers["EsProbeWriter"] = "OK"
     with open_files(host) as files:
-        place = files.look(Occasion.START)[0].place
+        place = files.look(StartReason.START)[0].place
         files.save()
         files.put_aside(place)
         Path(place.db, "log-history").write_bytes(RESTORED)
@@ -193,7 +193,7 @@ def test_data_that_replace_unmarked_ones_get_their_marker() -> None:
 def test_only_a_directory_with_a_database_is_noted_and_only_once(content: Content) -> None:
     host = MemoryHost(content)
     with open_files(host) as files:
-        files.note(files.look(Occasion.START)[0].place)
+        files.note(files.look(StartReason.START)[0].place)
         files.save()
         assert host.files == ({**DATA, **NOTED} if content else {})
         host.changed.clear()
@@ -207,7 +207,7 @@ def test_only_a_directory_with_a_database_is_noted_and_only_once(content: Conten
 def test_the_database_that_a_start_has_made_is_noted(options: str, cluster: dict[str, t.Any], noted: Content) -> None:
     host = MemoryHost()
     with open_files(host, options, **cluster) as files:
-        files.look(Occasion.START)
+        files.look(StartReason.START)
         host.add(DATA)
         files.note_running()
     assert host.files == {**DATA, **noted}
@@ -265,4 +265,4 @@ def test_around_an_operation_the_database_and_an_unfinished_restore_are_reported
 
 def test_a_relative_index_is_not_looked_for_on_the_host() -> None:
     with open_files(MemoryHost(), "Db: d:\\db\nIndex: index\n") as files:
-        assert files.look(Occasion.START)[0].place.index.startswith("index")
+        assert files.look(StartReason.START)[0].place.index.startswith("index")

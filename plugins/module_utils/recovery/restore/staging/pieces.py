@@ -19,7 +19,7 @@ _MD5_DIGITS = 32  # at the end of a complete chunk or a table, in hex
 NO_CRC = -1
 
 
-class Likeness(t.NamedTuple):
+class FileFingerprint(t.NamedTuple):
     """What all copies of a file have in common: the size, the start of the header, and samples of the content."""
 
     size: int
@@ -45,12 +45,12 @@ class Piece(t.NamedTuple):
     is_final: bool = False
 
     @property
-    def likeness(self) -> Likeness:
+    def likeness(self) -> FileFingerprint:
         """The size, header fields and samples that all nodes' copies of this file share, to find a matching one.
 
         Before 24.6, each node writes its own chunk header and footer.
         """
-        return Likeness(self.size, self.head[: 2 * _RANGE_BYTES], self.middle)
+        return FileFingerprint(self.size, self.head[: 2 * _RANGE_BYTES], self.middle)
 
     @property
     def footer_sizes(self) -> str:

@@ -26,7 +26,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanat
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import (
+    Arguments,
+    ModuleFailed,
+    Result,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import target_choice, undo
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import (
@@ -371,7 +375,7 @@ class RestoreCoordinator:
 
     def _show_plan(self) -> None:
         """Print the plan. A dry run also writes it into the HTML report, if one is wanted."""
-        arguments: Result = {"outcome": self._run.plan.format_lines()}
+        arguments: Arguments = {"outcome": self._run.plan.format_lines()}
         gossip = self._observations.read_gossip()
         if self._request.is_dry_run and self._request.report_path and gossip:
             arguments |= {"gossip": gossip, "path": self._request.report_path}

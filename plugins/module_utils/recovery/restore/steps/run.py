@@ -22,7 +22,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan, Plan
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import Hosts, Result, RunState
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import (
+        Arguments,
+        Hosts,
+        Result,
+        RunState,
+    )
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
         Offer,
         Survey,
@@ -242,7 +247,7 @@ class RestoreRun:
 
     # The modules
 
-    def run_module(self, module: str, arguments: Result, *, check: bool = False) -> Result:
+    def run_module(self, module: str, arguments: Arguments, *, check: bool = False) -> Result:
         """Run a module on this host and collect its warnings; raise ModuleFailed if it fails."""
         result = self.hosts.run(self.host, module, arguments, check=check)
         self.warnings += result.pop("warnings", ())

@@ -25,7 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.me
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import format_time
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import segment_file, segments
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import Stretch
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import EpochRange
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import Segment
@@ -107,9 +107,9 @@ class Branches:
 
         ``last_event_time``: of this log's last event of a client, if the caller has read it.
         """
-        own, found, named = self._own, list[OtherLog](), list[Stretch]()
+        own, found, named = self._own, list[OtherLog](), list[EpochRange]()
 
-        def is_covered(end: Stretch) -> bool:
+        def is_covered(end: EpochRange) -> bool:
             """Tell whether this log, or one that is already listed, has all that leads to an end."""
             return self._contains(own, end, last_event_time or own.last) or any(self._contains(it, end) for it in named)
 
@@ -130,13 +130,13 @@ class Branches:
         """List the segments and placeholders of the database, also archived and damaged ones."""
         return [each for each in self._survey.segment_list.segments if each.database == self._database]
 
-    def _list_tips(self) -> list[Stretch]:
+    def _list_tips(self) -> list[EpochRange]:
         """List the end of each history, and of each second log in one history, the highest rank first."""
         last_of_history = {each.history: each for each in self._stretches}
         rivals = [each.stretch for each in self._survey.list_rivals(self._own)]
         return [each for each in reversed(self._stretches) if last_of_history[each.history] == each or each in rivals]
 
-    def _find_log(self, tip: Stretch) -> StoredLog | None:
+    def _find_log(self, tip: EpochRange) -> StoredLog | None:
         """Return the longest log that leads towards a tip; None if it has no usable backup."""
         survey, rank = self._survey, (tip.history_began, tip.epoch_number)
 
@@ -153,7 +153,7 @@ class Branches:
                 return logs[0].keep_intact()
         return None
 
-    def _compare(self, end: Stretch, name: str) -> OtherLog | None:
+    def _compare(self, end: EpochRange, name: str) -> OtherLog | None:
         """Describe the log with this end; None if it is known to add only records of the server."""
         shared = self._find_shared(self._own, end) or 0
         search = self._search(end, shared)
@@ -168,7 +168,7 @@ class Branches:
             version=search.version,
         )
 
-    def _trace(self, end: Stretch) -> dict[str, int]:
+    def _trace(self, end: EpochRange) -> dict[str, int]:
         """Map each epoch that is known to lead to an end to the position at which that log leaves it."""
         ends, epoch_id, position = dict[str, int](), end.epoch_id, end.end
         while epoch_id not in ("", segments.NO_EPOCH) and epoch_id not in ends:
@@ -177,12 +177,12 @@ class Branches:
                 epoch_id, position = first.previous_id, min(position, first.fork)
         return ends
 
-    def _find_shared(self, one: Stretch, other: Stretch) -> int | None:
+    def _find_shared(self, one: EpochRange, other: EpochRange) -> int | None:
         """Return the position up to which two logs are equal; None if no segments connect their epochs."""
         ours, theirs = self._trace(one), self._trace(other)
         return max((min(ours[epoch], theirs[epoch]) for epoch in ours.keys() & theirs.keys()), default=None)
 
-    def _contains(self, one: Stretch, other: Stretch, last_event_time: int = 0) -> bool:
+    def _contains(self, one: EpochRange, other: EpochRange, last_event_time: int = 0) -> bool:
         """Tell whether one log has all records of another. ``last_event_time``: of the first one, if it is known."""
         if (shared := self._find_shared(one, other)) is not None:
             return shared >= other.end
@@ -197,14 +197,14 @@ class Branches:
                 return fork == other.end
         return other.last <= last_event_time
 
-    def _find_fork(self, end: Stretch) -> int:
+    def _find_fork(self, end: EpochRange) -> int:
         """Return where the restore before an end has cut the log, or else where its first known epoch begins."""
         for manifest in self._backups:
             if manifest.history_began == end.history_began and (fork := History.parse(manifest.backup.history).fork):
                 return fork
         return min((each.start for each in self._stretches if each.history == end.history), default=end.start)
 
-    def _search(self, end: Stretch, start: int) -> _Search:
+    def _search(self, end: EpochRange, start: int) -> _Search:
         """Look for an event of a client in the last segments of a log, back to a position."""
         tail = self._list_tail(end, start)
         unreadable = (OSError, CorruptionError, FormatError, StorageError)
@@ -219,7 +219,7 @@ class Branches:
             return _Search(has_none=(tail[-1].start if tail else end.end) <= start, version=version)
         return _Search()
 
-    def _list_tail(self, end: Stretch, start: int) -> list[Segment]:
+    def _list_tail(self, end: EpochRange, start: int) -> list[Segment]:
         """List the segments that lead back from an end towards a position without a gap, up to the limits."""
         epochs, position, size = self._trace(end), end.end, 0
         tail: list[Segment] = []
@@ -234,7 +234,7 @@ class Branches:
         return tail
 
 
-def _find_end(log: StoredLog) -> Stretch:
+def _find_end(log: StoredLog) -> EpochRange:
     """Return the stretch in which a restore of a log ends, which is before any gap."""
     return log._replace(beyond_gap=None).stretch
 

@@ -23,8 +23,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import competition
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.competition import (
     Claim,
+    EpochRange,
     Rival,
-    Stretch,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_logs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_logs import StoredLog
@@ -57,7 +57,7 @@ class View(t.NamedTuple):
         return cls(survey, claim, databases - claim.list_dismissed(survey.list_stretches()) or databases)
 
     @classmethod
-    def of_stretch(cls, survey: Survey, end: Stretch) -> View:
+    def of_stretch(cls, survey: Survey, end: EpochRange) -> View:
         """Return the view that a claim of the log with this end would give."""
         return cls(
             survey, survey.claims.newest.renew(end.history, {end.epoch_id}, survey.list_stretches()), {end.database}
@@ -124,7 +124,7 @@ class Competitor(t.NamedTuple):
         return f"the log of {hosts} (database {self.log.manifest.backup.database[:8] or 'unknown'}, {end})"
 
 
-def list_competitors(survey: Survey, current: Stretch, rivals: t.Iterable[Rival]) -> list[Competitor]:
+def list_competitors(survey: Survey, current: EpochRange, rivals: t.Iterable[Rival]) -> list[Competitor]:
     """Return the current log and each rival with events that the operator may want; nothing if no rival has any."""
     wanted = []
     for rival in rivals:
@@ -138,7 +138,7 @@ def list_competitors(survey: Survey, current: Stretch, rivals: t.Iterable[Rival]
     return list(by_name.values()) if len(by_name) > 1 else []
 
 
-def _read_competitor(survey: Survey, end: Stretch) -> Competitor | None:
+def _read_competitor(survey: Survey, end: EpochRange) -> Competitor | None:
     """Describe the longest log that leads to a stretch; None if there is none with events."""
     view, event = View.of_stretch(survey, end), None
     log = view.find_latest()

@@ -71,7 +71,7 @@ class StoredLog(t.NamedTuple):
         return str(LogName(time, self.end, self.segments[-1].epoch_id[:EPOCH_DIGITS], backup.name))
 
     @property
-    def stretch(self) -> competition.Stretch:
+    def stretch(self) -> competition.EpochRange:
         """The history and the epoch in which the uploads of this log end."""
         last = self.beyond_gap or (self.segments[-1] if self.segments else None)
         return competition.describe_segment(last) if last else competition.describe_backup(self.manifest)

@@ -41,7 +41,9 @@ def test_the_reason_is_said_once():
 
 
 def test_a_change_is_refused_without_the_advice_to_restore_the_quorum(monkeypatch):
-    monkeypatch.setattr(nodes.Look, "__call__", lambda _look: ClusterView([node(n, AWAY) for n in (1, 2, 3)], 3))
+    monkeypatch.setattr(
+        nodes.ClusterPoller, "__call__", lambda _look: ClusterView([node(n, AWAY) for n in (1, 2, 3)], 3)
+    )
     with pytest.raises(GossipError, match=r"is not known.*recover nothing yet"):
         nodes.find_living_nodes(["10.0.0.1:2113"], None)
 

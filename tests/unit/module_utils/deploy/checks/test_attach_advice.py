@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.unm
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import contents, standing
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import unmanaged
 from tests.doubles.shared_repository import Bucket, bucket
 from tests.unit.module_utils.recovery.jobs.test_continuous_stopped import keep_open
@@ -37,7 +37,7 @@ class Container:
     def __init__(self, db: Path) -> None:
         self.db, self.ip, self.version = db, "127.0.0.1", "24.10.14-prerelease"
 
-    def sweep(self, peers: Peers) -> SimpleNamespace:
+    def sweep(self, peers: ClusterClient) -> SimpleNamespace:
         target = peers.targets[0]
         own = SimpleNamespace(epoch_id=Log(self.db).epochs[-1].id, is_master=True)
         view = SimpleNamespace(target=target, own=own, listed=[own], es_version=self.version, text="refused")
@@ -64,7 +64,7 @@ def container(bucket: Bucket, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Con
     monkeypatch.setattr(attach, "_check_host", lambda _node: ())
     monkeypatch.setattr(procfs, "is_of_container", lambda pid: procfs.parent(pid) == os.getpid())
     monkeypatch.setattr(locations, "find_outside", lambda _pid, inside: inside)
-    with keep_open(found.db / "writer.chk", "r+b"), mock.patch.object(Peers, "sweep", autospec=True) as sweep:
+    with keep_open(found.db / "writer.chk", "r+b"), mock.patch.object(ClusterClient, "sweep", autospec=True) as sweep:
         sweep.side_effect = found.sweep
         yield found
 

@@ -14,7 +14,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks i
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import last_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.last_version import _infer_from_software
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import kept, systemd, unit_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
+    keep_installed,
+    systemd,
+    unit_files,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 
 PYTHON = "/opt/python/3.11.2/bin/python3"
@@ -34,7 +38,7 @@ MANAGER = [PYTHON, "/opt/eventstore/es-manager.pyz", "--config", "/etc/eventstor
     ],
 )
 def test_the_version_of_a_command_line(command, version):
-    assert kept.parse_command_version(command) == version
+    assert keep_installed.parse_command_version(command) == version
 
 
 @pytest.fixture(params=["managers", "nodes"])

@@ -28,7 +28,7 @@ from tests.doubles.backup_repository import create, make_settings, needs_rclone
 if t.TYPE_CHECKING:
     from pathlib import Path
 
-CREATE = host_setup.Leave(creates=True)
+CREATE = host_setup.SetupPermissions(creates=True)
 GOOD = {"repository": "store:backups/", "remotes": {"store": {"type": "s3", "v2_auth": True}}, "passphrase": "hidden"}
 
 
@@ -128,7 +128,7 @@ def test_the_settings_are_stored_only_after_the_proof(tmp_path: Path) -> None:
     path, wanted = tmp_path / "repository.json", make_settings(tmp_path, "")
 
     def set_up(*, creates: bool = False, check: bool = False) -> dict[str, t.Any]:
-        return host_setup.set_up(wanted, "orders", path, host_setup.Leave(creates), check=check)
+        return host_setup.set_up(wanted, "orders", path, host_setup.SetupPermissions(creates), check=check)
 
     assert (set_up(check=True), set_up()["needs"]) == ({"changed": True, "id": None}, "repository")
     assert not list(tmp_path.iterdir())
@@ -202,7 +202,7 @@ class Host:
         self.path, self.wanted, self.refused = root / "settings", make_settings(root, ""), ""
 
     def set_up(self, *, check: bool = False, **leave: t.Any) -> dict[str, t.Any]:
-        return host_setup.set_up(self.wanted, "orders", self.path, host_setup.Leave(**leave), check=check)
+        return host_setup.set_up(self.wanted, "orders", self.path, host_setup.SetupPermissions(**leave), check=check)
 
     def recall(self) -> str | None:
         return host_setup.recall(self.wanted.location, "orders", self.path)["id"]
@@ -302,9 +302,9 @@ def test_no_repository_is_begun_inside_another(host: Host, check: bool) -> None:
 
 def test_the_first_check_asks_the_storage_only_about_new_settings(host: Host) -> None:
     host.refused = "list"
-    assert host_setup.check_first(host.wanted, "orders", host.path, host_setup.Leave()) == {"changed": False}
+    assert host_setup.check_first(host.wanted, "orders", host.path, host_setup.SetupPermissions()) == {"changed": False}
     with pytest.raises(StorageError, match="refused"):
-        host_setup.check_first(replace(host.wanted, keep_days=1), "orders", host.path, host_setup.Leave())
+        host_setup.check_first(replace(host.wanted, keep_days=1), "orders", host.path, host_setup.SetupPermissions())
 
 
 def test_settings_that_only_read_do_not_replace_those_that_write(host: Host) -> None:

@@ -12,8 +12,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import rollback, upload
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.held_chunks import HeldChunks
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.survey import Survey
 
 if t.TYPE_CHECKING:

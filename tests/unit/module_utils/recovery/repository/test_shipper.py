@@ -25,16 +25,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.re
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.links import open_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import continuous, units
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
-    branch,
     continuous_note,
     rebuild,
+    segment_cutter,
     segment_file,
     segments,
     shipper,
     upload,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.branch import Branch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.manifest import Manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segment_cutter import Branch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.segments import NO_EPOCH, Segment
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.shipper import Shipper
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.standing import Defect, OwnLog
@@ -215,7 +215,7 @@ def begin_log(root: Path) -> Writer:
 def cut(db: Path, start: int, last_commit: int) -> tuple[int, bool] | None:
     """Return where the records of the first chunk's next segment end, and whether it completes the chunk."""
     log = Log(db)
-    piece = branch.Branch(log).cut_piece(log.chunks[0], start, last_commit)
+    piece = segment_cutter.Branch(log).cut_piece(log.chunks[0], start, last_commit)
     return (start + len(piece.content.records), bool(piece.content.footer)) if piece else None
 
 
@@ -255,7 +255,7 @@ def test_a_record_of_an_open_transaction_can_end_a_segment(writer: Writer) -> No
 
 
 def test_a_full_segment_does_not_complete_its_chunk(writer: Writer, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(branch, "SEGMENT_BYTES", 200)
+    monkeypatch.setattr(segment_cutter, "SEGMENT_BYTES", 200)
     assert cut(write_to(writer, 500, 900, 1500), 300, 1000) == (500, False)
 
 
@@ -275,7 +275,7 @@ def test_what_follows_the_last_record_of_an_epoch_belongs_to_the_next(writer: Wr
     write_to(writer, end)
     writer.elect()
     assert cut(writer.close(), 300, 5000) == (end, False)
-    found = branch.Branch(Log(writer.directory))
+    found = segment_cutter.Branch(Log(writer.directory))
     first, second = found.spans
     assert (found.find_span(end - 1), found.find_span(end), second.previous_id) == (first, second, first.epoch.id)
     assert (found.has(first.epoch.id, end), found.has(first.epoch.id, end + 1)) == (True, False)
@@ -286,7 +286,7 @@ def test_a_log_without_its_first_epoch_is_refused(tmp_path: Path) -> None:
     write_to(writer, 300)
     for _ in range(2):
         with pytest.raises(FormatError, match="does not begin with an epoch"):
-            branch.Branch(Log(writer.close()))
+            segment_cutter.Branch(Log(writer.close()))
         writer.elect()
 
 
@@ -295,7 +295,7 @@ def test_a_chunk_that_shrinks_while_it_is_read_is_refused(writer: Writer, monkey
         os.truncate(path, 400)
         return open_file(path)
 
-    monkeypatch.setattr(branch, "open_file", open_shortened)
+    monkeypatch.setattr(segment_cutter, "open_file", open_shortened)
     with pytest.raises(FormatError, match="has become shorter"):
         cut(writer.directory, 0, 300)
 
@@ -366,10 +366,10 @@ def test_a_scavenged_chunk_says_nothing_about_what_was_written(writer: Writer) -
     write_to(writer, 950)
     writer.elect()
     log = Log(writer.close())
-    assert branch.Branch(log).spans[1].start == 950
+    assert segment_cutter.Branch(log).spans[1].start == 950
     log.chunks[:] = [chunk._replace(is_scavenged=True) for chunk in log.chunks]
-    assert branch.Branch(log).spans[1].start == 1000
-    assert all(map(branch.Branch(log).is_rewritten, log.chunks))
+    assert segment_cutter.Branch(log).spans[1].start == 1000
+    assert all(map(segment_cutter.Branch(log).is_rewritten, log.chunks))
 
 
 # ----------------------------------------------------------------------------------------------------------------------

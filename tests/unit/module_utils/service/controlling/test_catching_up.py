@@ -20,7 +20,7 @@ def wait(monkeypatch: pytest.MonkeyPatch, *, voters: int, was_started: bool) -> 
     monkeypatch.setattr(catching_up, "Watch", MagicMock())
     monkeypatch.setattr(catching_up, "find_stopped_nodes", lambda *_of: [MagicMock(state="Clone")])
     monkeypatch.setattr(catching_up, "missing", lambda *_of: ["es1 is Clone"])
-    monkeypatch.setattr(catching_up.Comeback, "wait", MagicMock(side_effect=ServiceError("no progress")))
+    monkeypatch.setattr(catching_up.RejoinWait, "wait", MagicMock(side_effect=ServiceError("no progress")))
     own = Stop("es", (frozenset({Endpoint("127.0.0.1", 2113)}),), 3)
     return catching_up.wait_until_caught_up(own, lambda: peers, str, float, was_started=was_started, wait_s=0)
 

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
     lost_log,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome, Steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
@@ -217,9 +217,9 @@ def test_a_node_whose_log_was_deleted_is_not_stopped_even_with_the_override(host
 
 def test_check_mode_needs_the_files_only_before_the_stop_for_an_operation(host: Host) -> None:
     host.patch(control.obstacles, "find", lambda _running, **how: [name for name, value in how.items() if value])
-    assert host.make().find_obstacles(Occasion.START) == ["has_files"]
-    assert host.make(check_mode=True).find_obstacles(Occasion.RESTART) == ["stops", "check_mode"]
-    assert host.make(check_mode=True).find_obstacles(Occasion.HOLD) == ["stops", "check_mode", "has_files"]
+    assert host.make().find_obstacles(StartReason.START) == ["has_files"]
+    assert host.make(check_mode=True).find_obstacles(StartReason.RESTART) == ["stops", "check_mode"]
+    assert host.make(check_mode=True).find_obstacles(StartReason.HOLD) == ["stops", "check_mode", "has_files"]
 
 
 def test_no_unit_is_installed_whose_node_could_not_write(host: Host) -> None:
@@ -238,7 +238,7 @@ def test_no_unit_is_installed_whose_node_could_not_write(host: Host) -> None:
 def test_without_endpoints_a_node_that_would_be_alone_is_asked_for_its_size(
     host: Host, state: str, planned: int, size: int | None
 ) -> None:
-    host.patch(discovery, "discover", lambda *_node: discovery.Found(None, [], None, None, (), 0, 3))
+    host.patch(discovery, "discover", lambda *_node: discovery.DiscoveredCluster(None, [], None, None, (), 0, 3))
     cluster = SimpleNamespace(override="orders", targets=[])
     options = SimpleNamespace(value={"ClusterSize": planned}.get)
     service = host.make({"effective": options, "nodes": lambda: STOP}, cluster=cluster)

@@ -14,7 +14,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import installed_control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, packaged, unit_name
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import (
+    foreign_services,
+    foreign_unit,
+    unit_name,
+)
 
 CONFIG = "/etc/eventstore/eventstore.conf"
 UNITS = {1: "es@a.service", 2: "es@b.service", 3: "cron.service", 4: ""}
@@ -23,7 +27,7 @@ UNITS = {1: "es@a.service", 2: "es@b.service", 3: "cron.service", 4: ""}
 @pytest.fixture(autouse=True)
 def _nodes(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(procfs, "unit", UNITS.get)
-    monkeypatch.setattr(packaged, "nodes", lambda: list(UNITS))
+    monkeypatch.setattr(foreign_services, "nodes", lambda: list(UNITS))
     monkeypatch.setattr(process_tree, "find_with_config", lambda _paths: list(UNITS))
     monkeypatch.setattr(process_tree, "find_config_file", lambda _pid: CONFIG)
     monkeypatch.setattr(foreign_unit, "explain_sharing", lambda unit, _pid: "it is cron" * (unit == "cron.service"))

@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.node_files import LinuxNodeFiles
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import admission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from tests.doubles.database import Database
 
@@ -43,18 +43,18 @@ def test_data_that_seem_sound_are_verified_once_before_a_start(
     monkeypatch.setattr(admission, "read_node", lambda _place, **_facts: node)
     monkeypatch.setattr(diagnosis, "diagnose_service", lambda *_node, **_limit: ["found"])
     files = open_files(place, verifies=True)
-    assert open_files(place).look(Occasion.START) == files.look(Occasion.HOLD) == [node]
-    assert files.look(Occasion.START) == [node if facts else replace(node, corruption=["found"])]
-    assert files.look(Occasion.START) == [node]
+    assert open_files(place).look(StartReason.START) == files.look(StartReason.HOLD) == [node]
+    assert files.look(StartReason.START) == [node if facts else replace(node, corruption=["found"])]
+    assert files.look(StartReason.START) == [node]
 
 
 def test_lost_data_and_an_unsafe_index_are_found_for_a_start_and_not_for_a_hold(place: Place) -> None:
     history_marker.note_directory(place.config, place.db)
     unsafe = replace(place, index=place.db)
-    for occasion, count in ((Occasion.START, 1), (Occasion.HOLD, 0)):
+    for occasion, count in ((StartReason.START, 1), (StartReason.HOLD, 0)):
         (node,) = open_files(unsafe).look(occasion)
         assert (len(node.losses), len(node.index_faults), node.runs) == (count, count, False)
-    assert not open_files(replace(unsafe, in_memory=True)).look(Occasion.START)[0].index_faults
+    assert not open_files(replace(unsafe, in_memory=True)).look(StartReason.START)[0].index_faults
 
 
 def test_moved_data_are_noted_and_data_that_go_aside_are_kept(place: Place) -> None:

@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.order import bring_to
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome, Steps, choose_steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
@@ -45,7 +45,7 @@ class Service:
     def find_running_nodes(self) -> Stop:
         return Stop("es", (), self.size)
 
-    def find_obstacles(self, _occasion: Occasion) -> list[str]:
+    def find_obstacles(self, _occasion: StartReason) -> list[str]:
         return ["obstacle"]
 
     def ask_size(self, stop: Stop, *, restarts: bool) -> Stop:
@@ -120,12 +120,12 @@ def test_the_steps_to_each_state(state: str, runs: bool, has_operation: bool, st
 @pytest.mark.parametrize(
     ("state", "facts", "asked"),
     [
-        ("started", {"runs": False, "may_discard": True}, (Occasion.START, ["obstacle"], 0)),
-        ("started", {"runs": True}, (Occasion.RUNNING, [], 0)),
-        ("started", {"runs": True, "may_discard": True}, (Occasion.RUNNING, [], 3)),
-        ("restarted", {"runs": True}, (Occasion.RESTART, ["obstacle"], 3)),
-        ("restarted", {"runs": True, "size": None}, (Occasion.RESTART, ["obstacle"], 5)),
-        ("stopped", {"runs": True, "has_operation": True, "size": None}, (Occasion.HOLD, ["obstacle"], 0)),
+        ("started", {"runs": False, "may_discard": True}, (StartReason.START, ["obstacle"], 0)),
+        ("started", {"runs": True}, (StartReason.RUNNING, [], 0)),
+        ("started", {"runs": True, "may_discard": True}, (StartReason.RUNNING, [], 3)),
+        ("restarted", {"runs": True}, (StartReason.RESTART, ["obstacle"], 3)),
+        ("restarted", {"runs": True, "size": None}, (StartReason.RESTART, ["obstacle"], 5)),
+        ("stopped", {"runs": True, "has_operation": True, "size": None}, (StartReason.HOLD, ["obstacle"], 0)),
     ],
 )
 def test_nothing_is_done_to_a_service_that_could_not_start(state: str, facts: dict[str, t.Any], asked: object) -> None:

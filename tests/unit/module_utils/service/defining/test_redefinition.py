@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import redefinition
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from tests.doubles.database import Database
-from tests.unit.module_utils.service.providers.test_kept import Host
+from tests.unit.module_utils.service.providers.test_keep_installed import Host
 
 BARE: dict[str, t.Any] = {"user": None, "group": None, "environment": {}, "writable": []}
 

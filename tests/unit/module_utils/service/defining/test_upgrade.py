@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
     StagedFiles,
     Upgrade,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
@@ -191,7 +191,7 @@ def test_the_way_back_is_to_what_a_node_of_the_previous_version_needs(tmp_path):
     params |= {"version": "20.10.6", "executable": "/opt/20/eventstored", "run_dir": str(tmp_path)}
     given = {"from": "5.0.11", "executable": "/opt/5/eventstored", "arguments": [], "files": [config], "revive": True}
     output = SimpleNamespace(warn=print, hide=lambda _values: None)
-    made = defined_task._make_upgrade(Request.parse(params), output, given)
+    made = defined_task._make_upgrade(ServiceOptions.parse(params), output, given)
     assert made.running.definition.environment == {}
     assert made._previous.running.definition.environment == {"LD_LIBRARY_PATH": "/opt/5"}
 

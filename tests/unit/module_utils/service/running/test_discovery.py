@@ -55,11 +55,11 @@ def network(monkeypatch: pytest.MonkeyPatch) -> Network:
     return Network(monkeypatch)
 
 
-def discover(text: str, version: str = "24.10.14") -> discovery.Found:
+def discover(text: str, version: str = "24.10.14") -> discovery.DiscoveredCluster:
     return discovery.discover([7], [layers.effective(option_set("database", version), file=text, checked=False)])
 
 
-def list_addresses(found: discovery.Found) -> list[str]:
+def list_addresses(found: discovery.DiscoveredCluster) -> list[str]:
     return [endpoint["address"] for endpoint in found.endpoints]
 
 
@@ -131,7 +131,7 @@ def test_the_cas_of_the_start_and_those_of_a_changed_file_are_trusted(tmp_path: 
     answers.options["trustedrootcertificatespath"] = f"{tmp_path}/old.crt"
     files = [f"TrustedRootCertificatesPath: {tmp_path}/new.crt", ""]
     configured = [layers.effective(option_set("database", "24.10.14"), file=text, checked=False) for text in files]
-    found = discovery.Found(answers, [], None, None, discovery._list_ca_paths(answers, configured), 3, 3)
+    found = discovery.DiscoveredCluster(answers, [], None, None, discovery._list_ca_paths(answers, configured), 3, 3)
     assert found.read_cas() == (old + new).decode()
     (tmp_path / "old.crt").unlink()
     assert found.read_cas() == new.decode()

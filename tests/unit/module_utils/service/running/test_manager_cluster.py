@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
     wait_until_caught_up,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.manager_cluster import (
     Manager,
     ManagerCluster,
@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import parse_options
 from tests.doubles.gossip.answers import AWAY, HEALTHY, REFUSED, Network, cluster_of
 
-TASK = Request("es", as_node={"host": "one"}, timeout=0, cluster={"stall": 0, "calm": 0})
+TASK = ServiceOptions("es", as_node={"host": "one"}, timeout=0, cluster={"stall": 0, "calm": 0})
 OWN = (frozenset({Endpoint("10.0.0.1", 2112)}),)
 RUNNING, STOPPED, CHANGED = Stop("es", OWN, 3), Stop("es", ()), Stop("es", OWN, None)
 SEEDS = "DiscoverViaDns: false\nGossipSeed: ['10.0.0.2:30777']"

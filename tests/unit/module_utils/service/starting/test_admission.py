@@ -25,11 +25,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
     describe_cluster,
     read_node,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Node, StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from tests.doubles.gossip.answers import HEALTHY, cluster_of, node
 from tests.doubles.waited_time import WaitedTime
 from tests.unit.module_utils.service.starting.test_start_conditions import (
@@ -64,7 +64,7 @@ class Host:
         self.root, self.clock, self.answers, self.keeps_down = root, clock, ONE_DOWN, False
         self.nodes: list[Node] = []
         self.done: list[str] = []
-        self.occasions: list[Occasion] = []
+        self.occasions: list[StartReason] = []
 
     def add(self, number: int = 3, mark: Mark | None = MARK, **facts: t.Any) -> Place:
         at = replace(PLACES[number], config=f"{self.root}/n{number}.yaml", db=f"{self.root}/n{number}")
@@ -78,17 +78,17 @@ class Host:
 
     def admit(self, *, empty: bool = False, check: bool = False, alone: bool = False, **cluster: t.Any) -> Admission:
         given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "wait": 2, "stall": 4}
-        peers = None if alone else Peers(given | cluster)
+        peers = None if alone else ClusterClient(given | cluster)
         return Admission(
             self, peers, service="es", version="5.0.11", is_manager=True, start_empty=empty, check_mode=check
         )
 
-    def decide(self, occasion: Occasion = Occasion.START, **given: t.Any) -> Admission:
+    def decide(self, occasion: StartReason = StartReason.START, **given: t.Any) -> Admission:
         admission = self.admit(**given)
         admission.decide(occasion)
         return admission
 
-    def look(self, occasion: Occasion) -> list[Node]:
+    def look(self, occasion: StartReason) -> list[Node]:
         self.occasions.append(occasion)
         return [
             replace(
@@ -226,9 +226,9 @@ def test_a_foreign_service_starts_no_unfit_data_even_with_start_empty(host: Host
 def test_a_refused_stop_takes_back_only_the_holds_that_it_made(host: Host) -> None:
     held, free = host.add(2), host.add(3)
     for given in ({"check": True}, {"alone": True}):
-        assert (host.decide(Occasion.HOLD, hold="patch", **given).hold(), host.done) == ([], [])
+        assert (host.decide(StartReason.HOLD, hold="patch", **given).hold(), host.done) == ([], [])
     holds.acquire(held.config, "patch", "bob")
-    admission = host.decide(Occasion.HOLD, hold="patch", owner="ann", hold_arguments={"a": "b"}, hold_limit="es3")
+    admission = host.decide(StartReason.HOLD, hold="patch", owner="ann", hold_arguments={"a": "b"}, hold_limit="es3")
     made = admission.hold()
     assert holds.read_hold(free.config)._replace(since="") == ("patch", "ann", "", {"a": "b"}, "es3", "5.0.11")
     admission.take_back(made)
@@ -338,7 +338,7 @@ def test_a_node_without_its_data_is_unguarded_only_during_a_start_with_start_emp
     lost = host.add(3, **LOST)
     host.add(4)
     host.keeps_down = True
-    assert host.admit().decide(Occasion.START) == ["gone. Mount it"]
+    assert host.admit().decide(StartReason.START) == ["gone. Mount it"]
     assert host.start(host.decide()) == (False, False)
     assert (host.done, history_marker.read_noted(lost.config)) == (["note n4", "save", "start"], [MARK])
     host.done.clear()
@@ -361,7 +361,7 @@ def test_exchanged_data_are_accepted_for_a_node_that_is_to_start(
     Path(at.db, "log-history").write_text(MARK._replace(token="b" * 32).line)
     assert host.start(host.decide(), runs=service_runs)[0] == starts
     assert history_marker.read(at.config, at.db).is_vouched_for == starts
-    assert host.occasions[-1] == (Occasion.RUNNING if service_runs else Occasion.START)
+    assert host.occasions[-1] == (StartReason.RUNNING if service_runs else StartReason.START)
 
 
 def test_a_node_in_memory_or_without_a_directory_gets_no_mark(host: Host) -> None:
@@ -433,7 +433,7 @@ def test_the_directory_is_noted_even_if_the_mark_cannot_be_written_or_read(
 
 
 def test_the_members_are_the_nodes_with_all_their_addresses() -> None:
-    peers = Peers({"name": "c", "starting": ["host1"]})
+    peers = ClusterClient({"name": "c", "starting": ["host1"]})
     target = node(1, HEALTHY).target
     peers.targets = [target, replace(target, kind="manager"), replace(target, name="", host="b", internal=None)]
     assert [(each.name, each.addresses, each.is_starting) for each in describe_cluster(peers).members] == [
@@ -519,7 +519,7 @@ def test_the_former_size_is_asked_for_and_never_taken_for_one(
     host: Host, monkeypatch: pytest.MonkeyPatch, given: int | None, told: int, size: int
 ) -> None:
     host.answers = ALL_UP
-    monkeypatch.setattr(Peers, "sizes", lambda _peers, seen: {each.key: told for each in seen.nodes if told})
+    monkeypatch.setattr(ClusterClient, "sizes", lambda _peers, seen: {each.key: told for each in seen.nodes if told})
     assert host.admit(cluster_size=given).ask_size(Stop("es", ADDRESSES), restarts=True).cluster_size == size
 
 
@@ -539,4 +539,4 @@ def test_a_restart_makes_a_cluster_of_one_only_of_the_last_node(
     host.answers = answers
     host.nodes = [replace(host.nodes[0], place=replace(at, effective=place("127.0.0.1", size=1).effective))]
     with pytest.raises(ServiceError, match="would have ClusterSize 1") if is_refused else contextlib.nullcontext():
-        host.admit(data={}, **cluster).decide(Occasion.RESTART, size_before=3)
+        host.admit(data={}, **cluster).decide(StartReason.RESTART, size_before=3)

@@ -22,11 +22,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.histor
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import NodeData
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import conditions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import Case, Node, Occasion
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import (
+    Node,
+    StartContext,
+    StartReason,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import Hold
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place, make_place
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
 
 ONE_DOWN = [node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED)]
@@ -69,7 +73,7 @@ class Start(t.NamedTuple):
     node: Node
     cluster: t.Mapping[str, t.Any] = {}
     sweeps: t.Sequence[t.Any] = (ONE_DOWN,)
-    occasion: Occasion = Occasion.START
+    occasion: StartReason = StartReason.START
     obstacles: t.Sequence[str] = ()
     start_empty: bool = False
     is_check: bool = False
@@ -80,13 +84,13 @@ def decide(start: Start) -> ServiceError | None:
     class Files:
         keeps_down = False
 
-        def look(self, _occasion: Occasion) -> list[Node]:
+        def look(self, _occasion: StartReason) -> list[Node]:
             return [start.node]
 
     sweeps = list(start.sweeps)
     given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "stall": 0.2, **start.cluster}
     options = {"service": "es", "version": "4.1.4", "is_manager": False, "start_empty": start.start_empty}
-    admission = Admission(t.cast("t.Any", Files()), Peers(given), check_mode=start.is_check, **options)
+    admission = Admission(t.cast("t.Any", Files()), ClusterClient(given), check_mode=start.is_check, **options)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(query, "ask", lambda *_asked: sweeps.pop(0) if sweeps[1:] else sweeps[0])
         patch.setattr(election, "LONGEST_S", 0.02)
@@ -106,15 +110,18 @@ REFUSED_STARTS = {
         "held",
         Start(replace(SOUND, hold=Hold("promote", "", "", {"stop_cluster": "c"})), {"release_hold": True}),
     ),
-    "held for another operation": ("held", Start(HELD, {"hold": "restore"}, occasion=Occasion.HOLD)),
-    "could not start after the operation": ("cannot-start", Start(SOUND, occasion=Occasion.HOLD, obstacles=["port"])),
+    "held for another operation": ("held", Start(HELD, {"hold": "restore"}, occasion=StartReason.HOLD)),
+    "could not start after the operation": (
+        "cannot-start",
+        Start(SOUND, occasion=StartReason.HOLD, obstacles=["port"]),
+    ),
     "Index is Db": ("unsafe-index", Start(BAD_INDEX, start_empty=True)),
-    "Index has become Db": ("unsafe-index", Start(replace(BAD_INDEX, runs=True), occasion=Occasion.RESTART)),
+    "Index has become Db": ("unsafe-index", Start(replace(BAD_INDEX, runs=True), occasion=StartReason.RESTART)),
     "half restored": ("restore-unfinished", Start(replace(SOUND, is_half_restored=True))),
     "corrupt": ("data-damaged", Start(replace(SOUND, corruption=["truncate.chk is empty"]))),
     "corrupt, and running": (
         "data-damaged",
-        Start(replace(SOUND, runs=True, corruption=["truncate.chk is empty"]), occasion=Occasion.RESTART),
+        Start(replace(SOUND, runs=True, corruption=["truncate.chk is empty"]), occasion=StartReason.RESTART),
     ),
     "data gone": ("data-missing", Start(LOST)),
     "newer data after a reinstall": ("data-newer", Start(replace(SOUND, last=LastData(mark=NEWER)))),
@@ -130,7 +137,7 @@ REFUSED_STARTS = {
     "one too many": ("surplus-node", Start(replace(SOUND, place=place(size=1)))),
     "shrinks too far": (
         "surplus-node",
-        Start(replace(SOUND, place=place(size=1)), occasion=Occasion.RESTART, size_before=3),
+        Start(replace(SOUND, place=place(size=1)), occasion=StartReason.RESTART, size_before=3),
     ),
     "new, the others not seen": ("start-empty", Start(NEW, {"data": {"n3": False}}, [ALL_DOWN])),
     "new, one not seen": ("start-empty", Start(NEW, {"data": {"n1": False}}, [ALL_DOWN])),
@@ -147,7 +154,7 @@ REFUSED_STARTS = {
     "an election without an end": ("start-empty", Start(OTHER, sweeps=[LEADERLESS], start_empty=True)),
     "too few for the size with which it runs": (
         "start-empty",
-        Start(replace(OTHER, runs=True), occasion=Occasion.RUNNING, start_empty=True, size_before=5),
+        Start(replace(OTHER, runs=True), occasion=StartReason.RUNNING, start_empty=True, size_before=5),
     ),
     "too few for the size of its file": (
         "start-empty",
@@ -161,13 +168,13 @@ ALLOWED_STARTS = {
     "as ever": Start(SOUND),
     "by its operation": Start(HELD, {"hold": "patch", "hold_owner": "ann@laptop:17:es3"}),
     "released": Start(HELD, {"release_hold": True}),
-    "a restore brings the data": Start(LOST, {"hold": "restore"}, occasion=Occasion.HOLD),
+    "a restore brings the data": Start(LOST, {"hold": "restore"}, occasion=StartReason.HOLD),
     "a rollback": Start(replace(SOUND, last=LastData("/db", (NEWER,), NEWER))),
     "it had another when the play began": Start(SOUND, {"data": {**BOTH, "n3": "former"}}),
     "the others are encrypted or away": Start(OTHER, {"data": {"n1": True, "n2": None}}),
     "it is encrypted": Start(replace(SOUND, data=replace(DATA, identity=""))),
     "all get a new database": Start(OTHER, {"new": "c"}),
-    "it has joined already": Start(replace(OTHER, runs=True), occasion=Occasion.RESTART),
+    "it has joined already": Start(replace(OTHER, runs=True), occasion=StartReason.RESTART),
     "exchanged, and compared": Start(EXCHANGED),
     "exchanged, and compared with one": Start(EXCHANGED, {"data": {"n2": BOTH["n2"]}}),
     "a reinstalled replica, and compared": Start(REPLICA, {"data": {"n1": BOTH["n1"]}, "cluster_size": 2}),
@@ -230,7 +237,7 @@ def test_a_new_node_is_told_whose_data_it_would_outvote() -> None:
 
 def test_a_manager_starts_beside_a_node_without_its_data_and_keeps_that_down() -> None:
     """Also after a crash that its other node has outlived: the lease needs the managers."""
-    case = conditions.Case("es", "4.1.4", Occasion.START, [replace(SOUND, runs=True), LOST], keeps_down=True)
+    case = conditions.StartContext("es", "4.1.4", StartReason.START, [replace(SOUND, runs=True), LOST], keeps_down=True)
     assert (conditions.find_refusals(case), conditions.list_kept_down(case)) == ([], [LOST])
     assert conditions.find_refusals(replace(case, nodes=[LOST]))
     assert conditions.find_refusals(replace(case, keeps_down=False))
@@ -246,9 +253,9 @@ def test_a_manager_gets_its_new_node_only_when_the_others_have_quorum(
     files = MagicMock(keeps_down=True, look=lambda _occasion: nodes)
     given = {"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3, "data": BOTH, "stall": 0.2}
     options = {"service": "es", "version": "4.1.4", "is_manager": True, "start_empty": False, "check_mode": False}
-    admission = Admission(files, Peers(given), **options)
+    admission = Admission(files, ClusterClient(given), **options)
     monkeypatch.setattr(query, "ask", lambda *_asked: ALL_DOWN)
-    admission.decide(Occasion.START)
+    admission.decide(StartReason.START)
     with admission.let_in(Outcome()):
         assert note.read_text() == "/db\n"
     monkeypatch.setattr(query, "ask", lambda *_asked: sweep)
@@ -274,18 +281,18 @@ def test_a_node_that_is_in_sync_again_after_its_exits_keeps_its_data(
 ) -> None:
     monkeypatch.setattr(query, "ask", lambda *_asked: [*ONE_DOWN[:2], node(3, HEALTHY if is_back else REFUSED)])
     files = MagicMock(keeps_down=False, look=lambda _occasion: [SOUND])
-    peers = Peers({"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3})
+    peers = ClusterClient({"name": "c", "endpoints": ENDPOINTS, "cluster_size": 3})
     admission = Admission(
         files, peers, service="es", version="4.1.4", is_manager=False, start_empty=True, check_mode=False
     )
-    admission.decide(Occasion.RUNNING)
+    admission.decide(StartReason.RUNNING)
     assert admission.list_damaged() == ([] if is_back else [SOUND.place])
 
 
 # ----------------------------------------------------------------------------------------------------------------------
 # When a node gives up its data at a start, and to which nodes and occasions each condition applies.
 
-START, RESTART, HOLD, RUNNING = Occasion.START, Occasion.RESTART, Occasion.HOLD, Occasion.RUNNING
+START, RESTART, HOLD, RUNNING = StartReason.START, StartReason.RESTART, StartReason.HOLD, StartReason.RUNNING
 FULL, UNSEEN = NodeData(True, "one", "original"), NodeData()
 CORRUPT = replace(SOUND, corruption=["truncate.chk is empty"])
 SURPLUS = replace(SOUND, place=place(size=1))
@@ -306,15 +313,15 @@ def make_cluster(*data: NodeData, starting: t.Container[int] = (), **changes: t.
 SEEN = make_cluster(FULL, FULL)
 
 
-def make_case(*nodes: Node, occasion: Occasion = START, cluster: t.Any = SEEN, **more: t.Any) -> Case:
-    return Case("es", "4.1.4", occasion, nodes, cluster, **more)
+def make_case(*nodes: Node, occasion: StartReason = START, cluster: t.Any = SEEN, **more: t.Any) -> StartContext:
+    return StartContext("es", "4.1.4", occasion, nodes, cluster, **more)
 
 
 def runs(stopped: Node) -> Node:
     return replace(stopped, runs=True)
 
 
-def find_refusal_code(case: Case, answers: t.Any = ONE_DOWN) -> str:
+def find_refusal_code(case: StartContext, answers: t.Any = ONE_DOWN) -> str:
     """Return the code of the refusal, or an empty string."""
     problems = conditions.find_refusals(case)
     if not problems and conditions.needs_sweep(case):
@@ -376,7 +383,7 @@ BAD_LEADER = make_cluster(FULL, FULL, corrupt=["n1"])
         pytest.param(make_case(NEW_REPLICA, cluster=BAD_LEADER), ALL_DOWN, "", id="no leader to copy from"),
     ],
 )
-def test_a_node_without_data_needs_a_quorum_of_the_others(case: Case, answers: t.Any, code: str) -> None:
+def test_a_node_without_data_needs_a_quorum_of_the_others(case: StartContext, answers: t.Any, code: str) -> None:
     assert find_refusal_code(case, answers) == code
 
 
@@ -407,7 +414,7 @@ TOO_NEW = replace(SOUND, last=LastData(mark=NEWER))
         (make_case(SOUND, release_hold=True), ""),
     ],
 )
-def test_data_are_in_question_only_for_a_node_that_is_about_to_join_with_them(case: Case, code: str) -> None:
+def test_data_are_in_question_only_for_a_node_that_is_about_to_join_with_them(case: StartContext, code: str) -> None:
     assert find_refusal_code(case) == code
 
 
@@ -433,7 +440,7 @@ def make_fourth_node(*, is_replica: bool) -> Node:
         (make_case(), ""),
     ],
 )
-def test_only_a_voter_that_joins_with_a_new_size_needs_a_place(case: Case, code: str) -> None:
+def test_only_a_voter_that_joins_with_a_new_size_needs_a_place(case: StartContext, code: str) -> None:
     assert find_refusal_code(case, [node(number, HEALTHY) for number in (1, 2, 3)]) == code
 
 
@@ -441,7 +448,7 @@ def test_only_a_voter_that_joins_with_a_new_size_needs_a_place(case: Case, code:
     ("occasion", "size", "code"),
     [(RESTART, 3, "surplus-node"), (HOLD, 3, "surplus-node"), (RESTART, 4, ""), (RESTART, 5, ""), (RUNNING, 3, "")],
 )
-def test_a_restart_with_a_smaller_size_must_not_allow_two_leaders(occasion: Occasion, size: int, code: str) -> None:
+def test_a_restart_with_a_smaller_size_must_not_allow_two_leaders(occasion: StartReason, size: int, code: str) -> None:
     """One of five nodes gets ClusterSize 3. It could elect a leader with one other, and so could the other three."""
     five = cluster_of("Master", "Slave", "Slave", "Slave", "Slave")
     shrinking = runs(replace(SOUND, place=place(size=size)))

@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import as_node
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import Peers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 
 @pytest.mark.parametrize(("is_check", "override"), [(True, ""), (False, ""), (False, "orders")])
@@ -18,7 +18,7 @@ def test_the_own_node_is_named_and_a_dry_run_stays_one(
 ) -> None:
     given = {**dict.fromkeys(("leaving", "batch", "may_skip", "unfiltered"), ()), "host": "es1", "is_exempt": False}
     given["is_decided"] = bool(override)
-    peers = Peers(
+    peers = ClusterClient(
         {"name": "orders", "endpoints": ["127.0.0.1:1", "127.0.0.2:1"], "override": override, "as_node": given}
     )
     monkeypatch.setattr(peers, "sweep", MagicMock())

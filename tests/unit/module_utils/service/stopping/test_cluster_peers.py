@@ -22,7 +22,7 @@ TEXTS |= {"override": "orders", "new": "orders"}
 
 
 def test_options_that_are_not_set_grant_nothing() -> None:
-    made = peers.Peers({"name": "orders"})
+    made = peers.ClusterClient({"name": "orders"})
     assert {getattr(made, name) for name in TEXTS} == {""}
     assert (made.targets, made.size, made.whole, made.release_hold) == ([], 0, False, False)
     assert (made.data, made.starting, made.corrupt, made.hold_arguments) == ({}, (), (), {})
@@ -31,7 +31,9 @@ def test_options_that_are_not_set_grant_nothing() -> None:
 def test_each_option_is_read() -> None:
     plain = {**TEXTS, "name": "orders", "starting": ["es1"], "corrupt": ["es2/db"], "whole": True, "release_hold": True}
     times = {"settle": 1, "wait": 2, "stall": 3, "calm": 4}
-    made = peers.Peers({**plain, **times, "data": {"es1/db": True}, "hold_arguments": {"a": 0, "b": "", "c": None}})
+    made = peers.ClusterClient(
+        {**plain, **times, "data": {"es1/db": True}, "hold_arguments": {"a": 0, "b": "", "c": None}}
+    )
     assert {name: getattr(made, name) for name in plain} == plain
     assert (made.settle_s, made.wait_s, made.stall_s, made.calm_s) == (1, 2, 3, 4)
     assert (list(made.data), made.hold_arguments) == (["es1/db"], {"a": "0"})
@@ -43,14 +45,14 @@ def test_each_option_is_read() -> None:
 )
 def test_another_name_and_an_impossible_time_are_refused(option: str, value: object) -> None:
     with pytest.raises(ServiceError, match=option):
-        peers.Peers({"name": "orders", option: value})
+        peers.ClusterClient({"name": "orders", option: value})
 
 
 def test_a_sweep_counts_by_the_size_of_the_caller_then_by_that_of_the_option(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(peers.query, "ask", lambda *_asked: [])
-    sized = peers.Peers({"name": "orders", "cluster_size": 3})
+    sized = peers.ClusterClient({"name": "orders", "cluster_size": 3})
     assert (sized.sweep(5).cluster_size, sized.sweep().cluster_size) == (5, 3)
-    assert not peers.Peers({"name": "orders"}).sweep().size_is_given
+    assert not peers.ClusterClient({"name": "orders"}).sweep().size_is_given
 
 
 def test_only_managers_are_asked_for_the_lease_and_at_their_internal_address(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -60,9 +62,9 @@ def test_only_managers_are_asked_for_the_lease_and_at_their_internal_address(mon
         {"kind": "manager", "address": "es1:30778", "internal": "es1:30777"},
         {"kind": "manager", "address": "es2:30778"},
     ]
-    managed = peers.Peers({"name": "orders", "owner": "ann", "endpoints": endpoints})
+    managed = peers.ClusterClient({"name": "orders", "owner": "ann", "endpoints": endpoints})
     assert managed.make_lease_client() == ["ann", "es1:30777", "es2:30778"]
-    assert peers.Peers({"name": "orders", "endpoints": endpoints[:1]}).make_lease_client() is None
+    assert peers.ClusterClient({"name": "orders", "endpoints": endpoints[:1]}).make_lease_client() is None
 
 
 def test_the_certificate_of_a_node_is_loaded_only_with_tls(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -70,7 +72,7 @@ def test_the_certificate_of_a_node_is_loaded_only_with_tls(monkeypatch: pytest.M
     monkeypatch.setattr(peers.loading, "load_identity", load)
     monkeypatch.setattr(peers.query, "build_sweeper", lambda trust: SimpleNamespace(tls=trust))
     for trust in (None, "the context"):
-        peers.Peers({"name": "orders", "tls": trust}).introduce(("node.crt", "node.key", ""))
+        peers.ClusterClient({"name": "orders", "tls": trust}).introduce(("node.crt", "node.key", ""))
     load.assert_called_once_with("the context", "node.crt", "node.key", "")
 
 
@@ -97,7 +99,7 @@ def options(monkeypatch: pytest.MonkeyPatch) -> dict[Endpoint, object]:
 def test_a_node_is_asked_for_its_size_again_after_silence_a_restart_or_an_introduction(
     options: dict[Endpoint, object],
 ) -> None:
-    made, before, restarted = peers.Peers({"name": "orders"}), see(), see("Follower start=2")
+    made, before, restarted = peers.ClusterClient({"name": "orders"}), see(), see("Follower start=2")
     options.update(zip(KEYS, [status(401), REFUSED, size(3)]))
     assert made.sizes(before) == {KEYS[2]: 3}
     options.update(dict.fromkeys(KEYS, size(5)))
@@ -105,12 +107,14 @@ def test_a_node_is_asked_for_its_size_again_after_silence_a_restart_or_an_introd
     assert made.sizes(restarted) == {KEYS[1]: 5, KEYS[2]: 5}
     made.introduce(("node.crt", "node.key", ""))
     assert made.sizes(see("Follower dead")) == {KEYS[0]: 5, KEYS[1]: 5}
-    assert peers.Peers({"name": "orders"}).sizes(view.ClusterView([node(1, HEALTHY)], 3)) == {}  # up to 5.x
+    assert peers.ClusterClient({"name": "orders"}).sizes(view.ClusterView([node(1, HEALTHY)], 3)) == {}  # up to 5.x
 
 
 @pytest.mark.usefixtures("options")
 def test_a_stop_is_refused_by_the_size_with_which_the_nodes_run() -> None:
-    (problem,) = peers.Peers({"name": "orders"}).refusals([see()], conditions.Stop("es", (frozenset(KEYS[2:]),)))
+    (problem,) = peers.ClusterClient({"name": "orders"}).refusals(
+        [see()], conditions.Stop("es", (frozenset(KEYS[2:]),))
+    )
     assert problem.code == "no-majority"
 
 
@@ -119,5 +123,5 @@ def test_a_long_stop_is_refused_while_any_other_node_is_away(options: dict[Endpo
     cluster, stop = view.ClusterView([*see().views, silent], 3), conditions.Stop("es", (frozenset(KEYS[2:]),))
     options.update(dict.fromkeys(KEYS, size(3)))
     for whole, codes in ((False, []), (True, ["others-away"])):
-        problems = peers.Peers({"name": "orders", "whole": whole}).refusals([cluster], stop)
+        problems = peers.ClusterClient({"name": "orders", "whole": whole}).refusals([cluster], stop)
         assert [problem.code for problem in problems] == codes

@@ -115,7 +115,7 @@ def test_a_replica_is_not_taken_for_a_voter_if_only_one_of_its_answers_tells(vie
 @pytest.fixture
 def managers(monkeypatch: pytest.MonkeyPatch) -> Managers:
     made = Managers(monkeypatch, "taken")
-    monkeypatch.setattr(job_lock.Peers, "make_lease_client", lambda *_words: made.connect())
+    monkeypatch.setattr(job_lock.ClusterClient, "make_lease_client", lambda *_words: made.connect())
     return made
 
 

@@ -124,7 +124,7 @@ def lent(monkeypatch):
 def cluster(endpoints=DATABASES, **changes):
     given = {"name": "c", "endpoints": endpoints, "cluster_size": 3, "owner": "me"}
     times = {"settle": 0.05, "wait": 0.3, "stall": 0.2, "calm": 0.0}
-    return peers.Peers({**given, **times, **changes})
+    return peers.ClusterClient({**given, **times, **changes})
 
 
 def permit(asked, members=NODE2, *, check_mode=False):
@@ -643,7 +643,9 @@ class Restart:
         endpoints = [{"kind": "database", "address": f"10.0.0.{number}:2113"} for number in range(1, size + 1)]
         endpoints += [{"kind": "manager", "address": "10.0.0.1:30778"}] if has_managers else []
         times = {"settle": 0.0, "wait": 5, "stall": 5, "calm": 0.0}
-        cluster = peers.Peers({"name": "c", "endpoints": endpoints, "cluster_size": size, "owner": "me", **times})
+        cluster = peers.ClusterClient(
+            {"name": "c", "endpoints": endpoints, "cluster_size": size, "owner": "me", **times}
+        )
         cluster.alarm = self.calls.alarm
         return permission.permit(cluster, stop(2), hold_s=hold_s, check_mode=check)
 

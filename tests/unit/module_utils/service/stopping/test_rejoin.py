@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import Comeback
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import RejoinWait
 from tests.doubles.gossip.answers import REFUSED, cluster_of, node
 from tests.doubles.waited_time import WaitedTime
 
@@ -50,7 +50,7 @@ def wait(
         return cluster
 
     stop = Stop("es", tuple(frozenset({Endpoint(f"10.0.0.{number}", 2113)}) for number in stopped))
-    comeback = Comeback(stop, (before or see()).in_sync, look, watch, stall_s=2, calm_s=calm_s)
+    comeback = RejoinWait(stop, (before or see()).in_sync, look, watch, stall_s=2, calm_s=calm_s)
     return comeback.wait("orders", problem, work)
 
 

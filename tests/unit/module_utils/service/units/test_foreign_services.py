@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.pla
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, readiness, server_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import packaged, planned
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_services, planned
 
 UNIT = """[Service]
 ExecStart=/bin/bash -c 'echo $$$ > /run/eventstore/eventstore.pid; exec /usr/bin/eventstored'
@@ -67,8 +67,8 @@ def package(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Package:
     monkeypatch.setattr(systemd, "BOOTED", tmp_path)
     monkeypatch.setattr(systemd, "UNITS", tmp_path / "units")
     monkeypatch.setattr(systemd, "show", made.show)
-    monkeypatch.setattr(packaged, "package_of", lambda _path: "eventstoredb-ee")
-    monkeypatch.setattr(packaged, "nodes", lambda: iter(()))
+    monkeypatch.setattr(foreign_services, "package_of", lambda _path: "eventstoredb-ee")
+    monkeypatch.setattr(foreign_services, "nodes", lambda: iter(()))
     monkeypatch.setattr(server_start, "DEFAULT_FILES", {"eventstored": [str(made.config)], "kurrentd": ["/absent"]})
     return made
 
@@ -89,7 +89,7 @@ def test_no_new_database_begins_beside_that_of_a_package(package: Package, state
 def test_a_stopped_node_without_db_has_the_directory_of_its_own_series(package: Package) -> None:
     """Options of 20.6 and later are in KurrentDB, too, whose default is another one."""
     package.config.write_text("NodeIp: 192.168.1.11\nInsecure: true\n")
-    found = packaged.find("eventstore.service")
+    found = foreign_services.find("eventstore.service")
     assert found is not None
     assert found.directory == "/var/lib/eventstore"
 
@@ -113,7 +113,7 @@ def test_another_node_may_begin_beside_one_that_was_taken_over(package: Package)
     first, second = package.machine(eventstore_nodes=nodes)["nodes"]
     data.note(first["config"], f"{package.path}/old")
     assert package.codes(eventstore_nodes=nodes) == []
-    assert packaged.find_forgotten_data(planned.locate_data(second)) == []
+    assert foreign_services.find_forgotten_data(planned.locate_data(second)) == []
 
 
 def test_a_package_without_data_is_in_no_ones_way(package: Package) -> None:
@@ -135,7 +135,7 @@ def test_what_a_drop_in_says_besides_is_known(package: Package) -> None:
     folder = package.path / "units/eventstore.service.d"
     folder.mkdir()
     (folder / "override.conf").write_text("[Service]\nEnvironment=EVENTSTORE_DB=/x A=b\nMemoryMax=8G\n# Nice=5\n")
-    found = packaged.find("eventstore.service")
+    found = foreign_services.find("eventstore.service")
     assert found is not None
     assert found.directives == ("MemoryMax=8G",)
     assert found.start.command == ["/usr/bin/eventstored"]
@@ -185,7 +185,7 @@ def node_on(db: Path, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[None]:
     with subprocess.Popen([sys.executable, program], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as node:
         assert node.stdout
         node.stdout.readline()
-        monkeypatch.setattr(packaged, "nodes", lambda: iter([node.pid]))
+        monkeypatch.setattr(foreign_services, "nodes", lambda: iter([node.pid]))
         monkeypatch.setattr(procfs, "unit", lambda _pid: "eventstore.service")
         try:
             yield
@@ -225,9 +225,9 @@ def test_a_start_is_refused_for_the_reasons_of_preflight_only(
     """Files are written between the two. A node that runs keeps its data, and another one may begin beside it."""
     machine = package.machine()
     place = planned.locate_data(machine["nodes"][0])
-    assert packaged.find_forgotten_data(place) == [*planned.find_service_conflicts(machine)] != []
+    assert foreign_services.find_forgotten_data(place) == [*planned.find_service_conflicts(machine)] != []
     with node_on(package.path / "old", monkeypatch):
-        assert packaged.find_forgotten_data(place) == [*planned.find_service_conflicts(machine)] == []
+        assert foreign_services.find_forgotten_data(place) == [*planned.find_service_conflicts(machine)] == []
 
 
 def test_a_node_of_others_is_described_by_what_it_has_printed(
@@ -245,7 +245,7 @@ def test_a_node_of_others_is_described_by_what_it_has_printed(
         find_servers.programs, "said", lambda *_words, **_more: ""
     )  # no journal, and no package manager
     with node_on(package.path / "old", monkeypatch):
-        (pid,) = packaged.nodes()
+        (pid,) = foreign_services.nodes()
         monkeypatch.setattr(procfs, "all_pids", lambda: iter([pid]))
         entry = {"@mt": dump.read_text(), "ProcessId": pid}
         (log / "log20261224.json").write_text(json.dumps(entry) + "\n")
@@ -264,7 +264,7 @@ def test_a_node_of_others_is_described_by_what_it_has_printed(
 def test_what_a_unit_made_by_hand_says_besides_is_known(package: Package) -> None:
     package.fragment = package.path / "units/eventstore.service"
     package.fragment.write_text(f"{UNIT}User=es\nRestart=always\nNice=-5\nSlice=db.slice\n")
-    found = packaged.find("eventstore.service")
+    found = foreign_services.find("eventstore.service")
     assert found is not None
     assert found.directives == ("Nice=-5", "Slice=db.slice")
 
@@ -282,7 +282,7 @@ def test_limits_and_dependencies_are_those_that_systemd_has(package: Package) ->
         "Requires": "sysinit.target system.slice pool-mount.service",
         "After": "network-online.target systemd-journald.socket",
     }
-    found = packaged.find("eventstore.service")
+    found = foreign_services.find("eventstore.service")
     assert found is not None
     assert [" ".join(line.split()) for line in found.directives] == [
         *("CPUAffinity=0 1", "ExecStartPre=/usr/bin/unlock ...", "MemoryMax=6G"),
@@ -303,7 +303,7 @@ def test_a_relative_program_and_directory_are_where_the_unit_starts_them(
 ) -> None:
     (package.path / "start").write_text(script)
     package.fragment.write_text(f"[Service]\n{lines.format(script=package.path / 'start')}\n")
-    found = packaged.find("eventstore.service")
+    found = foreign_services.find("eventstore.service")
     assert found is not None
     assert (found.program, found.directory) == ("/opt/store/eventstored", "/opt/store/data")
 
@@ -311,7 +311,7 @@ def test_a_relative_program_and_directory_are_where_the_unit_starts_them(
 def test_a_stopped_node_has_the_directory_of_its_file_of_variables(package: Package) -> None:
     (package.path / "variables").write_text('# the big disk\nEVENTSTORE_DB="/big"\n')
     package.fragment.write_text(f"{UNIT}EnvironmentFile=-{package.path}/variables\nEnvironment=EVENTSTORE_DB=/x\n")
-    found = packaged.find("eventstore.service")
+    found = foreign_services.find("eventstore.service")
     assert found is not None
     assert found.directory == "/big"
 
@@ -334,8 +334,8 @@ def test_the_package_of_a_file_is_known_on_machines_with_rpm(monkeypatch: pytest
     program.write_text(f'#!/bin/sh\ncase "$*" in {cases} esac\n')
     program.chmod(0o755)
     monkeypatch.setenv("PATH", f"{folder}:/usr/bin:/bin")
-    assert packaged.package_of(f"{tmp_path}/owned") == "eventstoredb-ee"
-    assert packaged.package_of(f"{tmp_path}/other") == ""
+    assert foreign_services.package_of(f"{tmp_path}/owned") == "eventstoredb-ee"
+    assert foreign_services.package_of(f"{tmp_path}/other") == ""
 
 
 def test_a_stopped_service_has_the_file_that_its_variable_names(package: Package) -> None:

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     list_voting_nodes,
     map_node_roles,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import Looks
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostStates
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST
@@ -41,7 +41,7 @@ _MOUNT = "If its data is on a disk that is not mounted, mount it first"
 _RECOVER = Remedy("To see what data is left and how to recover", Playbook("recover"))
 
 
-def add_ways_back(gossip: Facts, plan: Plan, looks: Looks) -> list[ProblemFacts]:
+def add_ways_back(gossip: Facts, plan: Plan, looks: HostStates) -> list[ProblemFacts]:
     """Return the problems of the cluster, and one with remedies for each node that is down and each silent machine."""
     problems: list[ProblemFacts] = gossip["problems"]
     if any(problem["code"] in _OVERRIDING for problem in problems):
@@ -73,14 +73,14 @@ def _drop_guess(problem: ProblemFacts, found: t.Iterable[Problem]) -> ProblemFac
     return {**problem, "hint": ""} if is_explained else problem
 
 
-def _report_corrupt_nodes(looks: Looks) -> t.Iterator[Problem]:
+def _report_corrupt_nodes(looks: HostStates) -> t.Iterator[Problem]:
     """Report each node with corrupt files, even if it answers: it serves for a while after each start."""
     for name, node in identity.index_seen_nodes(looks).items():
         if node.get("corruption"):
             yield report_corruption(node["corruption"], name.rpartition("/")[0], name)
 
 
-def _report_down_nodes(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequence[str]) -> t.Iterator[Problem]:
+def _report_down_nodes(gossip: Facts, plan: Plan, looks: HostStates, silent: t.Sequence[str]) -> t.Iterator[Problem]:
     deployed = index_own_nodes(looks)
     gone = _list_silent_machines(gossip, looks, silent)
     can_go_on_without = gone and len(_list_voters_left(plan, gone)) >= plan["quorum_size"]
@@ -106,19 +106,19 @@ def _report_down_nodes(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequen
             yield Problem("not-running", text, hint, name, [Remedy("To start the stopped nodes", start)])
 
 
-def _is_all_data_missing(plan: Plan, looks: Looks) -> bool:
+def _is_all_data_missing(plan: Plan, looks: HostStates) -> bool:
     nodes = identity.index_seen_nodes(looks)
     seen = [nodes.get(name, {}) for name in map_node_roles(plan)]
     return all(node.get("is_data_missing") and not node["running"] for node in seen)  # a running one has its files open
 
 
-def _has_majority_of_data(gossip: Facts, plan: Plan, looks: Looks) -> bool:
+def _has_majority_of_data(gossip: Facts, plan: Plan, looks: HostStates) -> bool:
     nodes = identity.index_seen_nodes(looks)
     with_data = [name for name in list_voting_nodes(plan) if nodes.get(name, {}).get("has_data")]
     return bool(gossip["has_quorum"]) or len(with_data) >= plan["quorum_size"]
 
 
-def _advise_on_empty_machine(gossip: Facts, plan: Plan, looks: Looks, name: str) -> list[Remedy]:
+def _advise_on_empty_machine(gossip: Facts, plan: Plan, looks: HostStates, name: str) -> list[Remedy]:
     nodes = identity.index_seen_nodes(looks).values()
     if all(look.get("nodes") for look in looks.values()) and all(node["has_data"] is False for node in nodes):
         return [Remedy("To deploy a new cluster, into which a backup can be restored", Playbook("site"))]
@@ -132,12 +132,12 @@ def _advise_on_empty_machine(gossip: Facts, plan: Plan, looks: Looks, name: str)
     return [Remedy("If the host is new, to replicate all events to it", Playbook("replace", {LOST: host}))]
 
 
-def _runs_with_other_size(plan: Plan, looks: Looks) -> bool:
+def _runs_with_other_size(plan: Plan, looks: HostStates) -> bool:
     nodes = identity.index_seen_nodes(looks).values()
     return any(node["running"] and node.get("cluster_size") not in (None, plan["cluster_size"]) for node in nodes)
 
 
-def _report_silent_leavers(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
+def _report_silent_leavers(plan: Plan, looks: HostStates) -> t.Iterator[Problem]:
     """Report silent machines that are to leave, while the others still count them. Later they may be switched off."""
     hosts = [host for host, look in looks.items() if look.get("is_silent") and plan["hosts"][host]["leaving"]]
     if hosts and _runs_with_other_size(plan, looks):
@@ -146,7 +146,7 @@ def _report_silent_leavers(plan: Plan, looks: Looks) -> t.Iterator[Problem]:
         yield Problem("machine-unreachable", text, "Switch them on", ", ".join(hosts), [never])
 
 
-def _list_silent_machines(gossip: Facts, looks: Looks, silent: t.Sequence[str]) -> list[str]:
+def _list_silent_machines(gossip: Facts, looks: HostStates, silent: t.Sequence[str]) -> list[str]:
     """List the machines of which neither the login nor a node answers, unless the others see that node alive."""
     alive = {member["host"] for member in gossip["members"] if member["answers"] or member["is_alive"]}
     of_silent = dict.fromkeys(name.rpartition("/")[0] for name in silent)
@@ -157,7 +157,9 @@ def _list_voters_left(plan: Plan, gone: t.Container[str]) -> list[str]:
     return [name for name in list_voting_nodes(plan) if name.rpartition("/")[0] not in gone]
 
 
-def _report_silent_machines(gossip: Facts, plan: Plan, looks: Looks, silent: t.Sequence[str]) -> t.Iterator[Problem]:
+def _report_silent_machines(
+    gossip: Facts, plan: Plan, looks: HostStates, silent: t.Sequence[str]
+) -> t.Iterator[Problem]:
     hosts = _list_silent_machines(gossip, looks, silent)
     if not hosts:
         return

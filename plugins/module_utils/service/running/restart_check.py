@@ -26,7 +26,7 @@ class Opened(t.NamedTuple):
 
 
 @dataclass(frozen=True)
-class Before:
+class NodeAtStop:
     """A node at its stop. ``directory`` is empty if it had none open. ``dependants``: the units that stopped with it.
 
     ``is_restart`` is false after ``state: stopped``, when the operator may change the node on purpose.
@@ -53,7 +53,7 @@ def _is_in_memory(pid: int) -> bool:
     return bool(options and options.value("MemDb"))
 
 
-def find_fault(before: Before, now: Opened) -> str:
+def find_fault(before: NodeAtStop, now: Opened) -> str:
     """Say why the node is not its former self; empty if it is. Its data may have been moved, or copied in full."""
     place = data.Place("", now.directory, "", in_memory=not now.directory, option="Db")
     if now.directory != before.directory and data.find_losses(place, None, [before.directory]):
@@ -64,7 +64,7 @@ def find_fault(before: Before, now: Opened) -> str:
     return ""
 
 
-def keep(note: Path, before: Before) -> list[str]:
+def keep(note: Path, before: NodeAtStop) -> list[str]:
     """Leave the comparison to a later run, too. Return a warning if that fails: a full disk must not prevent a stop."""
     try:
         atomic.make_directory(note.parent, 0o755)
@@ -74,7 +74,7 @@ def keep(note: Path, before: Before) -> list[str]:
     return []
 
 
-def recall(note: Path) -> Before | None:
+def recall(note: Path) -> NodeAtStop | None:
     """Read what ``keep`` has written; None if there is no note, and StorageError if it cannot be understood."""
     text = notes.read_if_exists(note)
     if text is None:
@@ -82,6 +82,6 @@ def recall(note: Path) -> Before | None:
     with contextlib.suppress(ValueError, TypeError, KeyError, AttributeError):
         stored = json.loads(text)
         if stored.pop("format") == FORMAT:
-            return Before(**stored)
+            return NodeAtStop(**stored)
     hint = "Check that the node's options name its own database, and remove the file"
     raise StorageError(f"expected a note of format {FORMAT} about the node's database", where=str(note), hint=hint)

@@ -15,7 +15,7 @@ from pathlib import PurePosixPath
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import Request
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
 
 ALL, VERSION, ENVIRONMENT, DIRECTORIES = "all", "version", "environment", "directories"
 PARTS = (ALL, VERSION, ENVIRONMENT, DIRECTORIES)
@@ -39,7 +39,7 @@ def parse_command_version(command: t.Sequence[str]) -> str:
     return next(filter(parse_release, reversed(PurePosixPath(program).parts[:-1])), "")
 
 
-def keeps_anything(request: Request) -> bool:
+def keeps_anything(request: ServiceOptions) -> bool:
     """Tell whether a task leaves any part of an installed service as it is."""
     if request.redefine is None or ALL in request.redefine:
         return False
@@ -56,7 +56,7 @@ def keeps_command(parts: t.Collection[str], *, is_other_version: bool) -> bool:
     return ENVIRONMENT not in parts
 
 
-def follow_unit(request: Request, unit: Installed) -> tuple[Request, bool]:
+def follow_unit(request: ServiceOptions, unit: Installed) -> tuple[ServiceOptions, bool]:
     """Return the request with the values of the unit, and whether it changes any part of the unit."""
     parts = request.redefine or ()
     followed = replace(request, user=unit.user, group=unit.group)
@@ -76,7 +76,7 @@ def follow_unit(request: Request, unit: Installed) -> tuple[Request, bool]:
     return followed, has_new_variables or has_new_directories
 
 
-def follow_command(request: Request, command: t.Sequence[str]) -> Request:
+def follow_command(request: ServiceOptions, command: t.Sequence[str]) -> ServiceOptions:
     """Return the request that gives this command line; the same one if es_service has not made that line."""
     if "--config" not in command[1:-1]:
         return request
@@ -87,7 +87,7 @@ def follow_command(request: Request, command: t.Sequence[str]) -> Request:
     )
 
 
-def is_other_version(request: Request, command: t.Sequence[str]) -> bool:
+def is_other_version(request: ServiceOptions, command: t.Sequence[str]) -> bool:
     """Tell whether a command line is known to start another version than the task names."""
     planned = parse_command_version([request.executable, *request.arguments])
     return parse_command_version(command) not in ("", planned, request.version)

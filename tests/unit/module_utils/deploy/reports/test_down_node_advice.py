@@ -9,7 +9,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import read_problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.ways_back import add_ways_back
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.down_node_advice import add_ways_back
 
 VARIABLES = {"eventstore_version": "24.10.14", "eventstore_tls": "insecure", "eventstore_cluster_name": "orders"}
 

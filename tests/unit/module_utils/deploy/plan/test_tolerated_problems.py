@@ -10,7 +10,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_preflight
 from ansible_collections.eventstore.cluster.plugins.filter import es_plan_for
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import undeployed
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import tolerated_problems
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from tests.unit.playbooks.test_redefining_tasks import REDEFINED
@@ -83,7 +83,7 @@ def test_a_restore_that_changes_the_version_refuses_because_it_writes_the_config
 
 
 def test_none_of_these_playbooks_deploys_settings() -> None:
-    for playbook in (*undeployed.FINDING_NODES, *undeployed.KEEPING_SETTINGS):
+    for playbook in (*tolerated_problems.FINDING_NODES, *tolerated_problems.KEEPING_SETTINGS):
         assert playbook not in REDEFINED
         parts = [task.args["parts"] for task in list_tasks(playbook) if task.module == "es_machine"]
         assert ("files" in str(parts)) == (playbook == "start")  # which leaves staged files alone after a mistake

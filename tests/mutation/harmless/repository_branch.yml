@@ -1,9 +1,0 @@
-# SPDX-License-Identifier: GPL-3.0-or-later
----
-The log begins with an epoch at position 0, so there is always a chunk, and a record before the end of a chunk:
-  - "repository/branch.Branch._find_start: without `not chunk`"
-  - "repository/branch.Branch._find_start: without `last`"
-Inside a chunk that is not scavenged, the previous record ends where the epoch begins:
-  - "repository/branch.Branch._find_start: without `chunk.end != epoch.position`"
-Without a record, both ways return None and True:
-  - "repository/branch.Branch._find_last_record: without `record`"
