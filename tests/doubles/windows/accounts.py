@@ -6,7 +6,7 @@ from __future__ import annotations
 import re
 import typing as t
 
-from tests.doubles.windows.machine import NotUnderstood
+from tests.doubles.windows.machine import Machine, NotUnderstood
 
 # Well-known names are translated by Windows; their SIDs are not.
 NAMES = {
@@ -38,6 +38,8 @@ ALIASES = {
     "BU": "S-1-5-32-545",
     "AU": "S-1-5-11",
 }
+# The service control manager has these names in every language.
+SERVICE_ACCOUNTS = {"nt authority\\localservice": "S-1-5-19", "nt authority\\networkservice": "S-1-5-20"}
 SID = {"deployer": "S-1-5-21-1004336348-1177238915-682003330-1001"}
 
 GENERIC_ALL, GENERIC_EXECUTE, GENERIC_WRITE = 0x10000000, 0x20000000, 0x40000000
@@ -96,6 +98,18 @@ def entries(sddl: str) -> list[Entry] | None:
             return None
         found.append(Entry(kind, bits, sid))
     return found
+
+
+def may_listen(machine: Machine, account: str, url: str) -> bool:
+    """Whether a service with this account may listen at a URL. Only LocalSystem needs no reservation of its own."""
+    if account == "LocalSystem":
+        return True
+    known, locale = machine.setting("accounts"), machine.setting("locale")
+    sid = SERVICE_ACCOUNTS.get(account.lower()) or sid_of(account, known, locale)
+    return any(
+        entry.kind == "A" and entry.rights & (GENERIC_EXECUTE | GENERIC_ALL) and entry.sid in (sid, ALIASES["WD"])
+        for entry in entries(machine.read("urlacl").get(url, "")) or []
+    )
 
 
 def shown(sddl: str) -> str:

@@ -8,6 +8,7 @@ import typing as t
 from tests.doubles.windows.machine import Machine, NotUnderstood, Refused
 
 SERVICES = "system\\currentcontrolset\\services\\"
+VARIABLES = "system\\currentcontrolset\\control\\session manager\\environment"  # every service gets them
 
 
 def read(machine: Machine, key: str) -> dict[str, t.Any]:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import ntpath
 import re
 import signal
 import subprocess
@@ -28,6 +29,7 @@ CONSTANTS = {STOPPED: "STOPPED", START_PENDING: "START_PENDING", RUNNING: "RUNNI
 OK = 0
 ACCESS_DENIED, ALREADY_RUNNING, DISABLED, NOT_INSTALLED = 5, 1056, 1058, 1060
 NOT_STARTED, TERMINATED, MARKED, EXISTS = 1062, 1067, 1072, 1073
+DEPENDANTS_RUN = 1051
 SILENT = 1053  # the program does not answer the service control manager within 30 s
 AUTOMATIC, MANUAL, OFF = 2, 3, 4
 STOP_TIMEOUT_S = 20.0
@@ -219,11 +221,18 @@ def stop(machine: Machine, name: str) -> int:
     running = process(found[1])
     if not running:
         return NOT_STARTED
+    dependants = (find(machine, each) for each in found[1].get("dependants", []))
+    if any(each and process(each[1]) for each in dependants):  # docs: ControlService
+        return DEPENDANTS_RUN
+    return _end(machine, found[0], running)
+
+
+def _end(machine: Machine, name: str, running: psutil.Process) -> int:
     running.terminate()
     with contextlib.suppress(psutil.TimeoutExpired, psutil.NoSuchProcess):
         running.wait(STOP_TIMEOUT_S)
     services = machine.read("services")
-    services[found[0]].update(pid=None, exit_code=0)
+    services[name].update(pid=None, exit_code=0)
     machine.write("services", services)
     return OK
 
@@ -233,10 +242,10 @@ def _launch(machine: Machine, name: str, service: Service) -> str:
     folder = machine.folder / "run" / name
     folder.mkdir(parents=True, exist_ok=True)
     try:
-        urls = _translate(machine, service["config"], folder)
+        urls = _translate(machine, service, folder)
     except (OSError, Refused, ValueError, yaml.YAMLError) as error:
         return f"{service['config']}: {error}"
-    unreserved = [url for url in urls if not _may_listen(machine, url)]
+    unreserved = [url for url in urls if not accounts.may_listen(machine, service["account"], url)]
     if unreserved:
         return f"Access is denied: {unreserved[0]} is not reserved for the service's account"
     programs = software.programs(machine.folder / "run")
@@ -272,14 +281,15 @@ def _launch_node(machine: Machine, name: str, service: Service) -> str:
         return "it exits at once, as machine.json says"
     if _lacks_runtime(machine, version):
         return "Unable to load DLL 'duckdb' or one of its dependencies"
-    directory = _read(machine, config)["Db"]
+    options = _read_node(machine, service, config)
+    directory = options["Db"]
     is_denied = machine.path(directory).exists() and not rights.local_service_writes(machine, directory)
     if service["account"] != "LocalSystem" and is_denied:
         return f"Access to the path '{directory}' is denied."
     folder = machine.folder / "run" / name
     folder.mkdir(parents=True, exist_ok=True)
     target = folder / "node.yaml"
-    target.write_text(yaml.safe_dump(_local(machine, _read(machine, config))), encoding="utf-8")
+    target.write_text(yaml.safe_dump(_local(machine, options)), encoding="utf-8")
     _spawn(service, [str(software.node(machine.folder / "run", version)), "--config", str(target)], folder)
     return ""
 
@@ -314,7 +324,7 @@ def _launch_wrapper(machine: Machine, name: str, service: Service) -> str:
     urls = _urls(options, 2112, 2113) if int(version.partition(".")[0]) < 20 else []
     is_denied = service["account"] != "LocalSystem" and not (
         all(rights.local_service_writes(machine, options[option]) for option in ("Db", "Log"))
-        and all(_may_listen(machine, url) for url in urls)
+        and all(accounts.may_listen(machine, service["account"], url) for url in urls)
     )
     folder = machine.folder / "run" / name
     folder.mkdir(parents=True, exist_ok=True)
@@ -336,9 +346,9 @@ NODE_SERVICES = re.compile(r"24\.10\.([6-9]|\d\d)|25\.1\.\d+|26\.\d+\.\d+")
 CHILDREN: list[subprocess.Popen[bytes]] = []
 
 
-def _translate(machine: Machine, config: str, folder: Path) -> list[str]:
+def _translate(machine: Machine, service: Service, folder: Path) -> list[str]:
     """Write the files that the manager and its nodes really read; the URLs that they listen on."""
-    options = _read(machine, config)
+    options = _read(machine, service["config"])
     urls = _urls(options, 30777, 30778)
     watchdog = options.get("WatchdogConfig")
     lines = []
@@ -350,7 +360,7 @@ def _translate(machine: Machine, config: str, folder: Path) -> list[str]:
             words = _split(line[2:])
             if len(words) != 2 or words[0] != "--config":
                 raise ValueError(f"{watchdog}: the stand-in knows --config PATH only, not {line!r}")
-            node = _read(machine, words[1])
+            node = _read_node(machine, service, words[1])
             urls += _urls(node, 2112, 2113)
             target = folder / f"node{number}.yaml"
             default = {"Log": str(folder / "logs")}  # the stand-in's own is /var/log of this computer
@@ -370,8 +380,16 @@ def _translate(machine: Machine, config: str, folder: Path) -> list[str]:
 def urls_of(machine: Machine, config: str, *, is_manager: bool) -> list[str]:
     """The URLs of a manager or a node, as its file says now; none if it cannot be read."""
     with contextlib.suppress(OSError, Refused, ValueError, KeyError, yaml.YAMLError):
-        return _urls(_read(machine, config), *((30777, 30778) if is_manager else (2112, 2113)))
+        if is_manager:
+            return _urls(_read(machine, config), 30777, 30778)
+        return _urls(_read(machine, config) | wrappers.read_system_options(machine), 2112, 2113)
     return []
+
+
+def _read_node(machine: Machine, service: Service, path: str) -> dict[str, t.Any]:
+    """The variables of the system override the file. By default the data are next to the program (Locations.cs)."""
+    default = {"Db": ntpath.join(ntpath.dirname(program_of(service)), "data")}
+    return default | _read(machine, path) | wrappers.read_system_options(machine)
 
 
 def _read(machine: Machine, path: str) -> dict[str, t.Any]:
@@ -397,16 +415,8 @@ def _urls(options: dict[str, t.Any], internal: int, external: int) -> list[str]:
     return [url for side in addresses.SIDES for url in addresses.list_http_prefixes(known, side)]
 
 
-def _may_listen(machine: Machine, url: str) -> bool:
-    sddl = machine.read("urlacl").get(url, "")
-    allowed = accounts.GENERIC_EXECUTE | accounts.GENERIC_ALL
-    return any(
-        entry.kind == "A" and entry.rights & allowed and entry.sid in ("S-1-5-19", "S-1-1-0")
-        for entry in accounts.entries(sddl) or []
-    )
-
-
 def end_all(machine: Machine) -> None:
     """Stop what runs, as a machine does that is switched off in order."""
-    for name, _process in running(machine):
-        stop(machine, name)
+    for name, each in running(machine):
+        with contextlib.suppress(psutil.NoSuchProcess):
+            _end(machine, name, each)

@@ -33,13 +33,23 @@ def gather_options(machine: Machine, values: dict[str, t.Any]) -> dict[str, t.An
     pairs = [line.removeprefix("EVENTSTORE_").split("=", 1) for line in values.get("AppEnvironmentExtra", [])]
     pairs = [pair for pair, line in zip(pairs, values.get("AppEnvironmentExtra", [])) if line.startswith("EVENTSTORE_")]
     pairs += [[name, quoted or bare] for name, quoted, bare in found]
-    given = {re.sub("[-_]", "", name.title()): yaml.safe_load(text) for name, text in pairs}
+    given = read_system_options(machine) | _convert(pairs)
     options = {"Db": ntpath.join(home, "data"), "Log": ntpath.join(home, "logs")}
     if "Config" in given:
         content = machine.get(_resolve(directory, given.pop("Config")))
         options |= yaml.safe_load(content.decode("utf-16" if content.startswith(codecs.BOM_UTF16_LE) else "utf-8-sig"))
     options |= given
     return options | {name: _resolve(directory, options[name]) for name in ("Db", "Log", "Index") if name in options}
+
+
+def read_system_options(machine: Machine) -> dict[str, t.Any]:
+    """The options that the variables of the system give to each node."""
+    variables = registry.read(machine, registry.VARIABLES).items()
+    return _convert([name.partition("_")[2], text] for name, text in variables if name.startswith("EVENTSTORE_"))
+
+
+def _convert(pairs: t.Iterable[t.Sequence[str]]) -> dict[str, t.Any]:
+    return {re.sub("[-_]", "", name.title()): yaml.safe_load(text) for name, text in pairs}
 
 
 def _resolve(directory: str, path: str) -> str:
