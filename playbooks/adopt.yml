@@ -5,6 +5,7 @@
 #   eventstore_admin_password     also compares this inventory with the options of the running nodes, and names the differences
 #   -e adopt_inventory=FILE.yml   file to write on this computer (default: adopted.yml); must not exist. A cluster of the vendor's package is named after it:
 #                                 orders.yml makes orders
+#   -e eventstore_inventory_group=GROUP   adopts the hosts of this group, and writes them as that group, for an inventory with several clusters
 - name: Check that the inventory has hosts
   ansible.builtin.import_playbook: check_group.yml
   vars:
@@ -19,6 +20,7 @@
   vars:
     adopt_path: "{{ adopt_inventory | default('adopted.yml') | expanduser | realpath }}"
     adopt_name: "{{ adopt_path | basename | splitext | first | regex_replace('[^A-Za-z0-9-]+', '-') if adopt_inventory is defined else 'cluster1' }}"
+    adopt_group: "{{ eventstore_inventory_group | default('eventstore') }}"
     adopt_authorities: "{{ ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten | map(attribute='authorities', default='')
       | select | unique | join }}"
     __adopt_is_unmanaged: "{{ ansible_play_hosts_all | length == 1 and adopt_found.volume is defined }}"
@@ -101,7 +103,7 @@
 
     - name: Write the inventory
       ansible.builtin.copy:
-        content: "{{ ansible_play_hosts | eventstore.cluster.es_adopt(hostvars, adopt_differing.problems | default([]), adopt_name) }}"
+        content: "{{ ansible_play_hosts | eventstore.cluster.es_adopt(hostvars, adopt_differing.problems | default([]), adopt_name, adopt_group) }}"
         dest: "{{ adopt_path }}"
         mode: "0644"
       delegate_to: localhost
@@ -114,7 +116,8 @@
         outcome:
           - "The inventory is in {{ adopt_path }}. Read its first lines, then check
             {{ 'what' if __adopt_is_unmanaged | bool else 'that nothing' }} would change:"
-          - ansible-playbook eventstore.cluster.{{ adopt_next }} -i {{ adopt_path }} --check --diff
+          - ansible-playbook eventstore.cluster.{{ adopt_next }} -i {{ adopt_path }} --check --diff{{
+            '' if adopt_group == 'eventstore' else ' -e eventstore_inventory_group=' ~ adopt_group }}
       vars:
         adopt_next: "{{ 'take_over' if ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten | selectattr('service', 'defined')
           else 'site' }}"

@@ -27,7 +27,7 @@ description:
   - Writes what M(eventstore.cluster.es_servers) found on the hosts, registered as C(adopt_found), as an inventory
     with which the roles find the cluster unchanged. Comments at the top list what is unknown.
 extends_documentation_fragment: eventstore.cluster.filters.machines
-positional: _input, hostvars, differing, name
+positional: _input, hostvars, differing, name, group_name
 options:
   differing:
     description: The C(problems) that M(eventstore.cluster.es_drift) found between the running nodes and this inventory.
@@ -39,6 +39,11 @@ options:
     type: str
     default: ""
     version_added: 2.1.0
+  group_name:
+    description: The group of the cluster. Any other than V(eventstore) becomes a child of that group.
+    type: str
+    default: eventstore
+    version_added: 2.10.0
 """
 
 EXAMPLES = r"""
@@ -66,6 +71,7 @@ def es_adopt(
     hostvars: t.Mapping[str, t.Mapping[str, t.Any]],
     differing: t.Sequence[ProblemFacts] = (),
     name: str = "",
+    group_name: str = "eventstore",
 ) -> str:
     """Write the inventory."""
     running = {str(host): _to_plain(hostvars[host]["adopt_found"]["servers"]) for host in hosts}
@@ -82,6 +88,8 @@ def es_adopt(
     unknown = [line for line in dict.fromkeys(unknown) if line.partition(":")[0] not in known]
     lines = [*(f"- {' '.join(line.split())}" for line in unknown), *format_problem_lines(differing)]
     comments = "".join(f"# {line}\n" for line in lines)
+    if group_name != "eventstore":  # its variables must not reach the other clusters of an inventory
+        inventory = {"eventstore": {"children": {_to_plain(group_name): group}}}
     text = yaml.safe_dump(inventory, sort_keys=False, allow_unicode=True, width=120)
     return f"# Made from the running cluster. Not known, to be checked by you:\n{comments}---\n{text}"
 

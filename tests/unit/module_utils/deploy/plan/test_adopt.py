@@ -4,9 +4,12 @@
 from __future__ import annotations
 
 import typing as t
+from pathlib import Path
 
 import pytest
 import yaml
+from ansible.inventory.manager import InventoryManager
+from ansible.parsing.dataloader import DataLoader
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_adopt import es_adopt
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import RunningServer
@@ -202,6 +205,17 @@ def test_a_password_of_the_connection_is_named_once_and_not_written() -> None:
     text = es_adopt(list(found), {host: {"adopt_found": {"servers": found[host]}, **secret} for host in found})
     assert text.count("ansible_become_password") == 1
     assert "hunter2" not in text
+
+
+def test_a_cluster_with_a_group_of_its_own_shares_no_variable_with_another(tmp_path: Path) -> None:
+    found = running({host: {**BASE, **own} for host, own in HOSTS.items()})
+    hostvars = {host: {"adopt_found": {"servers": servers}, "ansible_user": "old"} for host, servers in found.items()}
+    (tmp_path / "old.yml").write_text(es_adopt(list(found), hostvars, group_name=Unsafe("old")))
+    (tmp_path / "new.yml").write_text("eventstore: {children: {new: {hosts: {new1: {ansible_port: 22}}}}}")
+    inventory = InventoryManager(DataLoader(), [str(tmp_path / name) for name in ("old.yml", "new.yml")])
+    assert inventory.get_groups_dict()["old"] == list(HOSTS)
+    assert inventory.groups["eventstore"].get_vars() == {}
+    assert inventory.groups["old"].get_vars() == {**BASE_SAID, "ansible_user": "old"}
 
 
 def test_a_variable_is_common_only_if_every_host_has_its_value() -> None:
