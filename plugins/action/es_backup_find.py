@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import NodeState
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity, move_aside
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
@@ -118,7 +119,7 @@ class ActionModule(ControllerAction):
             if isinstance(misnamed, Problem) and misnamed.code == "point-misnamed":
                 raise ServiceError.of(misnamed)
 
-    def _find_latest(self, params: Arguments, places: lookup.Places, nodes: Result) -> str:
+    def _find_latest(self, params: Arguments, places: lookup.Places, nodes: t.Mapping[str, NodeState]) -> str:
         """Collect the names that ``latest`` could stand for, and return the preferred one unless it is in doubt."""
         now = move_aside.now()
         local = lookup.find_latest(places, now)
@@ -136,7 +137,9 @@ class ActionModule(ControllerAction):
             raise ServiceError.of(doubt)
         return name
 
-    def _refuse_doubtful_latest(self, name: str, params: Arguments, places: lookup.Places, nodes: Result) -> None:
+    def _refuse_doubtful_latest(
+        self, name: str, params: Arguments, places: lookup.Places, nodes: t.Mapping[str, NodeState]
+    ) -> None:
         """Raise ServiceError if a new restore has no latest backup, or the operator may mean another."""
         unknown = _find_doubt(name, places, nodes)
         is_own = params["source"] == self.plan["cluster_name"]
@@ -161,12 +164,12 @@ def _describe_repository(listed: Result) -> str:
     return where + (f". Beside it are: {join_names(listed['neighbours'])}" if listed.get("neighbours") else "")
 
 
-def _list_unfinished(nodes: Result) -> list[str]:
+def _list_unfinished(nodes: t.Mapping[str, NodeState]) -> list[str]:
     """List the backups of the restores that the nodes have not finished."""
     return [RestoreName.parse(str(node["restore"])).backup for node in nodes.values() if node.get("restore")]
 
 
-def _may_search_all_logs(name: str, params: Arguments, places: lookup.Places, nodes: Result) -> bool:
+def _may_search_all_logs(name: str, params: Arguments, places: lookup.Places, nodes: t.Mapping[str, NodeState]) -> bool:
     """Tell whether a point in a log of the repository may come from any other log, such as that of the nodes.
 
     If the log has a rival, the name chooses it. But an interrupted restore that has not downloaded it goes on as it
@@ -178,7 +181,7 @@ def _may_search_all_logs(name: str, params: Arguments, places: lookup.Places, no
     return is_resumed or not _has_rival(name, params, places, nodes)
 
 
-def _has_rival(name: str, params: Arguments, places: lookup.Places, nodes: Result) -> bool:
+def _has_rival(name: str, params: Arguments, places: lookup.Places, nodes: t.Mapping[str, NodeState]) -> bool:
     """Tell whether logs compete, or a claim has given up the named log or that of the nodes."""
     log = LogName.parse(name)
     if not (places.stored and log):
@@ -187,7 +190,7 @@ def _has_rival(name: str, params: Arguments, places: lookup.Places, nodes: Resul
     return bool(doubt and doubt.code == CONTESTED) or _involves_given_up_log(log, params["stored"], nodes)
 
 
-def _involves_given_up_log(log: LogName, listed: Result, nodes: Result) -> bool:
+def _involves_given_up_log(log: LogName, listed: Result, nodes: t.Mapping[str, NodeState]) -> bool:
     """Tell whether a claim has given up the epoch in which a log ends, or the history that a node has."""
     on_nodes = {(node.get("database"), History.parse(node.get("history", "")).began) for node in nodes.values()}
     on_nodes -= {tuple(listed.get("claimed", ()))}  # the claimed history can have epochs that were given up
@@ -203,7 +206,7 @@ def _warn_of_choice(wanted: str, name: str, places: lookup.Places, *, searches_a
     return [text] if searches_all_logs else []
 
 
-def _find_doubt(latest: str, places: lookup.Places, nodes: Result) -> Problem | None:
+def _find_doubt(latest: str, places: lookup.Places, nodes: t.Mapping[str, NodeState]) -> Problem | None:
     """Return the reason why the latest backup may not be the one that the operator means."""
     doubt = lookup.check_repository(latest, places) or lookup.check_latest(places)
     local = places.find(lookup.find_latest(places, move_aside.now()))

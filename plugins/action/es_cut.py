@@ -12,6 +12,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.action import es_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, format_problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import lookup
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import rclone
@@ -133,7 +134,8 @@ class ActionModule(es_restore.ActionModule):
         """Return the host whose node is furthest ahead, by es_servers. If none has a log, any that has lost it."""
         ranks = {}
         for host in self.variables["ansible_play_hosts"]:
-            for node in self.variables["hostvars"][host].get(self._params["registered"], {}).get("nodes", [])[:1]:
+            state = get_host_state(self.variables["hostvars"][host], self._params["registered"])
+            for node in state.get("nodes", [])[:1]:
                 if node.get("log_end"):
                     began = History.parse(node.get("history", "")).began
                     ranks[str(host)] = (node["running"], began, node["epoch"], node["log_end"])

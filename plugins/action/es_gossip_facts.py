@@ -19,6 +19,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.progress import Progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
+    GossipFacts,
+    MasterFacts,
+    ServerFacts,
+    ViewFacts,
+    get_gossip,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
@@ -59,14 +66,14 @@ class ActionModule(HostAction):
         named = self._complete(given["endpoints"], asked_from)
         given["endpoints"] = named.endpoints
         result = self._ask()
-        gossip = result.get("ansible_facts", {}).get("es_gossip")
+        gossip = get_gossip(result)
         if gossip and len(gossip["views"]) != len(named.endpoints):
             named = self._name_servers(gossip, asked_from)
         _warn_of_unclear(named)
         return result
 
-    def _name_servers(self, gossip: dict[str, t.Any], asked_from: str) -> endpoint_hosts.Completed:
-        servers = [*gossip["members"], *gossip["managers"]]
+    def _name_servers(self, gossip: GossipFacts, asked_from: str) -> endpoint_hosts.Completed:
+        servers: list[ServerFacts] = [*gossip["members"], *gossip["managers"]]
         internal = {server["address"]: server["internal"] for server in servers}
         entries = [
             {"address": view["address"], "host": view["host"], "internal": internal.get(view["address"])}
@@ -74,7 +81,8 @@ class ActionModule(HostAction):
         ]
         named = self._complete(entries, asked_from)
         hosts = {entry["address"]: entry["host"] for entry in named.endpoints}
-        for server in filter(None, [*servers, *gossip["views"], gossip["master"]]):
+        described: list[MasterFacts | ViewFacts | None] = [*servers, *gossip["views"], gossip["master"]]
+        for server in filter(None, described):
             server["host"] = hosts.get(server["address"], server["host"])
         return named
 
@@ -144,7 +152,7 @@ def _warn_of_unclear(named: endpoint_hosts.Completed) -> None:
 
 def _warn_of_unknown_quorum(result: Result) -> Result:
     """Add a warning, because a task that depends on has_quorum would be skipped in silence."""
-    for problem in result.get("ansible_facts", {}).get("es_gossip", {}).get("problems", ()):
+    for problem in get_gossip(result).get("problems", ()):
         if problem["code"] == QUORUM_UNKNOWN and not result.get("failed"):
             result.setdefault("warnings", []).append(f"has_quorum is false, but {problem['text']}. {problem['hint']}")
     return result

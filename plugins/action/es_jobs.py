@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import is_off
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_data
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History, find_last_promotion
@@ -58,7 +59,7 @@ class ActionModule(ControllerAction):
         scheduled = {host: self._find_jobs(host) for host in hosts}
         unread = [host for host in hosts if host not in infos]
         hostvars = self.variables["hostvars"]
-        nodes = index_seen_nodes({host: hostvars[host].get(variable, {}) for host in hosts})
+        nodes = index_seen_nodes({host: get_host_state(hostvars[host], variable) for host in hosts})
         protection = self._read_protection(params)
         problems = [
             *filter(None, [protection and protection.problem]),
@@ -125,7 +126,7 @@ class ActionModule(ControllerAction):
         is_scheduled = any(units.BACKUP in jobs for jobs in scheduled.values())
         has_log = []
         for host in own:
-            nodes = self.variables["hostvars"][host].get(variable, {}).get("nodes", ())
+            nodes = get_host_state(self.variables["hostvars"][host], variable).get("nodes", ())
             has_log += [not backups.is_without_data(node) for node in nodes]
         ages = backups.summarize(
             own, unread, is_scheduled=is_scheduled, protection=protection, lacks_data=not all(has_log)
@@ -165,7 +166,7 @@ class ActionModule(ControllerAction):
         """List the machines whose data are from before the last promotion: their backups are not the cluster's."""
         histories = {}
         for host in self.plan["hosts"]:
-            for node in self.variables["hostvars"][host].get(variable, {}).get("nodes", ()):
+            for node in get_host_state(self.variables["hostvars"][host], variable).get("nodes", ()):
                 histories[host] = History.parse(node.get("history", ""))
         promotion = find_last_promotion(histories.values())
         return [host for host, history in histories.items() if promotion and history.precedes(promotion)]

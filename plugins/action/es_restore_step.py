@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import (
@@ -149,7 +150,7 @@ class ActionModule(Action):
 
     def read_gossip(self) -> ClusterFacts | None:
         """Return the state of the running cluster; None if no task has asked for it."""
-        return t.cast("ClusterFacts | None", self.variables["ansible_facts"].get("es_gossip"))
+        return get_gossip(self.variables) or None
 
     def read_nodes(self) -> Nodes:
         """Return what es_preflight has found in the files of each node."""

@@ -10,6 +10,7 @@ from datetime import datetime
 
 from ansible.errors import AnsibleError
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     FormatError,
@@ -17,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Remedy,
     split_list,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import configuration, way_back
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search
@@ -114,7 +116,7 @@ class ActionModule(HostAction):
         remaining = [machine for host, machine in self.plan["hosts"].items() if host not in list_lost(self.plan)]
         has_begun = len(self._hop["nodes"]) < sum(len(each["nodes"]) for each in remaining)
         note = upgrade.review(has_begun=has_begun)
-        if not has_begun and self.variables["ansible_facts"]["es_gossip"]["master"]:
+        if not has_begun and get_gossip(self.variables)["master"]:
             last = [result.get("noted", {}).get("last", {}) for result in self._collect(INSPECTED).values()]
             note = way_back.add_restore_point(note, last, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))
         if self._hop["one_way"]:
@@ -225,7 +227,8 @@ class ActionModule(HostAction):
     def _make_upgrade(self, note: Note) -> Upgrade:
         given = self._read_option(way_back.IGNORE) or []
         ignored = list(map(str, given)) if isinstance(given, list) else split_list(str(given))
-        stopped = [host for host, look in self._collect("preflight_look").items() if look and not look.get("running")]
+        states = {host: get_host_state(self.variables["hostvars"][host]) for host in self.plan["hosts"]}
+        stopped = [host for host, state in states.items() if state and not state.get("running")]
         pause = bool(self._hop and self._read_option(way_back.PAUSE))
         return Upgrade(self.plan, self._connect(), note, pause=pause, ignored=ignored, stopped=stopped)
 

@@ -9,6 +9,7 @@ from datetime import datetime, timezone
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, Problem, ProblemFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantities import read_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import PREFLIGHT, get_host_state
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import (
     decode_text,
     encode_text,
@@ -26,7 +27,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 
 # The variables in which playbook verify_data registers its steps.
-LOOK, SCAN, SAMPLE, STORE = "preflight_look", "__verify_scan", "__verify_sample", "__verify_store"
+SCAN, SAMPLE, STORE = "__verify_scan", "__verify_sample", "__verify_store"
 
 
 class ActionModule(HostAction):
@@ -63,19 +64,22 @@ class ActionModule(HostAction):
 
     def _locate(self, host: str) -> dict[str, Result]:
         """Return the directories that the nodes use, which differ from the inventory's before a move."""
-        look = self._read(host, LOOK)
-        deployed = {node["name"]: node for node in look.get("deployed", {}).get("nodes", ()) if node["is_ours"]}
+        servers = get_host_state(self.variables["hostvars"][host]).get("deployed")
+        deployed = {node["name"]: node for node in servers["nodes"] if node["is_ours"]} if servers else {}
         nodes = {}
         for planned in self.plan["hosts"][host]["nodes"]:
-            actual, options = deployed.get(planned["name"], {}), planned["options"]
-            if str(options.get("MemDb")).lower() != "true":
-                nodes[f"{host}/{planned['name']}"] = {
-                    "data": actual.get("db") or options["Db"],
-                    "index": actual["index"] if actual.get("db") else options.get("Index"),
-                    "archive": "Archive" in options
-                    if self.plan.get("is_unmanaged")
-                    else actual.get("archive") is not False,
-                }
+            actual, options = deployed.get(planned["name"]), planned["options"]
+            if str(options.get("MemDb")).lower() == "true":
+                continue
+            if actual and actual.get("db"):
+                data, index = actual["db"], actual["index"]
+            else:
+                data, index = options["Db"], options.get("Index")
+            if self.plan.get("is_unmanaged"):
+                may_archive = "Archive" in options
+            else:
+                may_archive = not actual or actual.get("archive") is not False
+            nodes[f"{host}/{planned['name']}"] = {"data": data, "index": index, "archive": may_archive}
         return nodes
 
     def _read(self, host: str, variable: str) -> Result:
@@ -131,7 +135,7 @@ class ActionModule(HostAction):
 
     def _find_unfinished(self) -> t.Iterator[Problem]:
         for host in self.variables["ansible_play_hosts_all"]:
-            for result in (self._read(host, variable) for variable in (LOOK, SCAN, SAMPLE, STORE)):
+            for result in (self._read(host, variable) for variable in (PREFLIGHT, SCAN, SAMPLE, STORE)):
                 if result.get("failed") or result.get("unreachable"):
                     yield Problem("not-verified", str(result.get("msg", "")).strip(), "", host, [SEE_STATUS])
                     break

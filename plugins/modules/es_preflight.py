@@ -130,7 +130,7 @@ software_installed:
   type: bool
 unreached_peers:
   description: Problems with C(host), another host of the plan whose ports neither answer nor refuse connections.
-    They matter only if that host is running.
+    They matter only if that host is running. Always empty on Windows.
   returned: always
   type: list
   elements: dict
@@ -153,6 +153,11 @@ running:
   type: list
   elements: dict
   sample: [{service: es-cluster1, config: /etc/eventstore/manager.yaml, pid: 4711}]
+others:
+  description: For each planned node that another service runs or has run, the name of that service.
+  returned: always
+  type: dict
+  version_added: 2.10.0
 nodes:
   description:
     - For each planned database node its C(name), whether it is C(running), and C(cluster_size), the ClusterSize of its

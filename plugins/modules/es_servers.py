@@ -97,6 +97,12 @@ roles:
   returned: with O(nodes)
   type: dict
   version_added: 2.3.0
+noted:
+  description: What the host has recorded about its backups and scheduled jobs, as M(eventstore.cluster.es_backup_info)
+    returns it.
+  returned: with O(nodes)
+  type: dict
+  version_added: 2.10.0
 elsewhere:
   description: If RV(servers) is empty, the addresses of the servers that run on the host; an empty string for a
     server without an address in its options.

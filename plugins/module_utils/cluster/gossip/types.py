@@ -107,3 +107,8 @@ class GossipFacts(ClusterFacts):
     """The last sweep, and what was seen since the first."""
 
     watched: Watched
+
+
+def get_gossip(holder: t.Mapping[str, t.Any]) -> GossipFacts:
+    """Return the fact ``es_gossip`` from the result of a task or the variables of a host; empty if it has none."""
+    return t.cast("GossipFacts", holder.get("ansible_facts", {}).get("es_gossip") or {})

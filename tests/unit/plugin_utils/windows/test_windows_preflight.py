@@ -148,6 +148,7 @@ def look(given: dict[str, t.Any], **answers: list[Step]) -> dict[str, t.Any]:
 def test_a_machine_that_can_run_its_part_has_no_problem() -> None:
     assert look(planned()) == {
         **{"changed": False, "problems": [], "notes": [], "warnings": [ANY], "full_disks": [], "running": []},
+        **{"others": {}, "unreached_peers": [], "absent_user": None, "absent_group": None, "absent_home": None},
         "software_installed": False,
         "nodes": [
             {
@@ -443,7 +444,7 @@ def test_a_replaced_service_must_not_start_a_second_node_at_boot(host: Host, mod
     host.add({f"{FILE}.replaced": foreign.format_record(foreign.Replaced("store", "auto", "", "", ""))})
     host.services = {OWN: Service(own), **({"store": Service("STOPPED", mode)} if mode else {})}
     found = host.inspect()
-    assert found.get("others") == ({"database": "store"} if mode else None)
+    assert found["others"] == ({"database": "store"} if mode else {})
     assert [advice in problem["hint"] for problem in found["problems"]] == [True] * bool(advice)
 
 

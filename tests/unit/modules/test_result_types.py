@@ -1,0 +1,54 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The types that the action plugins rely on agree with the results that the modules document."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+
+import pytest
+import yaml
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import types as gossip
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState, NodeState
+from ansible_collections.eventstore.cluster.plugins.modules import es_gossip_facts, es_preflight, es_servers
+from tests.unit.plugin_utils.windows.test_windows_preflight import controller, look, planned  # noqa: F401 -- a fixture
+
+PREFLIGHT = yaml.safe_load(es_preflight.RETURN)
+SERVERS = yaml.safe_load(es_servers.RETURN)
+GOSSIP = yaml.safe_load(es_gossip_facts.RETURN)["ansible_facts"]["contains"]["es_gossip"]["contains"]
+
+
+def select(documented: t.Mapping[str, t.Any], *conditions: str) -> set[str]:
+    """Return the results that are returned under one of these conditions."""
+    return {name for name, result in documented.items() if result["returned"].startswith(conditions)}
+
+
+def test_the_state_of_a_host_has_the_documented_keys() -> None:
+    documented = select(PREFLIGHT, "always", "on Linux") | select(SERVERS, "with O(nodes)")
+    from_ansible, from_restore = {"changed", "warnings", "unreachable"}, {"silent"}
+    assert set(HostState.__annotations__) == documented | from_ansible | from_restore
+
+
+def test_the_state_of_a_node_has_the_documented_keys() -> None:
+    documented = set(re.findall(r"C\((\w+)\)", " ".join(PREFLIGHT["nodes"]["description"])))
+    of_hold = {"operation", "owner", "since"}
+    assert documented - of_hold <= set(NodeState.__annotations__)
+
+
+def test_windows_returns_what_is_documented_as_always_returned() -> None:
+    returned = set(look(planned())) - {"changed", "warnings"}
+    assert returned == select(PREFLIGHT, "always") - {"stop_all_needed"}  # the action plugin adds that one
+
+
+def test_the_gossip_facts_have_the_documented_keys() -> None:
+    from_es_health = set(gossip.HealthFacts.__annotations__)
+    assert set(gossip.GossipFacts.__annotations__) == set(GOSSIP) | from_es_health
+
+
+@pytest.mark.parametrize(
+    ("name", "declared"),
+    [("members", gossip.MemberFacts), ("views", gossip.ViewFacts), ("standby", gossip.StandbyFacts)],
+)
+def test_their_parts_have_the_documented_keys(name: str, declared: type) -> None:
+    assert set(declared.__annotations__) == set(GOSSIP[name]["contains"])
