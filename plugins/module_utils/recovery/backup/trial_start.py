@@ -48,7 +48,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, activity, procfs, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import keys, node_copy
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.store import (
     DIRECTORY,
@@ -62,6 +62,7 @@ if t.TYPE_CHECKING:
     import ssl
 
 SCRATCH = ".proof"
+NOBODY = (65534, 65534)  # the user and group for a host without a database
 ANSWER_S = 5.0
 READ_S = 15.0  # the index is built while the node already leads
 STOP_S = 60.0
@@ -151,22 +152,52 @@ def _start_node(backup: Backup, software: Software, timeout_s: float) -> str:
     Return the reason if the backup's event could not be read, and otherwise an empty text.
     """
     scratch, before = backup.path.parent / SCRATCH, _read_sizes_and_times(backup)
+    owner = _choose_account(backup, software.options.get("Db"))
     with reserve_scratch(scratch):
         for attempt in range(1, ATTEMPTS + 1):
             clear(scratch)
-            written = (backup.path / node_copy.DB / WRITER).stat()
-            fill(scratch, backup, (written.st_uid, written.st_gid))
+            fill(scratch, backup, owner)
             try:
                 unread = _start_and_check_log(scratch, backup, software, timeout_s)
                 break
             except Failed:
                 if attempt == ATTEMPTS:
                     start = functools.partial(run_as_leader, scratch, backup, software, timeout_s)
-                    require_working_server(scratch, (written.st_uid, written.st_gid), backup, software, start)
+                    require_working_server(scratch, owner, backup, software, start)
                     raise
     if _read_sizes_and_times(backup) != before:
         raise Faulty("the node has changed files of the backup", where=str(backup.path), hint="Make a new backup")
     return unread
+
+
+def _choose_account(backup: Backup, data: str | None) -> tuple[int, int]:
+    """Return the user and group for the node: the backup's owner, or in place of root that of the host's ``data``.
+
+    Root remains only if the node's own database belongs to it. Without ``data``, the backup was just made like it.
+    """
+    written = (backup.path / node_copy.DB / WRITER).stat()
+    if written.st_uid or not data or os.geteuid() != 0:
+        return written.st_uid, written.st_gid
+    for path in (Path(data, WRITER), Path(data)):
+        with contextlib.suppress(FileNotFoundError):
+            status = path.stat()
+            if status.st_uid:
+                return status.st_uid, status.st_gid
+    return (written.st_uid, written.st_gid) if Path(data, WRITER).exists() else NOBODY
+
+
+def _require_access(scratch: Path, user: int) -> None:
+    """Raise ServiceError if the node would run as root instead of ``user``, or could not reach its directory."""
+    name = accounts.get_user_name(user)
+    if user and scratch.stat().st_uid == 0:
+        problem = f"the test node would run as root, because this file system does not give files to {name}"
+        hint = f"Mount the share with uid={name}, or verify a copy on a local disk"
+    elif user and accounts.is_denied(str(scratch), name, None):
+        problem = f"the test node runs as {name}, which cannot enter this directory"
+        hint = "Let that account enter it and each directory above it, as with chmod o+x"
+    else:
+        return
+    raise ServiceError(problem, where=str(scratch.parent), hint=f"The backup was not marked as failed. {hint}")
 
 
 def require_working_server(
@@ -241,6 +272,7 @@ def fill_from(
         if os.geteuid() == 0:
             with contextlib.suppress(PermissionError):  # NFS can deny that even to root
                 os.chown(folder, *owner)
+    _require_access(scratch, user)
     for name, used in sizes.items():
         is_read = name.startswith(f"{node_copy.DB}/chunk-") or contents.find_table_names(name)
         source = FileKey.parse(name).locate(parts)

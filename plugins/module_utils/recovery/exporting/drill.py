@@ -302,7 +302,7 @@ def _find_account(setup: Setup) -> tuple[int, int]:
     with contextlib.suppress(FileNotFoundError):
         status = os.stat(os.path.join(setup.data, WRITER))
         return status.st_uid, status.st_gid
-    return 65534, 65534
+    return trial_start.NOBODY
 
 
 def _fill_scratch(

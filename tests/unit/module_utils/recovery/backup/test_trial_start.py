@@ -172,10 +172,39 @@ def test_only_files_that_the_node_can_read_and_never_writes_are_linked(
     owner, given = (os.geteuid() + (not is_owner), 7), {}
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setattr(os, "chown", lambda path, *ids: given.update({path: ids}))
+    monkeypatch.setattr(trial_start, "_require_access", lambda *_given: None)
     trial_start.fill(trial.scratch, trial.backup, owner)
     linked = {trial.scratch / name for name in trial.backup.files if (trial.scratch / name).stat().st_nlink > 1}
     assert linked == ({trial.scratch / COMPLETE, trial.scratch / "index" / TABLE} if is_owner else set())
     assert given == dict.fromkeys({trial.scratch, *trial.scratch.rglob("*")} - linked, owner)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
+@pytest.mark.parametrize(("owners", "expected"), [((4321, 4321), 4321), ((4321,), 4321), ((0,), 65534), ((), 65534)])
+def test_a_backup_that_root_has_copied_is_not_started_as_root(
+    trial: Trial, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, owners: tuple[int, ...], expected: int
+) -> None:
+    """``owners``: of the host's data directory and of its writer.chk, as far as they exist."""
+    monkeypatch.setattr(trial_start.accounts, "is_denied", lambda *_given: False)
+    for path, owner in zip((tmp_path / "live", tmp_path / "live/writer.chk"), owners):
+        path.touch() if path.suffix else path.mkdir()
+        os.chown(path, owner, owner)
+    trial_start.verify_backup(trial.backup, trial_start.Software("node", "26.1.0", {"Db": f"{tmp_path}/live"}), 1)
+    assert (trial.how["user"], trial.how["group"]) == (expected, expected)
+    assert {path.stat().st_uid for path in trial.backup.path.rglob("*")} == {0}
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
+@pytest.mark.parametrize("reason", ["would run as root", "cannot enter"])
+def test_no_node_starts_where_only_root_could_work(
+    trial: Trial, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, reason: str
+) -> None:
+    if "root" in reason:
+        monkeypatch.setattr(os, "chown", lambda *_given: None)  # as on an SMB share
+    tmp_path.chmod(0o700)
+    with pytest.raises(ServiceError, match=reason):
+        trial_start.verify_backup(trial.backup, trial_start.Software("node", "26.1.0", {"Db": f"{tmp_path}/live"}), 1)
+    assert not (hasattr(trial, "how") or trial.backups.read_status(trial.backup.name).failed)
 
 
 def test_a_user_other_than_root_also_gets_links(trial: Trial) -> None:

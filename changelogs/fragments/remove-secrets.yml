@@ -1,0 +1,5 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+security_fixes:
+  - backup_verify - the test node ran as root if root owned the backup's files, as after ``cp -r``. It now runs as the owner of the host's data.
+    Mount an SMB share with ``uid=`` and the service's account, since ``backup_verify`` and ``clone`` refuse a share on which every file belongs to root.
