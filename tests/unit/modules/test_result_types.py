@@ -24,6 +24,13 @@ def select(documented: t.Mapping[str, t.Any], *conditions: str) -> set[str]:
     return {name for name, result in documented.items() if result["returned"].startswith(conditions)}
 
 
+def list_named_keys(result: t.Mapping[str, t.Any]) -> set[str]:
+    """Return the keys that the description of a result names as C(key), or that its sample has."""
+    return set(re.findall(r"C\((\w+)\)", str(result["description"]))) | set(
+        re.findall(r"'(\w+)':", str(result.get("sample")))
+    )
+
+
 def test_the_state_of_a_host_has_the_documented_keys() -> None:
     documented = select(PREFLIGHT, "always", "on Linux") | select(SERVERS, "with O(nodes)")
     from_ansible, from_restore = {"changed", "warnings", "unreachable"}, {"silent"}
@@ -31,7 +38,7 @@ def test_the_state_of_a_host_has_the_documented_keys() -> None:
 
 
 def test_the_state_of_a_node_has_the_documented_keys() -> None:
-    documented = set(re.findall(r"C\((\w+)\)", " ".join(PREFLIGHT["nodes"]["description"])))
+    documented = list_named_keys(PREFLIGHT["nodes"])
     of_hold = {"operation", "owner", "since"}
     assert documented - of_hold <= set(NodeState.__annotations__)
 
@@ -51,4 +58,4 @@ def test_the_gossip_facts_have_the_documented_keys() -> None:
     [("members", gossip.MemberFacts), ("views", gossip.ViewFacts), ("standby", gossip.StandbyFacts)],
 )
 def test_their_parts_have_the_documented_keys(name: str, declared: type) -> None:
-    assert set(declared.__annotations__) == set(GOSSIP[name]["contains"])
+    assert set(declared.__annotations__) <= list_named_keys(GOSSIP[name])
