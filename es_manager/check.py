@@ -137,6 +137,7 @@ def _check_backups(options: argparse.Namespace) -> tuple[int, str]:
 
 
 def _check(options: argparse.Namespace) -> tuple[int, str]:
+    """Query the cluster that the command line names, and return the exit code and the line to print."""
     timeout_s = options.timeout / STEPS
     if options.config:
         asked = contacts.read(options.config, timeout_s)
@@ -145,9 +146,10 @@ def _check(options: argparse.Namespace) -> tuple[int, str]:
     if options.ca:
         asked = dataclasses.replace(asked, ca=options.ca)
     cluster = look(asked, timeout_s)
-    return judge(
-        beyond_gossip(cluster, asked, timeout_s).added_to(report(cluster)), WORDS.index(options.unreachable.upper())
-    )
+    disks_and_projections = beyond_gossip(cluster, asked, timeout_s)
+    facts = disks_and_projections.added_to(report(cluster))
+    status_if_unreachable = WORDS.index(options.unreachable.upper())
+    return judge(facts, status_if_unreachable)
 
 
 def look(asked: contacts.Contacts, timeout_s: float) -> view.ClusterView:

@@ -254,10 +254,17 @@ def _has_objected(
 
 
 def _list_dead_ends(own: t.Sequence[EpochRange], current: EpochRange) -> list[EpochRange]:
-    """List the epochs of the current history that the next one does not continue, without the current epoch."""
-    known = [each for each in own if each.epoch_id and current.epoch_id]
-    ends = [each for each, following in zip(known, known[1:]) if _goes_beyond(each, following)]
-    return [each for each in (*ends, *known[-1:]) if each.epoch_id != current.epoch_id]
+    """List the epochs of the current history at which a log has branched off. ``own``: the lowest rank first."""
+    if not current.epoch_id:  # encryption hides the epochs, so they cannot be compared
+        return []
+    known = [each for each in own if each.epoch_id]
+    dead_ends = []
+    for epoch, following in zip(known, [*known[1:], None]):
+        # Nothing continues the highest epoch. If it is not the current one, a claim has chosen a lower one instead.
+        is_continued = following is not None and not _goes_beyond(epoch, following)
+        if not is_continued and epoch.epoch_id != current.epoch_id:
+            dead_ends.append(epoch)
+    return dead_ends
 
 
 def _goes_beyond(earlier: EpochRange, later: EpochRange) -> bool:

@@ -160,7 +160,7 @@ class _Reader:
         while words and (words[0] in _BEFORE_A_COMMAND or _ASSIGNMENT.match(words[0])):
             name, equals, value = words.pop(0).partition("=")
             if equals:
-                variables[name] = self._expand(value, positional, names)
+                variables[name] = self._expand_and_check(value, positional, names)
                 names.append(name)
             else:
                 keywords.append(name)
@@ -171,10 +171,10 @@ class _Reader:
             if word in ("$@", "$*", "${@}"):
                 expanded += arguments
             elif re.fullmatch(r"\$[A-Za-z_]\w*", word):
-                value = self._expand(word, positional, names)
+                value = self._expand_and_check(word, positional, names)
                 expanded += split(value) if word[1:] in variables else []
             else:
-                expanded.append(self._expand(word, positional, names))
+                expanded.append(self._expand_and_check(word, positional, names))
         if "export" in keywords:
             self._require(all(word.isidentifier() for word in expanded))
             self._exported.update(variables if UNKNOWN in "".join(expanded) else expanded)
@@ -207,17 +207,22 @@ class _Reader:
         else:
             self._require(False)
 
-    def _expand(self, word: str, positional: t.Mapping[str, str], assigned: t.Container[str]) -> str:
-        """Replace the variables in a word. Those that its own command has ``assigned`` may have either value."""
+    def _expand_and_check(self, word: str, positional: t.Mapping[str, str], assigned: t.Container[str]) -> str:
+        """Replace the variables in a word, and mark the script as not plain if a shell might get another result.
 
-        def look_up(found: re.Match[str]) -> str:
-            name = found[1] or found[2]
-            default = UNKNOWN if found[3] is None else found[3]
-            value = positional.get(name) or self._start.environment.get(name, default)
-            self._require(re.fullmatch(f"{_LITERAL}+", value) and name not in assigned)
-            return value
+        That is so if a value is unknown or has special characters. It is also so for a variable that the same command
+        has ``assigned``, as in ``A=1 run $A``, where the shell may use the old value or the new one.
+        """
+        for use in _VARIABLE.finditer(word):
+            is_literal = re.fullmatch(f"{_LITERAL}+", self._look_up(use, positional))
+            self._require(is_literal and (use[1] or use[2]) not in assigned)
+        return _VARIABLE.sub(lambda use: self._look_up(use, positional), word)
 
-        return _VARIABLE.sub(look_up, word)
+    def _look_up(self, use: re.Match[str], positional: t.Mapping[str, str]) -> str:
+        """Return the value of ``$NAME``, ``${NAME}`` or ``${NAME:-DEFAULT}``."""
+        name = use[1] or use[2]
+        default = UNKNOWN if use[3] is None else use[3]
+        return positional.get(name) or self._start.environment.get(name, default)
 
 
 def _list_commands(text: str) -> t.Iterator[list[str]]:

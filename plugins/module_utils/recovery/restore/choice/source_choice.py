@@ -456,15 +456,26 @@ def pick_longer_backup(
     """
     related = [log for log in list_candidates(surveys) if log.database == kept["database"]]
     for backup in sorted(backups, key=lambda backup: backup["name"]):
+        was_made_after_point = (BackupName.parse(backup["name"]).ticks or 0) >= point.value
+        if backup["database"] != kept["database"] or not was_made_after_point:
+            continue
         history = History.parse(backup["history"])
-        end = backup["position"]  # of what it can have from before the time
-        if history.began > point.value:
-            end = 0 if reaches_point else history.fork or end
-        is_later = (BackupName.parse(backup["name"]).ticks or 0) >= point.value
-        is_known = any(log.history == history and (log.reaches_point or log.cut >= end) for log in related)
-        if backup["database"] == kept["database"] and is_later and end > kept["end"] and not is_known:
+        best_end = _estimate_end_before(point, history, backup["position"], reaches_point=reaches_point)
+        searched = [log for log in related if log.history == history]
+        is_covered = any(log.reaches_point or log.cut >= best_end for log in searched)
+        if best_end > kept["end"] and not is_covered:
             return str(backup["name"])
     return ""
+
+
+def _estimate_end_before(point: Point, history: History, position: int, *, reaches_point: bool) -> int:
+    """Return the furthest position up to which a backup that ends at ``position`` can have events before a time."""
+    if history.began <= point.value:
+        return position
+    # The history began after the time, so its earlier events are inherited. A log that reaches the time has them all.
+    if reaches_point:
+        return 0
+    return history.fork or position
 
 
 def suggest_end(offer: Offer) -> Remedy:
