@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# es_service refuses the leader's turn, which comes last. This check refuses the run before the first turn.
+# es_service makes this check too, but only when it stops the leader, which comes last.
+# Making it here lets the run fail before any node has been restarted.
 - name: Check that no subscription would skip events
   eventstore.cluster.es_backlogs:
     cluster: "{{ preflight_plan.cluster }}"

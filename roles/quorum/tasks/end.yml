@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# What ran when this was last done in the same run, and does not go on after the elections since then, is enabled again.
+# An election can leave projections stopped. Those that health.yml found running earlier in the play are enabled again.
 - name: Wait for the cluster, and show it
   eventstore.cluster.es_report:
     wait:

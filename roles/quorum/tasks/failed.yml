@@ -1,9 +1,14 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# For the rescue of a machine's turn: shows the cluster, and on which machines quorum_done is true (quorum_reached), and fails with what has failed.
-# Not end.yml: a task with run_once would fail for the other machines of the play, and count as rescued for this one.
-# With any_errors_fatal, also that of the task below, Ansible sends the other machines of the batch into the rescue too.
-# end_host erases a failure, and a failed include sets no ansible_failed_task either. So every hook runs in a block that ends with pass_failure_on.yml.
+# A rescue section includes this file when the work on one host has failed. It shows the state of the cluster and the
+# hosts that have finished (quorum_reached), and then fails with the original error.
+#
+# It cannot use end.yml, whose task has run_once: that failure would be charged to the other hosts, and this host would
+# count as rescued.
+
+# With any_errors_fatal, Ansible also sends the other hosts of the batch into the rescue. They have no
+# ansible_failed_task, and leave the play here. But end_host erases a failure, and a failed include sets no
+# ansible_failed_task either. Hooks therefore run in a block whose rescue, pass_failure_on.yml, fails with a real task.
 - name: End the play for a host that has not failed itself
   ansible.builtin.meta: end_host
   when:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# What ran when this was last done in the same run, and does not go on after the elections since then, is enabled again.
+# An election can leave projections stopped. This task therefore registers which projections are running.
+# When it runs again later in the play, or end.yml does, those that have stopped since are enabled again.
 - name: Check the disks and projections
   eventstore.cluster.es_health:
     user: "{{ eventstore_admin_user | default(omit) }}"

@@ -6,7 +6,8 @@
     await_election: true
   run_once: true
 
-# es_service refuses each stop that would cost the quorum. This check refuses them all before the first one.
+# es_service refuses only the stop that would cost the quorum, when other nodes are down already.
+# This check counts all hosts of the play first, so that a refused play stops no node.
 - name: Check that the cluster can lose these nodes
   eventstore.cluster.es_refuse:
     msg: >-
