@@ -62,3 +62,11 @@ def test_a_warning_names_it_if_the_host_is_lost(tmp_path: Path, monkeypatch: pyt
     action.cleanup()
     (left,) = tmp_path.iterdir()
     assert str(left) in display.warning.call_args.args[0]
+
+
+def test_it_is_removed_after_a_task_with_two_steps(tmp_path: Path) -> None:
+    action = make_action(tmp_path)
+    for _step in range(2):
+        action.run(task_vars={"depth": 1})
+    action.cleanup()
+    assert list(tmp_path.iterdir()) == []

@@ -61,3 +61,8 @@ def test_root_runs_only_what_no_other_account_can_change(
 def test_kurrentdb_is_asked_without_its_log_and_its_configuration() -> None:
     assert ask(Start([PROGRAM, "--db=/a"]), {})["argv"][1:] == ("--version", "--disable-log-file", "--config=/dev/null")
     assert ask(Start(["/made-up/eventstored"]), {})["argv"][1:] == ("--version",)
+
+
+def test_root_does_not_follow_a_link_into_the_directory_of_another_account(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(os.path, "realpath", lambda _path: "/of-the-service/kurrentd")
+    assert ask(Start([PROGRAM]), {"/of-the-service": (902, 0o755)}).get("user") == 902

@@ -218,3 +218,10 @@ def test_the_running_node_tells_what_is_unknown(
     assert (start.command, start.directory) == (running.command, "/srv")
     assert start.environment == {"A": "old", "B": "new" if is_changed else "old", "C": "old"}
     assert (str(variables) in unit_start.describe_unknown_change(start, 7)) is is_changed
+
+
+def test_the_variables_of_a_plain_unit_win_over_those_of_the_running_node(monkeypatch: pytest.MonkeyPatch) -> None:
+    running = server_start.Start([PROGRAM], {"EVENTSTORE_DB": "/old", "EVENTSTORE_MEM_DB": "true"})
+    monkeypatch.setattr(server_start, "read_process", lambda _pid: running)
+    written = unit_start.read({"ExecStart": [PROGRAM], "Environment": ["EVENTSTORE_DB=/new"]})
+    assert unit_start.complete(written, 7).environment == {"EVENTSTORE_DB": "/new"}
