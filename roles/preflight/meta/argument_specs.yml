@@ -143,6 +143,12 @@ argument_specs:
           ext_http_port: *port
           data_dir:
             description: Data directory of this node. Overrides eventstore_data_dir, and is used without appending the node's name.
+          config:
+            description: Path of this node's configuration file, if it is not <eventstore_config_dir>\<name>.yaml. Windows only.
+          arguments:
+            description: Further arguments on this node's line in the watchdog file. They must agree with the node's options. Windows only.
+            type: list
+            elements: str
           options:
             description: Server options for this node. They override eventstore_database_options.
             type: dict
@@ -164,6 +170,19 @@ argument_specs:
       eventstore_root:
         description: Installation directory, with one subdirectory per version. The default on Windows is V(c:\\EventStore).
         default: /opt/eventstore
+      eventstore_program_dirs:
+        description: Maps a version that was installed by hand to the directory of its programs. That version runs from there, and needs no archive. Windows
+          only.
+        type: dict
+        default: {}
+      eventstore_manager_config:
+        description: Path of the manager's configuration file, if it is not manager.yaml in eventstore_config_dir. Windows only.
+      eventstore_watchdog_config:
+        description: Path of the watchdog file, if it is not watchdog.esconfig in eventstore_config_dir. Windows only.
+      eventstore_start_at_boot:
+        description: If V(false), the services have the start type Manual. Windows only.
+        type: bool
+        default: true
       eventstore_config_dir:
         description: Configuration directory. The default on Windows is V(c:\\EventStore-Config).
         default: /etc/eventstore
@@ -174,7 +193,8 @@ argument_specs:
         description: Log directory of the nodes. Up to 5.x, the server's own default applies. In 20.6 and later, the default is V(/var/log/eventstore), or
           V(d:\\es-log) on Windows.
       eventstore_manager_log_dir:
-        description: Log directory of the manager. The default on Windows is V(d:\\manager-log).
+        description: Log directory of the manager. The default on Windows is V(d:\\manager-log). There, an empty string leaves the choice to
+          the manager.
         default: /var/log/eventstore/manager
       eventstore_run_dir:
         description: Directory for pid and state files; not used on Windows.

@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.quantiti
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import has_credentials
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_checksum
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.checks import DNS_NAME
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import requested_version as versions
 
@@ -100,6 +101,23 @@ _check_checksum = _require_pattern(r"sha256:[0-9a-f]{64}", "the SHA-256 of one f
 
 def _check_path(value: str, windows: bool) -> str:
     return explain_bad_path(value, windows=windows)
+
+
+def _check_manager_log(value: str, windows: bool) -> str:
+    return "" if windows and not value else _check_path(value, windows)
+
+
+def _only_on_windows(check: Check) -> Check:
+    return lambda value, windows: check(value, windows) if windows else "is set, but is for Windows only"
+
+
+def _check_program_dirs(value: dict[str, t.Any], windows: bool) -> str:
+    for version, path in value.items():
+        if not parse_release(str(version)):
+            return f"has the key {version!r}, not a version such as 3.4.0"
+        if wrong := _only_on_windows(_check_path)(str(path), windows):
+            return f"for {version} {wrong}"
+    return ""
 
 
 def _check_archive(value: str, windows: bool) -> str:
@@ -192,6 +210,7 @@ _CLUSTER_WIDE = (
 _MANAGERS = {
     **dict.fromkeys(("int_tcp_port", "int_http_port", "ext_tcp_port", "ext_http_port", "nameservers"), True),
     **dict.fromkeys(("manager_int_http_port", "manager_ext_http_port", "manager_options", "manager_log_dir"), True),
+    **dict.fromkeys(("manager_config", "watchdog_config", "arguments"), True),
     **dict.fromkeys(("tls", "certificates", "advertise_host", "node_port", "replication_port", "role"), False),
 }
 _ON_WINDOWS = {  # the defaults there
@@ -204,9 +223,12 @@ _PORTS = ("node_port", "replication_port", "int_tcp_port", "int_http_port", "ext
 # A check returns the fault of a value of the right type, or ""; its second argument says whether the host is Windows.
 _CHECKS: dict[str, Check] = {
     **dict.fromkeys((*_PORTS, "manager_int_http_port", "manager_ext_http_port"), _check_port),
-    **dict.fromkeys(
-        ("root", "config_dir", "data_dir", "log_dir", "manager_log_dir", "backup_dir", "backup_drill_dir"), _check_path
-    ),
+    **dict.fromkeys(("root", "config_dir", "data_dir", "log_dir", "backup_dir", "backup_drill_dir"), _check_path),
+    **dict.fromkeys(("config", "manager_config", "watchdog_config"), _only_on_windows(_check_path)),
+    "manager_log_dir": _check_manager_log,
+    "program_dirs": _check_program_dirs,
+    "arguments": _only_on_windows(lambda _value, _windows: ""),
+    "start_at_boot": lambda value, windows: "" if value or windows else "is false, but is for Windows only",
     **dict.fromkeys(
         ("cluster_name", "clone_of", "service_name", "executable", "user", "group"),
         _require_pattern(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", "a name of letters, digits, '.', '_' and '-'"),
@@ -238,6 +260,7 @@ _CHECKS: dict[str, Check] = {
     "run_dir": lambda value, _windows: explain_bad_path(value, windows=False),
     "turn": check_hooks,
 }
+_PATH_CHECKS = (_check_path, _check_manager_log)
 _MARKUP = re.compile(r"\b[A-Z]\((?:[\w.]+#\w+:)?((?:\\.|[^)\\])*)\)")
 
 
@@ -384,7 +407,7 @@ def _describe_empty_variables(variables: t.Mapping[str, t.Any], values: dict[str
 def _describe_comments(values: dict[str, t.Any]) -> t.Iterator[str]:
     """Name each path that ends with a comment, which Ansible keeps in the vars section of an INI inventory."""
     for name, value in values.items():
-        if _CHECKS.get(name.removeprefix(PREFIX)) is _check_path and re.search(r"\s[#;]", str(value)):
+        if _CHECKS.get(name.removeprefix(PREFIX)) in _PATH_CHECKS and re.search(r"\s[#;]", str(value)):
             yield f"{name} is {value!r}, with what looks like a comment. In an INI file, give a comment its own line"
 
 
@@ -485,7 +508,7 @@ def _advise(spec: Spec, value: t.Any, check: Check | None = None) -> str:
         return f"Write {meant or 'one of ' + ', '.join(spec['choices'])}"
     if check is _check_checksum:
         return "Paste the line that sha256sum FILE prints"
-    if check is _check_path and isinstance(value, str):
+    if check in _PATH_CHECKS and isinstance(value, str):
         return "Use an absolute path. On Windows, use single quotes or none: 'd:\\es-data'"
     if spec.get("type", "str") == "str" and isinstance(value, (int, float)):
         return "Put the value in quotes"
