@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Tells a node that is opening a large database from one that hangs: it reads and writes.
+"""Tells a node that is opening a large database from one that hangs: it reads, writes and computes.
 
 Before it answers, a node verifies its chunks and may rebuild its index, which takes minutes to hours.
 """
@@ -19,6 +19,48 @@ T = t.TypeVar("T")
 STEP_BYTES = 16 * 2**20
 # The last one counts what comes from the disk, also through mapped files.
 _COUNTERS = ("rchar", "wchar", "read_bytes")
+# A node that indexes cached chunks reads nothing. This is more than an idle one uses in half a minute.
+STEP_CPU_S = 1.5
+# A node that only computes for longer is in a loop: it writes a table for each million events, which take about 25 s.
+LONGEST_CPU_S = 120.0
+# A node exits up to twice to truncate its log. One that goes on exiting makes no progress.
+MOST_EXITS = 3
+
+
+class Usage(t.NamedTuple):
+    """What the present processes of a node have done: ``steps`` of reading and writing, and processor time."""
+
+    steps: float = 0.0
+    cpu_s: float = 0.0
+
+
+class Work:
+    """Adds up the work of a node over its restarts. ``read`` returns the usage of its present processes."""
+
+    def __init__(self, read: t.Callable[[], Usage]) -> None:
+        self._read, self._last = read, Usage()
+        self._steps = self._cpu_steps = 0.0
+        self._cpu_left_s, self._exits = LONGEST_CPU_S, 0
+
+    def count_steps(self) -> float:
+        """Return a number that grows while the node makes progress, and never falls."""
+        last, now = self._last, self._read()
+        self._last = now
+        if now.steps <= last.steps - 1 or now.cpu_s <= last.cpu_s - STEP_CPU_S:
+            self._exits, last = self._exits + 1, Usage()
+        if self._exits <= MOST_EXITS:
+            cpu_s = min(max(0.0, now.cpu_s - last.cpu_s), self._cpu_left_s)
+            self._cpu_steps += cpu_s / STEP_CPU_S
+            self._cpu_left_s -= cpu_s
+            before = self._steps
+            self._steps += max(0.0, now.steps - last.steps)
+            if int(self._steps) > int(before):
+                self._cpu_left_s = LONGEST_CPU_S
+        return self._steps + self._cpu_steps
+
+
+def measure(pids: t.Collection[int]) -> Usage:
+    return Usage(count_steps(pids), sum(map(procfs.read_cpu_seconds, pids)))
 
 
 def count_steps(pids: t.Iterable[int]) -> float:

@@ -32,6 +32,12 @@ def start_time(pid: int) -> int | None:
     return int(fields[19]) if fields else None
 
 
+def read_cpu_seconds(pid: int) -> float:
+    """Return the processor time that all threads of a process have used; 0 if it does not run."""
+    fields = _stat(pid)
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK") if fields else 0.0
+
+
 def is_running(pid: int, started: int) -> bool:
     """Tell whether the very process that began at ``started`` still runs."""
     return start_time(pid) == started

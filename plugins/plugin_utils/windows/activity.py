@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Measures how much the processes of a Windows service read and write, for the waits of ``host/activity.py``."""
+"""Measures the work of the processes of a Windows service, for the waits of ``host/activity.py``."""
 
 from __future__ import annotations
 
 import time
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.activity import STEP_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.activity import STEP_BYTES, Usage, Work
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network, script
 
 if t.TYPE_CHECKING:
@@ -15,6 +15,7 @@ if t.TYPE_CHECKING:
 
 # A measurement costs a start of PowerShell, and most nodes are up before the first one is due.
 INTERVAL_S = 10.0
+_TICKS_PER_S = 10**7  # of UserModeTime (docs: Win32_Process)
 
 
 class Activity:
@@ -22,14 +23,18 @@ class Activity:
 
     def __init__(self, host: WindowsHost, find_pid: t.Callable[[], int | None]) -> None:
         self._host, self._find_pid = host, find_pid
-        self._steps, self._measured = 0.0, time.monotonic()
+        self._usage, self._measured = Usage(), time.monotonic()
+        self.count_steps = Work(self._measure).count_steps
 
-    def count_steps(self) -> float:
-        """Return how much the processes have read and written, as last measured."""
+    def _measure(self) -> Usage:
+        """Return what the processes have done, as last measured."""
         pid = self._find_pid()
         if pid and time.monotonic() - self._measured >= INTERVAL_S:
             answer = self._host.ask(script.list_transfers(), expected="PROCESSES", where="processes")
-            family = network.find_process_tree(network.read_processes(answer), pid)
-            self._steps = sum(int(count) for process in family for count in process.command.split()) / STEP_BYTES
-            self._measured = time.monotonic()
-        return self._steps
+            transferred = ticks = 0
+            for process in network.find_process_tree(network.read_processes(answer), pid):
+                counts = list(map(int, process.command.split()))
+                transferred += sum(counts[:2])
+                ticks += sum(counts[2:])
+            self._usage, self._measured = Usage(transferred / STEP_BYTES, ticks / _TICKS_PER_S), time.monotonic()
+        return self._usage

@@ -38,6 +38,8 @@ ATTEMPTS = 3
 ELECTION_S = 15.0
 # An election can make a node exit, which truncates its log and comes back: after 14 to 33 s (measured).
 BACK_S = 90.0
+# The wait is repeated so often if a node has started again meanwhile: it exits up to twice, and then opens its log.
+MORE_WAITS = 3
 
 # A node, and the path of an empty POST that it gets as from an operator; an EventStoreError where the node refuses.
 Post = t.Callable[["ServerView", str], None]
@@ -166,27 +168,37 @@ def _await_election(
     """Wait until an election is over, or none has come, and all nodes that were in sync are so again."""
     began = time.monotonic()
     there = {node.key for node in before.in_sync}
+    processes = _list_processes(before)
 
     def is_over(now: ClusterView) -> bool:
+        processes.update(_list_processes(now))
         if now.master is None or not (now.has_quorum and now.agreed and {node.key for node in now.in_sync} >= there):
             return False
         return (
             now.master.key in wanted or _get_epoch(now) != _get_epoch(before) or time.monotonic() - began > ELECTION_S
         )
 
-    waited = wait_until(look, is_over, timeout_s=BACK_S)
-    if waited.ok:
-        return waited.last
+    for _wait in range(1 + MORE_WAITS):
+        known = len(processes)
+        waited = wait_until(look, is_over, timeout_s=BACK_S)
+        if waited.ok:
+            return waited.last
+        if len(processes) == known:
+            break
     back = {node.key for node in waited.last.in_sync}
     away = ", ".join(node.name for node in before.in_sync if node.key not in back)
     problem = Problem(
         "not-back",
-        f"{BACK_S:g} s after {_get_leader(before).name} resigned, the cluster is not as before: "
+        f"{time.monotonic() - began:.0f} s after {_get_leader(before).name} resigned, the cluster is not as before: "
         + (f"{away} not in sync" if away else "the nodes do not agree"),
         "Read the logs of these nodes",
         remedies=[SEE_STATUS],
     )
     raise ServiceError.of(problem)
+
+
+def _list_processes(cluster: ClusterView) -> set[str]:
+    return {node.own.instance_id for node in cluster.nodes if node.own}
 
 
 def _restore(node: ServerView, post: Post) -> str:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import typing as t
 from types import SimpleNamespace
@@ -119,6 +120,20 @@ def test_a_node_that_the_election_ends_is_waited_for(clock):
     cluster = Cluster(2, ends=3)
     assert cluster.hand_over().after == "node2"
     assert clock.seconds > 0
+
+
+@pytest.mark.parametrize(("back_s", "is_awaited"), [(150, True), (1000, False)])
+def test_each_restart_after_a_truncation_prolongs_the_wait_a_few_times(clock, monkeypatch, back_s, is_awaited):
+    cluster = Cluster(2, ends=3)
+
+    def look() -> view.ClusterView:
+        if cluster.epoch > 1:
+            cluster.sweeps_until_whole = 2 * (clock.seconds < back_s)
+        return cluster.look()
+
+    monkeypatch.setattr(handover, "_list_processes", lambda _cluster: {f"process {clock.seconds // 60}"})
+    with contextlib.nullcontext() if is_awaited else pytest.raises(ServiceError, match=r"^36\d s after node1 resigned"):
+        assert handover.hand_over(look, cluster.post).after == "node2"
 
 
 def test_a_node_that_does_not_come_back_is_told(monkeypatch):
