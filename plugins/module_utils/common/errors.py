@@ -381,6 +381,9 @@ class GossipError(EventStoreError):
 class ServiceError(EventStoreError):
     """A process or a service, or work on a node that cannot go on. Its subclasses blame the data or the disk."""
 
+    # If the message says that the service was left running: the error to report by a caller that stops it after all.
+    if_stopped: ServiceError | None = None
+
 
 class CorruptionError(ServiceError):
     """A file of a database or a backup is corrupt, unreadable or lost. Only another copy of it helps."""

@@ -125,6 +125,7 @@ class Rollback:
     def take(self, permitted: Permission, failure: EventStoreError, notes: t.Sequence[str] = ()) -> t.NoReturn:
         """Roll back, and raise a ServiceError that says what runs now. ``revive`` can add to the ``notes``."""
         start, end = self.start, self.end
+        reason = failure.if_stopped or failure if isinstance(failure, ServiceError) else failure
         where, stays = f"{self.name}, {start} -> {end}", False
         try:
             permitted.keep()
@@ -135,13 +136,13 @@ class Rollback:
         except (ServiceError, HostError) as error:
             fails = "it does not stop" if stays else f"{start} does not come back"
             raise ServiceError(
-                f"{end} failed: {failure}. And {fails}: {error}",
+                f"{end} failed: {reason}. And {fails}: {error}",
                 where=where,
                 hint=". ".join([*notes, "No other node was stopped. Bring this one back before anything else is done"]),
             ) from failure
         left = f"It is stopped, with the files of {end}" if stays else f"{start} runs again"
         hint = ". ".join([f"{left}{more}", *notes, "Fix the reason, then run it again"])
-        raise ServiceError(f"{end} failed: {failure}", where=where, hint=hint) from failure
+        raise ServiceError(f"{end} failed: {reason}", where=where, hint=hint) from failure
 
 
 class Disk:
@@ -265,7 +266,7 @@ class Upgrade(Change):
             ).last
             if seen.problem:
                 loops = self.check_crash_loop()  # if none does, one of them may only be slow
-                hint = "Read its log" if loops else f"Read its log. {readiness.SLOW}"
+                hint = "Read its log" if loops else f"Read its log. {readiness.WAS_SLOW}"
                 raise ServiceError(loops or seen.problem, where=self._definition.name, hint=hint)
             if seen.answer["version"]:
                 self.refuse_other_version(seen.answer)

@@ -37,6 +37,7 @@ ANSWER_TIMEOUT_S = 2.0
 # A server that gives up prints this and can live on nevertheless (measured on 3.4.0).
 SAYS_IT_EXITS = "Exiting with exit code:"
 SLOW = "If it is still opening a large database, wait for it, and set a longer timeout (eventstore_service_timeout)"
+WAS_SLOW = "If it was still opening a large database, set a longer timeout (eventstore_service_timeout)"
 # A node from 20.6 on that truncates its log answers as initializing for a second, and exits.
 _COMES_OR_GOES = frozenset(state.lower() for state in ("Initializing", *members.STOPPING))
 

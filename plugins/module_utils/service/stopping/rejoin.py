@@ -84,7 +84,9 @@ class RejoinWait:
                 "It was left as it is. Read its log before another node is stopped",
                 self._stop.name_in(cluster_name),
             )
-            raise ServiceError.of(failure)
+            error = ServiceError.of(failure)
+            error.if_stopped = ServiceError(failure.text, where=failure.where, hint="Read its log", codes=error.codes)
+            raise error
         return {
             "state": state,
             "seconds": self._watch.calm_s,

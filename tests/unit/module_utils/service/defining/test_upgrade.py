@@ -7,6 +7,7 @@ import os
 import typing as t
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
@@ -18,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files impo
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import defined_task, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import (
     Disk,
+    Rollback,
     StagedFiles,
     Upgrade,
 )
@@ -169,6 +171,14 @@ def test_a_way_back_that_would_lose_what_the_new_master_wrote_is_not_taken(
 def test_the_second_error_is_told_with_the_first(upgrade, given, why):
     with pytest.raises(ServiceError, match=rf"4\.1\.4 failed: .*no start.* And {why}.*No other node was stopped"):
         upgrade(**given)
+
+
+def test_a_node_that_was_rolled_back_is_not_said_to_be_left_running():
+    failure = ServiceError("it is silent. It was left running")
+    failure.if_stopped = ServiceError("it is silent")
+    steps = Rollback("es", "4.0.3", "4.1.4", lambda _permitted: (False, ""), Mock(), Mock())
+    with pytest.raises(ServiceError, match=r"4\.1\.4 failed: it is silent\. 4\.0\.3 runs again"):
+        steps.take(Mock(), failure)
 
 
 def test_an_upgrade_needs_its_way_back_unless_it_is_given_up(log):
