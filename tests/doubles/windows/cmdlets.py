@@ -354,10 +354,10 @@ def _processes(machine: Machine) -> list[dict[str, t.Any]]:
 
 def _count_transfers(pid: int) -> dict[str, int]:
     try:
-        counted = psutil.Process(pid).io_counters()
+        counted, ticks = psutil.Process(pid).io_counters(), int(psutil.Process(pid).cpu_times().user * 10**7)
     except psutil.Error:  # one that a test has made up
-        return {"readtransfercount": 0, "writetransfercount": 0}
-    return {"readtransfercount": counted.read_chars, "writetransfercount": counted.write_chars}
+        return {"readtransfercount": 0, "writetransfercount": 0, "usermodetime": 0}
+    return {"readtransfercount": counted.read_chars, "writetransfercount": counted.write_chars, "usermodetime": ticks}
 
 
 def _invoke(machine: Machine, given: dict[str, t.Any]) -> dict[str, int]:

@@ -178,9 +178,9 @@ def plain(answer: str) -> tuple[str, t.Any]:
 
 
 def test_the_transfers_of_processes_are_read(host: Host) -> None:
-    counts = "ReadTransferCount = [uint64]5000000000; WriteTransferCount = [uint64]3; CommandLine = $null"
+    counts = "ReadTransferCount = [uint64]5000000000; WriteTransferCount = [uint64]3; UserModeTime = [uint64]9"
     (said,) = host.ask(script.list_transfers(), before=CIM.replace("CommandLine = $null", counts))
-    assert answers.parse_table((answers.parse_answer(said) or ("", ""))[1])[1] == ["13", "7", "5000000000 3"]
+    assert answers.parse_table((answers.parse_answer(said) or ("", ""))[1])[1] == ["13", "7", "5000000000 3 9"]
 
 
 def test_what_windows_alone_has_is_read(host: Host) -> None:

@@ -269,7 +269,7 @@ def list_processes() -> str:
 
 
 def list_transfers() -> str:
-    """List all ``PROCESSES``, with the bytes that each has read and written in the place of its command line."""
+    """List all ``PROCESSES``, with the bytes read and written and the time in user mode in place of a command line."""
     return "EsTransfers"
 
 

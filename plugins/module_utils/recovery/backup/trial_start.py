@@ -395,11 +395,8 @@ def _raise_open_files_limit() -> None:
 
 
 def _await_leader(process: programs.Program, node: Target, tls: ssl.SSLContext | None, timeout_s: float) -> bool:
-    """Wait until the node is leader, for as long as it keeps reading or writing. Return False if it never is."""
-
-    def count_work() -> float:
-        """Return a number that grows as long as the node's processes work."""
-        return activity.count_steps(procfs.list_process_group(process.pid))
+    """Wait until the node is leader, for as long as it makes progress. Return False if it never is."""
+    work = activity.Work(lambda: activity.measure(procfs.list_process_group(process.pid)))
 
     def has_exited_or_leads() -> bool:
         """Tell whether the wait is over, and count the bytes that the node has read as progress."""
@@ -407,7 +404,7 @@ def _await_leader(process: programs.Program, node: Target, tls: ssl.SSLContext |
         return process.poll() is not None or _is_leader(node, tls)
 
     with meter.step("starting a node with the backup", read_only=True) as step:
-        waited = activity.wait_while_working(has_exited_or_leads, bool, timeout_s=timeout_s, work=count_work)
+        waited = activity.wait_while_working(has_exited_or_leads, bool, timeout_s=timeout_s, work=work.count_steps)
     return waited.ok and process.poll() is None
 
 

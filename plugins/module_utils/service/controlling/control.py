@@ -87,6 +87,7 @@ class Control:
         self._start_empty = start_empty
         self._main: int | None = None
         self._restarts = False
+        self._work = activity.Work(lambda: activity.measure(self.running.pids()))
         self._size: int | None = None  # the ClusterSize of the nodes that are stopped
         self.before: restart_check.NodeAtStop | None = None  # until the started node has been compared with it
         self._starts: dict[tuple[str, ...], set[tuple[int, int | None]]] = {}
@@ -242,8 +243,8 @@ class Control:
                 data.note(place.config, os.path.realpath(place.db))
 
     def measure_work(self) -> float:
-        """Return a number that grows while the node reads or writes; 0 if it may be another node of its manager."""
-        return activity.count_steps(self.running.pids()) if len(self.running.node_commands) <= 1 else 0.0
+        """Return a number that grows while the node works; 0 if it may be another node of its manager."""
+        return self._work.count_steps() if len(self.running.node_commands) <= 1 else 0.0
 
     def check_crash_loop(self) -> str:
         """Return a message if the service or one of its nodes does not come back or keeps exiting, else ""."""
@@ -356,11 +357,16 @@ class Control:
                 return
             raise self._explain_failure(f"it exited within {waited.elapsed_s:.1f} s", has_exited=True)
         if waited.last.problem:
-            raise self._explain_failure(
-                f"pid {pid} runs, but within {timeout_s:g} s {name} did not answer as a {self._definition.kind} "
-                f"service does: {waited.last.problem}. It was left running. {readiness.SLOW}; if not, restart it "
+            silent = (
+                f"within {timeout_s:g} s {name} did not answer as a {self._definition.kind} service does: "
+                f"{waited.last.problem}"
+            )
+            error = self._explain_failure(
+                f"pid {pid} runs, but {silent}. It was left running. {readiness.SLOW}; if not, restart it "
                 "(state: restarted)"
             )
+            error.if_stopped = self._explain_failure(f"{silent}. {readiness.WAS_SLOW}")
+            raise error
         result.answer = waited.last.answer
         result.reload_needed += filter(None, [waited.last.outdated])
         if fresh and not self.running.options.traits.managers:
