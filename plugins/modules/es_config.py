@@ -14,8 +14,13 @@ description:
     problems at once. The server itself reports only the first problem, and accepts many wrong values without a message.
     For example, 3.x to 5.x read V(no) and V(off) as true.
   - Also returns the effective value of each option, after defaults, file, environment and command line.
-  - Also checks whether the server would start, and fails with the reason if not. C(--what-if) of servers from 21.6 on
-    misses most of these errors.
+  - Fails with the reason if the server would refuse to start with these options. C(--what-if) of servers from 21.6 on
+    misses most of these errors. Warns of likely mistakes, such as one port for two listeners, or C(GossipSeed) while
+    C(DiscoverViaDns) is true.
+  - Checks only the options, and not the host. For example, it does not notice that C(CertificateFile) names a missing
+    file, or that another program uses a port.
+  - Does not read the service. If a systemd unit, its drop-ins or the variables of Windows override the file, the module
+    sees that only if you repeat them in O(environment) and O(arguments).
 extends_documentation_fragment:
   - ansible.builtin.files
   - eventstore.cluster.attributes
@@ -73,7 +78,8 @@ options:
       - The options and their values, written in this order. Case and dashes in names do not matter. The file contains
         the names as the server declares them.
       - From 24.6 on, a section of the server or its plugins, such as C(Licensing), is a dictionary. The server
-        ignores an unknown section; this module refuses it, unless C(AllowUnknownOptions) is true.
+        ignores an unknown section; this module refuses it, unless C(AllowUnknownOptions) is true. Earlier versions have
+        only the section C(LdapsAuth), which the commercial LDAP plugin reads.
     type: dict
     default: {}
   exclusive:
@@ -81,7 +87,7 @@ options:
       - Whether the file contains only O(options). With V(false), other options, comments and the order of the file
         stay. If the file has an option under its other name, such as C(HttpPort) for C(NodePort), both get the value.
         A section keeps the settings that the task does not name.
-      - With V(false), a problem that the file already had, such as a missing certificate, causes only a warning,
+      - With V(false), a problem that the file already had, such as no certificate option, causes only a warning,
         because the service may set options elsewhere. The task still refuses a problem that it would introduce, and
         O(unknown_options) decides on unknown names.
       - If omitted, it acts as V(true). But if options then disappear from the file, the task names them in a warning,

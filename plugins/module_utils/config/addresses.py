@@ -12,6 +12,7 @@ From 20.6 on a node has one HTTP port, which answers to every Host header. Measu
 from __future__ import annotations
 
 import ipaddress
+import itertools
 import re
 import typing as t
 
@@ -108,6 +109,39 @@ def list_listeners(options: Options) -> list[tuple[str, str, int]]:
         elif options.get(name):
             found.append((name, options[port.ip], options[name]))
     return list(dict.fromkeys(found))
+
+
+def list_open_listeners(options: Options) -> list[tuple[str, str, int]]:
+    """Do as ``list_listeners``, without the ports that the server leaves closed with these options."""
+    # A single node opens nothing for other nodes (measured on 3.4.0, 23.10.6 and 24.10.4).
+    alone = options.get("ClusterSize") == 1
+    closed = ("IntTcpPort", "ExtTcpPort") if options.get("DisableInsecureTCP") else ()
+    return [
+        (name, ip, port)
+        for name, ip, port in list_listeners(options)
+        if name not in closed and not (alone and name.startswith(("Int", "Replication")))
+    ]
+
+
+class Clash(t.NamedTuple):
+    """Two listeners of one server on one port, by their options. ``is_exact``: they also have the same IP address."""
+
+    first: str
+    second: str
+    endpoint: Endpoint
+    is_exact: bool
+
+    def describe(self, config: str) -> str:
+        return f"{self.first} and {self.second} are both {self.endpoint}; set another port for one of them in {config}"
+
+
+def find_clashes(options: Options) -> list[Clash]:
+    """List the listeners that have the same port, and the same IP address or a wildcard."""
+    found = []
+    for (first, ip, port), (second, other_ip, other_port) in itertools.combinations(list_open_listeners(options), 2):
+        if port == other_port and (ip == other_ip or is_any(ip) or is_any(other_ip)):
+            found.append(Clash(first, second, Endpoint(other_ip, port), ip == other_ip))
+    return found
 
 
 def list_http_listeners(options: Options, side: str) -> list[Endpoint]:

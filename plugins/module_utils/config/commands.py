@@ -7,7 +7,11 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import WatchdogError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import explain_bad_path, normalize_path
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import (
+    WINDOWS_ABSOLUTE,
+    explain_bad_path,
+    normalize_path,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.watchdog import Entry, require_expressible
 
 
@@ -30,7 +34,7 @@ def require_separate_configs(entries: t.Sequence[Entry], *, where: str = "watchd
         shown = " ".join(entry.arguments)
         key = shown
         if entry.config is not None:
-            windows = not entry.config.startswith("/")
+            windows = bool(WINDOWS_ABSOLUTE.match(entry.config)) or entry.config.startswith("\\")
             problem = explain_bad_path(entry.config, windows=windows)
             if problem:
                 raise WatchdogError(

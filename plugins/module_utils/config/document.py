@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret i
     tells_of_secret,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Value
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import LDAP_SECTION, Value
 
 try:
     import yaml
@@ -104,7 +104,7 @@ def _read(text: str, where: str, *, keyed: bool) -> Document:
             continue
         line = key.start_mark.line + 1
         sections.append((str(key.value), line))
-        if not keyed:
+        if not keyed and key.value != LDAP_SECTION:
             ignored.append(f"{where}, line {line}: {key.value} has nested settings, which the server skips")
     if len(roots) > 1:
         line = roots[1].start_mark.line + 1

@@ -31,6 +31,8 @@ Value = t.Union[bool, int, float, str, tuple[str, ...], tuple[Endpoint, ...], di
 CHANGES = ("none", "reload", "restart", "cluster")
 
 # The server's rule for environment names and for the titles of its dump: DisableHTTPCaching -> DISABLE HTTP CACHING.
+# The commercial LDAP plugin reads this section of the node's file itself, also where the server knows no sections.
+LDAP_SECTION = "LdapsAuth"
 _WORD_BOUNDARY = re.compile(r"(?<=[A-Z])(?=[A-Z][a-z])|(?<=[^A-Z])(?=[A-Z])|(?<=[A-Za-z])(?=[^A-Za-z])")
 
 
@@ -117,11 +119,12 @@ class OptionSet:
 
     def section_problem(self, name: str) -> str:
         """Say why settings below this key have no effect; empty if they have one."""
-        if name.lower() in map(str.lower, self.sections):
+        known = self.sections or ([LDAP_SECTION] if self.kind == "database" else [])
+        if name.lower() in map(str.lower, known):
             return ""
         if name.lower() == "plugins" and self.sections:
             return f"not a section that {self.version} reads; move its settings to the top level"
-        close = difflib.get_close_matches(name, self.sections, 1)
+        close = difflib.get_close_matches(name, known, 1)
         return f"not a section that {self.version} knows{f'; did you mean {close[0]}?' if close else ''}"
 
     def extended(self, names: t.Iterable[str]) -> OptionSet:

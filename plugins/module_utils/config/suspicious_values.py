@@ -26,6 +26,7 @@ def _find_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
     problem = checks.find_dns_name_problem(value("ClusterDns")) if value("DiscoverViaDns") else ""
     if problem:
         yield "ClusterDns", problem
+    yield from _find_network_doubts(effective)
     if not effective.options.traits.managers:
         for name, option in given.items():
             if option.deprecated and server_traits.has(version, option.deprecated):
@@ -37,6 +38,14 @@ def _find_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
         for name in ("IntIp", "ExtIp"):
             if is_any(value(name)):
                 yield name, f"a manager advertises {addresses.ANY_IP}, which other servers cannot reach"
+
+
+def _find_network_doubts(effective: layers.Effective) -> t.Iterator[tuple[str, str]]:
+    if effective.value("DiscoverViaDns") and effective.value("GossipSeed") and effective.value("ClusterSize") != 1:
+        yield "GossipSeed", "is ignored while DiscoverViaDns is true; set DiscoverViaDns: false, or remove the seeds"
+    for clash in addresses.find_clashes(effective.by_name):
+        if clash.first != clash.second:
+            yield "", clash.describe("the options")
 
 
 def _find_http_doubts(effective: layers.Effective, is_alone: bool) -> t.Iterator[tuple[str, str]]:
