@@ -23,10 +23,22 @@ class ActionModule(HostAction):
         wanted = list({url.key: url for url in (urlacl.parse_url(text) for text in given)}.values())
         sddl = None if params["state"] == "absent" else _make_sddl(host, params)
         existing = _read(host)
-        steps = urlacl.plan(wanted, sddl, existing)
+        steps = urlacl.plan(wanted, sddl, existing, shares=params["sddl"] is None)
         if steps:
             _apply(host, steps)
         conflicts = urlacl.find_conflicts(wanted, sddl, existing)
+        warnings = [
+            f"{conflict['url']} is reserved as well ({conflict['reason']}): {conflict['sddl']}. If nothing "
+            f"needs it, remove it: es_urlacl with url: {conflict['url']} and state: absent"
+            for conflict in conflicts
+            if sddl
+        ]
+        warnings += [
+            f"This task takes {step.url} away from {', '.join(step.dropped)}; its descriptor was {step.before}. To "
+            "share a URL, name all its accounts in the option sddl"
+            for step in steps
+            if step.dropped
+        ]
         return {
             "changed": bool(steps),
             "urls": [str(url) for url in wanted],
@@ -36,12 +48,7 @@ class ActionModule(HostAction):
                 "before": "".join(f"{step.stored} {step.before}\n" for step in steps if step.before),
                 "after": "".join(f"{step.url} {step.after}\n" for step in steps if step.after),
             },
-            "warnings": [
-                f"{conflict['url']} is reserved as well ({conflict['reason']}): {conflict['sddl']}. If nothing "
-                f"needs it, remove it: es_urlacl with url: {conflict['url']} and state: absent"
-                for conflict in conflicts
-                if sddl
-            ],
+            "warnings": warnings,
         }
 
 

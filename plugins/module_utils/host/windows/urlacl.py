@@ -88,6 +88,11 @@ class Step(t.NamedTuple):
         delete = ["netsh.exe", "http", "delete", "urlacl", f"url={self.stored}"]
         return [*([delete] if self.before else []), *([add_command(str(self.url), self.after)] if self.after else [])]
 
+    @property
+    def dropped(self) -> list[str]:
+        """The SIDs of the accounts that lose the prefix to another one."""
+        return sorted(_list_allowed(self.before) - _list_allowed(self.after)) if self.after else []
+
 
 def add_command(url: str, sddl: str) -> list[str]:
     return ["netsh.exe", "http", "add", "urlacl", f"url={url}", f"sddl={sddl}"]
@@ -204,17 +209,36 @@ def parse_show(output: str) -> list[Reservation]:
     return [Reservation(spelling, _parse_any_url(spelling), sddl) for spelling, sddl in found]
 
 
-def plan(wanted: t.Sequence[Url], sddl: str | None, existing: t.Sequence[Reservation]) -> list[Step]:
-    """Return the steps that give the prefixes this descriptor, or remove them if it is None."""
+def plan(
+    wanted: t.Sequence[Url], sddl: str | None, existing: t.Sequence[Reservation], *, shares: bool = False
+) -> list[Step]:
+    """Return the steps that give the prefixes this descriptor, or remove them if it is None.
+
+    ``shares``: the descriptor is that of one account, and others that share a prefix with it keep their permissions.
+    """
     stored = {entry.url.key: entry for entry in existing if entry.url}
     steps = []
     for url in wanted:
         entry = stored.get(url.key)
-        is_right = entry is None if sddl is None else entry is not None and is_equal(entry.sddl, sddl)
+        after = _keep_partners(entry.sddl, sddl) if shares and entry and sddl else sddl
+        is_right = entry is None if after is None else entry is not None and is_equal(entry.sddl, after)
         if not is_right:
             before = (entry.spelling, entry.sddl or UNKNOWN) if entry else ("", "")
-            steps.append(Step(url, *before, sddl or ""))
+            steps.append(Step(url, *before, after or ""))
     return steps
+
+
+def _list_allowed(sddl: str) -> set[str]:
+    return {entry.sid for entry in parse_sddl(sddl) or () if entry.kind == "A"}
+
+
+def _keep_partners(before: str, sddl: str) -> str:
+    """Add the other accounts of a reservation that the account of ``sddl`` has too, unless it denies something."""
+    own = _list_allowed(sddl)
+    entries = {text: _list_allowed(f"D:{text}") for text in re.findall(r"\([^()]*\)", before)}
+    if not own <= _list_allowed(before) or not all(entries.values()):
+        return sddl
+    return sddl + "".join(text for text, accounts in entries.items() if accounts != own)
 
 
 def find_conflicts(
