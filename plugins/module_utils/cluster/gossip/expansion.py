@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
     MANAGER,
     ClusterView,
     Target,
+    View,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import (
     Endpoint,
@@ -55,13 +56,23 @@ def has_only_managers(cluster: ClusterView) -> bool:
     return any(manager.answers for manager in cluster.managers)
 
 
+def hides_gossip(view: View) -> bool:
+    """Tell whether a server answers as a node with GossipOnExt: false does at its external address."""
+    return view.answer.status == 404
+
+
 def add_members(cluster: ClusterView) -> list[Target]:
     """Return the targets of a sweep that began with managers, and the servers that their gossip adds."""
     ports = {manager.target.address.port for manager in cluster.managers if manager.target}
     targets = []
     for view in cluster.views:
         is_silent_manager = not view.gossip and not view.target.kind and view.target.address.port in ports
-        targets.append(replace(view.target, kind=MANAGER) if is_silent_manager else view.target)
+        if is_silent_manager:
+            targets.append(replace(view.target, kind=MANAGER))
+        elif view.target.internal and hides_gossip(view):
+            targets.append(replace(view.target, address=view.target.internal))
+        else:
+            targets.append(view.target)
     # A host that was replaced stays listed as dead for 30 minutes.
     is_whole = cluster.size_is_given and sum(node.is_alive for node in cluster.nodes) >= cluster.cluster_size
     for server in cluster.servers:

@@ -8,10 +8,12 @@ The files may have changed since the start, so the seeds count only if the runni
 from __future__ import annotations
 
 import contextlib
+import functools
+import itertools
 import typing as t
 from dataclasses import dataclass, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import discovery, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import discovery, expansion, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
@@ -52,6 +54,8 @@ class ManagerCluster:
     """The cluster of a manager, as it is when this is made. ``size``: the ClusterSize to count by, 0 if unknown."""
 
     def __init__(self, manager: Manager) -> None:
+        if manager.running.cluster_size == 1 and _is_member(manager):
+            manager = replace(manager, running=replace(manager.running, cluster_size=None))
         self.manager = manager
         own = manager.running if manager.running.nodes else manager.planned
         expected = own.cluster_size or manager.planned.cluster_size or 0
@@ -110,11 +114,22 @@ class ManagerCluster:
         endpoints = {}
         for server in sorted(self._cluster.servers, key=lambda server: server.key):
             if member := server.member:
-                address = member.external_http if self.manager.is_remote else member.key
+                is_external = self.manager.is_remote and member.key not in self._internal_only
+                address = member.external_http if is_external else member.key
                 kind = view.MANAGER if member.is_manager else view.DATABASE
                 entry = {"address": str(address), "internal": str(member.key), "kind": kind}
                 endpoints[address] = {**entry, "host": host} if server in self._own else entry
         return list(endpoints.values())
+
+    @functools.cached_property
+    def _internal_only(self) -> set[Endpoint]:
+        """The keys of the nodes that have GossipOnExt: false. If one of this host has it, all are taken to."""
+        if not all(map(_has_external_gossip, self.manager.nodes)):
+            return {node.key for node in self._nodes}
+        alive = [node.member for node in self._nodes if node.member and node.is_alive]
+        keys = {member.external_http: member.key for member in alive if not is_any(member.external_http.host)}
+        answers = query.ask([view.Target(address) for address in keys], TIMEOUT_S)
+        return {keys[each.target.address] for each in answers if expansion.hides_gossip(each)}
 
     def find_restart_obstacles(self) -> t.Iterator[str]:
         """Report the changes in the files with which a running node would not be seen to rejoin its cluster."""
@@ -135,6 +150,25 @@ def _list_nodes(cluster: view.ClusterView) -> list[view.ServerView]:
     return [node for node in cluster.nodes if node.member]
 
 
+def _has_external_gossip(options: Effective) -> bool:
+    return options.value("GossipOnExt") is not False
+
+
+def _is_member(manager: Manager) -> bool:
+    """Tell whether gossip lists a running node as alive beside others, which a cluster of one never is.
+
+    The nodes are asked only if the manager is silent, because a single node lets the request time out.
+    """
+    for targets in itertools.islice(_list_sources(manager), 2):
+        answers = query.ask([each for each in targets if not is_any(each.address.host)], TIMEOUT_S)
+        found = [answer for answer in answers if answer.gossip]
+        if found:
+            cluster = view.ClusterView(found[:1])
+            own = conditions.find_stopped_nodes(cluster, manager.running)
+            return len(_list_nodes(cluster)) > 1 and any(node.member and node.is_alive for node in own)
+    return False
+
+
 def _ask(manager: Manager, size: int) -> view.ClusterView:
     """Ask the manager, then its nodes, and then the seeds, until the answers list a whole cluster."""
     views: list[view.View] = []
@@ -152,7 +186,8 @@ def _ask(manager: Manager, size: int) -> view.ClusterView:
 def _list_sources(manager: Manager) -> t.Iterator[list[view.Target]]:
     def locate(options: Effective) -> Endpoint:
         ports = addresses.list_http_ports(options.by_name)
-        return addresses.choose_query_address(options.by_name, ports[-1 if manager.is_remote else 0])
+        is_external = manager.is_remote and _has_external_gossip(options)
+        return addresses.choose_query_address(options.by_name, ports[-1 if is_external else 0])
 
     configured = [manager.options] if manager.options else []
     own = [address for address in manager.listening if not is_any(address.host)] or list(map(locate, configured))

@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import expansion, query, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import names
@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import parse_options
-from tests.doubles.gossip.answers import AWAY, HEALTHY, REFUSED, Network, cluster_of
+from tests.doubles.gossip.answers import AWAY, HEALTHY, REFUSED, Network, cluster_of, status
 
 TASK = ServiceOptions("es", as_node={"host": "one"}, timeout=0, cluster={"stall": 0, "calm": 0})
 OWN = (frozenset({Endpoint("10.0.0.1", 2112)}),)
@@ -91,3 +91,33 @@ def test_a_start_waits_for_the_node_if_there_is_a_leader(network):
         wait()
     network.words.update(cluster_of("Unknown", "Slave dead", "Slave dead"))
     assert wait() == ["es runs, but its cluster has no leader yet"]
+
+
+@pytest.mark.parametrize("faults", [{}, {"10.0.0.1:30777": REFUSED}])
+def test_a_node_that_gossips_with_others_is_not_single_whatever_its_options_say(network, faults):
+    network.faults = faults
+    cluster = find(Stop("es", OWN, 1), node="ClusterSize: 1")
+    assert (cluster.size, cluster.manager.running.cluster_size) == (3, None)
+    assert not cluster.make_peers(TASK).override
+    assert "a cluster of one" in next(cluster.find_restart_obstacles())
+
+
+def test_a_former_member_that_runs_alone_is_single(network):
+    network.words.update(cluster_of("Slave dead", "Master", "Slave"))
+    assert find(Stop("es", OWN, 1), node="ClusterSize: 1").make_peers(TASK).override == "es"
+
+
+def test_the_controller_asks_a_node_without_external_gossip_at_its_internal_address(network):
+    network.faults = {"10.0.0.2:2113": status(404)}
+    assert list_addresses(find(is_remote=True))[::2] == ["10.0.0.1:2113", "10.0.0.2:2112", "10.0.0.3:2113"]
+    network.faults = {"10.0.0.1": REFUSED}
+    hardened = find(STOPPED, node="ClusterSize: 3\nGossipOnExt: false", is_remote=True)
+    assert list_addresses(hardened)[::2] == [f"{ip}:2112" for ip in HEALTHY]
+
+
+def test_the_facts_follow_a_node_without_external_gossip_to_its_internal_address(network):
+    network.faults = {f"{ip}:2113": status(404) for ip in HEALTHY}
+    targets = [view.Target(Endpoint("10.0.0.1", 30777))]
+    for _round in range(2):
+        targets = expansion.add_members(view.ClusterView(network.ask(targets), 3))
+    assert view.ClusterView(network.ask(targets), 3).has_quorum
