@@ -92,7 +92,7 @@ class InstalledManager(WindowsService):
         if not server.found.runs:
             return manager
         running = server.running(files)
-        # An argument in the watchdog file can override the ClusterSize of a node's file.
+        # A line of the watchdog file without --config can start a node that ``files`` lack.
         size = running.cluster_size if running.cluster_size == manager.planned.cluster_size else None
         held = network.find_held_endpoints(server.found.pid or 0, servers.find_listeners(self._host))
         return replace(manager, running=Stop(self._name, tuple(running.addresses.values()), size), listening=held)
@@ -101,7 +101,7 @@ class InstalledManager(WindowsService):
         return self.cluster.describe(self.request, is_running=self._server.found.runs)
 
     def find_running_nodes(self) -> Stop:
-        return replace(super().find_running_nodes(), cluster_size=self._manager.running.cluster_size)
+        return replace(super().find_running_nodes(), cluster_size=self.cluster.manager.running.cluster_size)
 
     def find_obstacles(self, occasion: StartReason) -> list[str]:
         problems = super().find_obstacles(occasion)

@@ -77,10 +77,13 @@ class ForeignService:
 
     def stop(self, permitted: permission.Permission, data: str) -> None:
         """Disable and stop it; raise ServiceError unless it has stopped, and no process has the database open."""
+        mode = self.read_start_mode()
         commands = [services.set_start_mode(self.name, services.DISABLED), services.stop(self.name)]
         rans = [permitted.send(commands)] if isinstance(permitted, guard.Claimed) else self._host.change_all(commands)
         state = wait_until(self.read_state, lambda seen: seen == services.STOPPED, timeout_s=self._timeout_s).last
         if state != services.STOPPED:
+            if mode:
+                self.set_start_mode(mode)
             problem = f"it is {state} and not STOPPED; net.exe exited with {rans[-1].code}: {rans[-1].output}"
             raise ServiceError(problem, where=self.name, hint="No other service was started. Read the event log")
         self.set_start_mode(services.DISABLED)  # the result of the first command is not known

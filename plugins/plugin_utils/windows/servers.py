@@ -5,10 +5,12 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import ntpath
 import typing as t
 from dataclasses import dataclass, field, replace
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     ConfigError,
@@ -18,14 +20,23 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import DEPLOY
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, layers, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network, nssm, script, services
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
+    command,
+    foreign,
+    network,
+    nssm,
+    script,
+    services,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import FILE, WindowsHost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import decode_text
 
 # How the plan names the files next to a manager's; a wrong guess costs another look and nothing else.
 NEIGHBOURS = ("watchdog.esconfig", "database.yaml")
+_SERVICES_DIRECTORY = "c:\\Windows\\System32"  # the working directory in which Windows starts a service
+_PREFIXES = server_traits.traits(server_traits.SAMPLES[-1]).prefixes
 
 
 @dataclass(frozen=True)
@@ -47,12 +58,16 @@ class ServiceState:
 
 @dataclass(frozen=True)
 class Node:
-    """A database node as its file says. ``http``: as the others know it; ``listens``: with its TCP ports."""
+    """A database node as its options say. ``http``: as the others know it; ``listens``: with its TCP ports.
+
+    ``spelling``: the path of its file as its command line has it.
+    """
 
     http: frozenset[Endpoint]
     listens: frozenset[Endpoint]
     cluster_size: int
     effective: layers.Effective
+    spelling: str = ""
 
 
 @dataclass(frozen=True)
@@ -67,10 +82,14 @@ class Files:
 
 @dataclass(frozen=True)
 class Running:
-    """The database nodes that run below the service; ``cluster_size``: None where a file is not known, or newer."""
+    """The database nodes that run below the service; ``cluster_size``: None where a file is not known, or newer.
+
+    ``serving``: for each address of a node that listens already, the directory of its program.
+    """
 
     addresses: t.Mapping[int, frozenset[Endpoint]]
     cluster_size: int | None
+    serving: t.Mapping[Endpoint, str] = field(default_factory=dict)
 
 
 class Server:
@@ -82,6 +101,7 @@ class Server:
         self._config = script.check_path(params["config"], where="config") if params["config"] else ""
         self._version: str = params["version"]
         self._wrapper: str = params.get("wrapper") or ""
+        self._program: str = params.get("executable") or ""
         self.kind: str = params["kind"]
         self.is_node = self.kind == "database"
         self.found = ServiceState(None, services.Settings())
@@ -91,10 +111,12 @@ class Server:
         directory = ntpath.dirname(self._config)
         paths = [self._config, *(ntpath.join(directory, name) for name in NEIGHBOURS)] if self._config else []
         parts = [*self.parts, *(script.read_file(path) for path in paths)]
+        if self._config:
+            parts.append(script.query_registry(foreign.MACHINE_VARIABLES))
         if state != "installed":
             parts += [script.run(*network.LISTENERS), script.run(*network.QUEUES)]
         if state in states.STOPS:
-            parts.append(script.list_processes())
+            parts += [script.list_processes(), script.list_dependants(self._name)]
         if program:
             parts.append(script.query_kind(program))
         self._host.prefetch(*parts, *more)
@@ -139,39 +161,65 @@ class Server:
             problem = f"The nodes of {self._name} are not known from its files: {error}"
             return Files(written=written, warnings=[problem] if self.found.runs else [])
         if self.is_node:
-            return Files(effective, written, {self._config: _make_node(effective)})
+            return Files(effective, written, {self._config: _make_node(effective, self._config)})
         nodes: dict[str, Node] = {}
         with contextlib.suppress(EventStoreError):  # the manager itself says what is wrong with its file
-            for path in filter(None, (entry.config for entry in self._read_watchdog(effective, written))):
-                nodes[path] = _make_node(self._read_options("database", current(path), VERSIONS[-1], written))
+            for entry, path in self._read_watchdog(effective, written):
+                if path:
+                    options = self._read_options("database", current(path), VERSIONS[-1], written, entry.arguments)
+                    nodes[path] = _make_node(options, entry.config or "")
         return Files(effective, written, nodes)
 
     def read_nodes(self, manager: layers.Effective) -> list[layers.Effective]:
         """Return the options of each node, with its arguments in the watchdog file; raise ConfigError for a bad one."""
         nodes = []
-        for entry in self._read_watchdog(manager, {}):
-            path = entry.config or ""
+        for entry, path in self._read_watchdog(manager, {}):
             text = self._read_text(path, {}) if path else None
             if path and text is None:
                 raise ConfigError("the configuration file is missing", where=path, hint="Nothing was changed")
             options = option_set("database", VERSIONS[-1])
             nodes.append(
-                layers.effective(options, file=text, file_name=path, environment={}, arguments=entry.arguments)
+                layers.effective(
+                    options, file=text, file_name=path, environment=self._variables, arguments=entry.arguments
+                )
             )
         return nodes
 
-    def _read_watchdog(self, effective: layers.Effective, written: dict[str, str]) -> list[watchdog.Entry]:
-        """Return the nodes that the manager starts."""
+    @functools.cached_property
+    def _variables(self) -> dict[str, str]:
+        """The variables of the system that set options of a server."""
+        found = self._host.read_registry(foreign.MACHINE_VARIABLES)
+        return {name: text for name, text in found.items() if name.upper().startswith(_PREFIXES)}
+
+    def _read_watchdog(self, effective: layers.Effective, written: dict[str, str]) -> list[tuple[watchdog.Entry, str]]:
+        """Return the nodes that the manager starts, each with the absolute path of its file; empty if it has none."""
         path = effective.value("WatchdogConfig") if effective.value("EnableWatchdog") else None
         if not path:
             return []
+        path = self._locate(path, where=f"{self._config}, WatchdogConfig")
         text = self._read_text(path, written)
         if text is None:
             raise ConfigError("the list of the database nodes is missing", where=path)
         entries = watchdog.parse(text, where=path)
-        found = [entry.config for entry in entries if entry.config]
-        self._host.prefetch(*(script.read_file(file) for file in found if not self._host.knows(script.read_file(file))))
-        return entries
+        files = [self._locate(entry.config or "", where=f"{path}, line {entry.line}") for entry in entries]
+        parts = [script.read_file(file) for file in files if file]
+        self._host.prefetch(*(part for part in parts if not self._host.knows(part)))
+        return list(zip(entries, files))
+
+    def _locate(self, path: str, *, where: str) -> str:
+        """Make a path in a manager's files absolute. Its working directory is not documented, so two are tried."""
+        if not path or ntpath.splitdrive(path)[0]:
+            return path
+        home = ntpath.dirname(command.parse_program(self.found.settings.program) or self._program)
+        places = dict.fromkeys(ntpath.normpath(ntpath.join(base, path)) for base in (home, _SERVICES_DIRECTORY) if base)
+        found = [place for place in places if self._host.kind_of(place) == FILE]
+        if len(found) != 1:
+            raise ConfigError(
+                f"{path} is a relative path: expected one file at {' or '.join(places)}, found {len(found)}",
+                where=where,
+                hint="Nothing was changed. Write the absolute path of the file there",
+            )
+        return found[0]
 
     def _read_text(self, path: str, written: dict[str, str]) -> str | None:
         found = self._host.look(path)
@@ -180,12 +228,21 @@ class Server:
         written[path] = found.written
         return decode_text(found.content)
 
-    def _read_options(self, kind: str, path: str, version: str, written: dict[str, str]) -> layers.Effective:
+    def _read_options(
+        self, kind: str, path: str, version: str, written: dict[str, str], arguments: t.Sequence[str] = ()
+    ) -> layers.Effective:
         text = self._read_text(path, written)
         if text is None:
             missing = "the configuration file is missing"
             raise ConfigError(missing, where=path, hint="Nothing was started or stopped", remedies=[DEPLOY])
-        return parse_options(kind, version, text, path)
+        return parse_options(kind, version, text, path, self._variables, arguments)
+
+    def list_running_dependants(self) -> list[str]:
+        """Return the services that keep Windows from stopping this one."""
+        names = [name for (name,) in self._host.ask_rows(script.list_dependants(self._name), 1, where=self._name)]
+        self._host.prefetch(*(script.run(*services.query(name)) for name in names))
+        found = {name: services.read_state(self._host.run(*services.query(name)), name=name) for name in names}
+        return [name for name, state in found.items() if state not in (None, services.STOPPED)]
 
     def running(self, files: Files) -> Running:
         """Return the nodes below the service; raise ServiceError if its processes are unknown, or of another kind."""
@@ -219,15 +276,19 @@ class Server:
         listening = find_listeners(self._host)
         addresses: dict[int, frozenset[Endpoint]] = {}
         sizes: list[int | None] = []
+        serving: dict[Endpoint, str] = {}
         for process in processes:
             held = network.find_held_endpoints(process.pid, listening)
             if held or process.is_program(*network.NODE_PROGRAMS):
-                path = next((path for path in files.nodes if path in process.command), "")
+                path = next((path for path, node in files.nodes.items() if node.spelling in process.command), "")
                 addresses[process.pid] = held | (files.nodes[path].http if path else frozenset())
+                if held:
+                    folder = ntpath.dirname(command.parse_program(process.command))
+                    serving.update(dict.fromkeys(addresses[process.pid], folder))
                 # A node counts by the size with which it was started.
                 is_current = path and files.written.get(path, "") <= self.found.started
                 sizes.append(files.nodes[path].cluster_size if is_current else None)
-        return Running(addresses, None if None in sizes else max(filter(None, sizes), default=None))
+        return Running(addresses, None if None in sizes else max(filter(None, sizes), default=None), serving)
 
     def taken(self, files: Files) -> list[str]:
         """Return the planned addresses of the service's database nodes that are in use, each with its process."""
@@ -260,18 +321,30 @@ def find_listeners(host: WindowsHost) -> list[network.Listener]:
     return network.read_listeners(host.run(*sockets).output, host.run(*queues).output)
 
 
-def parse_options(kind: str, version: str, text: str, path: str) -> layers.Effective:
+def parse_options(
+    kind: str,
+    version: str,
+    text: str,
+    path: str,
+    variables: t.Mapping[str, str] | None = None,
+    arguments: t.Sequence[str] = (),
+) -> layers.Effective:
     """Return the options of a server with this file. Unknown ones are accepted: another version may have them."""
     options = option_set(kind, version)
     unknown = [item.key for item in document.read(text, where=path).items if not options.find(item.key)]
     return layers.effective(
-        options.extended(unknown), file=text, file_name=path, environment={}, arguments=["--config", path]
+        options.extended(unknown),
+        file=text,
+        file_name=path,
+        environment=variables,
+        arguments=arguments or ["--config", path],
     )
 
 
-def _make_node(effective: layers.Effective) -> Node:
+def _make_node(effective: layers.Effective, spelling: str) -> Node:
     listens = frozenset(listener.endpoint for listener in readiness.list_listeners(effective))
-    return Node(addresses.list_known_addresses(effective.by_name), listens, effective.value("ClusterSize"), effective)
+    known = addresses.list_known_addresses(effective.by_name)
+    return Node(known, listens, effective.value("ClusterSize"), effective, spelling)
 
 
 def describe_holder(listener: network.Listener) -> str:

@@ -172,6 +172,7 @@ class WindowsService:
     def find_running_nodes(self) -> Stop:
         self._running = self._server.running(self._files.in_use)
         self._node_files.in_use = frozenset().union(*self._running.addresses.values())
+        self._node_files.serving = self._running.serving
         return Stop(self._name, tuple(self._running.addresses.values()), self._running.cluster_size)
 
     def find_obstacles(self, occasion: StartReason) -> list[str]:
@@ -180,11 +181,15 @@ class WindowsService:
             readiness.make_contact(files.effective)  # which refuses a port of 0
         if occasion is StartReason.START:  # before a stop, the service itself holds the ports
             return list(filter(None, [self._explain_taken(files)]))
+        problems = []
+        if occasion is StartReason.RESTART:
+            self._node_files.next_folder = self._find_next_folder()
+            problems += self._find_port_clashes(files)
         # An upgrade has checked its program, and in check mode an earlier task may bring it.
         is_settled = self._staged or not self._program or (self._host.check_mode and occasion is StartReason.RESTART)
         if is_settled or self._host.kind_of(self._program) == FILE:
-            return []
-        return [f"the program {self._program} does not exist"]
+            return problems
+        return [*problems, f"the program {self._program} does not exist"]
 
     def prepare(self, _result: states.Outcome, *, present: bool | None) -> None:
         if present:
@@ -193,6 +198,7 @@ class WindowsService:
             self._install(self._server.found, then_start=self._steps.starts and self._can_start_with_installer())
 
     def permit(self, _result: states.Outcome, stop: Stop) -> t.ContextManager[permission.Permission]:
+        self._refuse_dependants()
         return guard.permit(self._host, self._peers, stop, hold_s=2 * self._timeout_s)
 
     def take_down(self, _result: states.Outcome, permitted: permission.Permission) -> None:
@@ -227,6 +233,34 @@ class WindowsService:
             self._node_files.forget()
 
     # -- its parts -----------------------------------------------------------------------------------------------------
+
+    def _find_next_folder(self) -> str:
+        """Return the directory of the program if the next start changes it; else empty."""
+        launches = (self._registration.launch, self._registration.planned(self._program))
+        now, wanted = (PureWindowsPath(command.parse_program(launch.line)).parent for launch in launches)
+        return "" if now == wanted else str(wanted)
+
+    def _find_port_clashes(self, files: servers.Files) -> t.Iterator[str]:
+        """Report two listeners of a server at one address. Windows lets a wildcard share its port with an address."""
+        options = {self._config: files.effective, **{path: node.effective for path, node in files.nodes.items()}}
+        for path, effective in options.items():
+            for clash in addresses.find_clashes(effective.by_name) if effective else ():
+                if clash.is_exact:
+                    yield clash.describe(path)
+
+    def _refuse_dependants(self) -> None:
+        """Raise ServiceError if a running service depends on this one: net stop would ask whether to stop that too."""
+        try:
+            names = self._server.list_running_dependants()
+        except HostError as error:
+            self._result.warnings.append(f"It is not known which services depend on {self._name}: {error}")
+            return
+        if names:
+            stops = "; ".join(format_command_line(*services.stop(name)) for name in names)
+            raise self._make_error(
+                f"Windows does not stop it while these services, which depend on it, run: {', '.join(names)}",
+                f"Nothing was changed. Stop them on the host first, and start them again afterwards: {stops}",
+            )
 
     def _grant_rights(self) -> None:
         """Give the account its rights: after a stop is permitted, and before it is sent."""
@@ -391,15 +425,17 @@ class WindowsService:
 
     def _stop(self, running: servers.Running, permitted: permission.Permission) -> None:
         """Disable the service first: no scheduled task and no recovery of Windows starts it until it is enabled."""
+        mode = self._server.found.settings.start_mode
         commands = [services.set_start_mode(self._name, services.DISABLED), services.stop(self._name)]
         rans = [permitted.send(commands)] if isinstance(permitted, guard.Claimed) else self._change(*commands)
         if not rans:
             settings = replace(self._server.found.settings, start_mode=services.DISABLED)
             self._server.found = replace(self._server.found, settings=settings)
             return
-        hint = "It is disabled until it is started again. Read its log and the event log of the host"
         self._await_one_of(())
-        self._require_state(rans[-1], (services.STOPPED, None), hint)
+        if self._server.found.runs:
+            hint = f"{self._restore_start_mode(mode)}. Read its log and the event log of the host"
+            self._require_state(rans[-1], (services.STOPPED, None), hint)
         if not running.addresses:
             return
 
@@ -418,6 +454,13 @@ class WindowsService:
                 f"{self._name} has stopped, but its database nodes still listen on {ports}. Stop them on the host "
                 "before you change their files or software"
             )
+
+    def _restore_start_mode(self, mode: str) -> str:
+        """Undo the disabling after a failed stop, unless the service is on its way down for good; say what it is."""
+        stays_down = self._server.found.state == services.STOP_PENDING and self._params["state"] != "restarted"
+        if mode and not stays_down and not self._change(services.set_start_mode(self._name, mode))[0].code:
+            return "Its start type is as it was"
+        return "It is disabled until it is started again"
 
     def _start(self, files: servers.Files, launch: Launch) -> None:
         self._registration.set_launch(launch)

@@ -11,7 +11,7 @@ import typing as t
 
 from ansible.errors import AnsibleError
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, script, services
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, foreign, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 from tests.doubles.windows.action import WithoutTask
 
@@ -109,6 +109,10 @@ def parts_of(text: str) -> list[str]:
     return parts
 
 
+# Queries to which a host answers that it has none, unless a step says otherwise.
+_USUALLY_EMPTY = (script.query_registry(foreign.MACHINE_VARIABLES), script.list_dependants("es"))
+
+
 class Scripted(WithoutTask):
     """``with Scripted(step, …) as host:`` gives a ``WindowsHost``; stands where the action plugin does.
 
@@ -157,6 +161,8 @@ class Scripted(WithoutTask):
         self._next(("copied", source, path))
 
     def _next(self, sent: t.Any) -> Step:
+        if sent in _USUALLY_EMPTY and all(step.sent != sent for step in self._steps):
+            return rows(sent)
         again = list(itertools.takewhile(lambda step: step.again, self._steps))
         found = next((step for step in again if step.sent == sent), None)
         if found:

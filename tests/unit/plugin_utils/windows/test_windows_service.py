@@ -395,7 +395,9 @@ def test_a_service_that_has_exited_by_itself_is_disabled_by_a_stop() -> None:
 
 @pytest.mark.parametrize("wanted", ["stopped", "restarted", "absent"])
 @pytest.mark.parametrize("stays", ["STOP_PENDING", "RUNNING"])
-def test_a_stop_that_does_not_end_fails_and_nothing_follows_it(clock: list[float], wanted: str, stays: str) -> None:
+def test_a_stop_that_does_not_end_fails_and_restores_the_start_type_of_what_is_to_run(
+    clock: list[float], wanted: str, stays: str
+) -> None:
     checked = [IS_THERE] if wanted == "restarted" else []
     steps = [
         *REMOVABLE.get(wanted, ()),
@@ -404,6 +406,7 @@ def test_a_stop_that_does_not_end_fails_and_nothing_follows_it(clock: list[float
         DISABLE,
         ran(*services.stop("es"), out="2186", code=2),
         *again(look(stays)),
+        *([ENABLE] if stays == "RUNNING" or wanted == "restarted" else []),
     ]
     with (
         Scripted(*RUNS, *steps) as there,

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import base64
 import contextlib
-import functools
 import re
 import struct
 import typing as t
@@ -20,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, servers, service
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, service
 from tests.unit.plugin_utils.windows.in_memory import MemoryHost
 
 OLD, NEW = "26.1.0", "26.1.1"
@@ -33,7 +32,6 @@ TASK: dict[str, t.Any] = {
 }
 _STATES = {"STOPPED": 1, "START_PENDING": 2, "RUNNING": 4, "PAUSED": 7}
 _STARTS = {"auto": 2, "delayed-auto": 2, "demand": 3, "disabled": 4, "unknown": 0}
-_parse_options = functools.cache(servers.parse_options)
 
 
 @dataclass
@@ -60,10 +58,10 @@ class ServiceHost(MemoryHost):
         self.services, self.has_task = {"es": Service()}, True
         self.events, self.refused, self.starts = list[str](), list[str](), list[str]()
         self.listeners, self.silences, self.stops = dict[str, int](), 0, list[Stop]()
+        self.dependants = list[str]()
         self.admission = Admission(self.events)
         monkeypatch.setattr(readiness, "ask", self._answer_request)
         monkeypatch.setattr(guard, "permit", self._permit)
-        monkeypatch.setattr(servers, "parse_options", _parse_options)
         for name in ("make_admission", "WindowsNodeFiles"):
             monkeypatch.setattr(service, name, lambda *_given: self.admission)
 
@@ -153,6 +151,9 @@ class ServiceHost(MemoryHost):
 
     def _es_processes(self) -> str:
         return "PROCESSES:" + base64.b64encode(f"800 1 {self.services['es'].line}".encode()).decode()
+
+    def _es_dependants(self, _name: str) -> str:
+        return "ROWS:" + base64.b64encode("\0".join(self.dependants).encode()).decode()
 
     def _es_probe_writer(self, _path: str) -> str:
         return f"ERROR:{0x80070020 - 2**32}|in use" if self._find_running_line() else "OK"

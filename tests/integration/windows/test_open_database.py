@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The first restart of a manager that was set up by hand compares Db with the database that its node has open."""
+
+from __future__ import annotations
+
+import json
+import urllib.request
+import uuid
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import installed
+from tests.doubles.windows import registry, services
+from tests.doubles.windows.machine import Machine
+from tests.integration.windows import by_hand
+from tests.integration.windows.direct import Direct
+
+IP = "127.0.241.21"
+DEFAULT = f"{by_hand.HOME}\\data"
+TASK = {**{name: spec.get("default") for name, spec in ARGUMENTS.items()}, "name": by_hand.NAME, "state": "restarted"}
+
+
+@pytest.fixture(scope="module", params=["d:\\es-data", None], ids=["given", "default"])
+def running(request, tmp_path_factory):
+    """A machine whose single node has an event, and the option Db with which it runs."""
+    machine = Machine(tmp_path_factory.mktemp("machine"), "CD")
+    by_hand.install(machine, IP, [IP], Db=request.param)
+    try:
+        services.start(machine, by_hand.NAME)
+        by_hand.await_cluster([IP])
+        body = json.dumps([{"eventId": str(uuid.uuid4()), "eventType": "made", "data": {}}]).encode()
+        headers = {"Content-Type": "application/vnd.eventstore.events+json"}
+        urllib.request.urlopen(urllib.request.Request(f"http://{IP}:2113/streams/a", body, headers), timeout=30).close()
+        yield machine, request.param
+    finally:
+        services.end_all(machine)
+
+
+def restart(machine, change="", variables=None, line=""):
+    """Restart in check mode, with more options in the node's file, the system's variables or the watchdog file."""
+    files = {path: machine.get(path) for path in (by_hand.NODE_FILE, by_hand.WATCHDOG_FILE)}
+    machine.put(by_hand.NODE_FILE, files[by_hand.NODE_FILE].replace(b"Db: d:\\es-data\r\n", b"") + change.encode())
+    machine.put(by_hand.WATCHDOG_FILE, f"# --config {by_hand.NODE_FILE} {line}".encode())
+    registry.write(machine, registry.VARIABLES, variables or {})
+    try:
+        return installed.run(Direct(machine).host(check_mode=True), {**TASK, "cluster": {"override": by_hand.NAME}})
+    finally:
+        machine.write("registry", {})
+        for path, content in files.items():
+            machine.put(path, content)
+
+
+def test_another_spelling_of_the_same_directory_is_accepted(running):
+    machine, db = running
+    assert restart(machine, f"Db: {db.upper()}/" if db else "")["changed"]
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        {"change": "Db: d:\\esdata"},
+        {"variables": {"EVENTSTORE_DB": "d:\\esdata"}},
+        {"line": "--db d:\\esdata"},
+    ],
+)
+def test_another_directory_is_refused(running, change):
+    machine, db = running
+    with pytest.raises(EventStoreError, match="esdata") as refused:
+        restart(machine, **change)
+    assert list(refused.value.codes) == ["data-left-behind"]
+    assert ("has no database open there" if db else f"they are in {DEFAULT}") in str(refused.value)
+
+
+def test_a_node_that_would_keep_its_data_in_memory_is_refused(running):
+    machine, db = running
+    with pytest.raises(EventStoreError, match="MemDb is true"):
+        restart(machine, f"MemDb: true\nDb: {db or DEFAULT}")
