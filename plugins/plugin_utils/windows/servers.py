@@ -283,7 +283,9 @@ class Server:
                 path = next((path for path, node in files.nodes.items() if node.spelling in process.command), "")
                 addresses[process.pid] = held | (files.nodes[path].http if path else frozenset())
                 if held:
-                    folder = ntpath.dirname(command.parse_program(process.command))
+                    # A manager starts the node that is next to its own program.
+                    line = process.command if self.is_node else self.found.settings.program
+                    folder = ntpath.dirname(command.parse_program(line))
                     serving.update(dict.fromkeys(addresses[process.pid], folder))
                 # A node counts by the size with which it was started.
                 is_current = path and files.written.get(path, "") <= self.found.started
