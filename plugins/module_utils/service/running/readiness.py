@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import contextlib
 import errno
-import itertools
 import os
 import ssl
 import typing as t
@@ -79,14 +78,9 @@ class Readiness:
 
 def list_listeners(effective: Effective) -> list[Listener]:
     """List the ports on which a service with these options listens. A port of 0 is off."""
-    # A single node opens nothing for other nodes (measured on 3.4.0, 23.10.6 and 24.10.4).
-    alone = "ClusterSize" in effective and effective.value("ClusterSize") == 1
-    tls_only = "DisableInsecureTCP" in effective and effective.value("DisableInsecureTCP")
-    closed = ("IntTcpPort", "ExtTcpPort") if tls_only else ()
     return [
         Listener(Endpoint(ip, number), addresses.LISTENERS[port], port)
-        for port, ip, number in addresses.list_listeners(effective.by_name)
-        if port not in closed and not (alone and port.startswith(("Int", "Replication")))
+        for port, ip, number in addresses.list_open_listeners(effective.by_name)
     ]
 
 
@@ -108,12 +102,7 @@ def make_contact(effective: Effective) -> Contact:
 def find_port_obstacles(effective: Effective, *, name: str, config: str, own: t.Container[int]) -> list[str]:
     """Report all reasons why a service could not listen. ``own``: the processes that will free their ports."""
     wanted = list_listeners(effective)
-    problems = [
-        f"{one.port_option} and {other.port_option} are both {other.endpoint}; set another port for one of them in "
-        f"{config}"
-        for one, other in itertools.combinations(wanted, 2)
-        if procfs.overlap(one.endpoint, other.endpoint)
-    ]
+    problems = [clash.describe(config) for clash in addresses.find_clashes(effective.by_name)]
     absent, taken = set(), []
     for listener in wanted:
         endpoint, option = listener.endpoint, listener.ip_option
