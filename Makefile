@@ -35,9 +35,10 @@ test-plays: # Of those, the playbooks, each on a whole cluster
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py plays machines
 
-test-slow: # The tests that CI leaves out, as they take minutes and rarely break; SHARD=2/12 runs one part
+test-slow: # Before a release: all tests and scenarios that CI leaves out; SHARD=2 runs one part, ARGS=--help tells more
 	@scripts/venv dev
-	@.venv/bin/python -m pytest -m slow -n 2 --dist loadfile --no-loadscope-reorder
+	@scripts/release_tools
+	@.venv/bin/python scripts/release_tests.py $(ARGS)
 
 test-release: # The previous release's own playbook tests, against this tree
 	@scripts/venv dev

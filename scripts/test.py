@@ -57,6 +57,7 @@ NOT_QUICK = f"{TOOLS} {RECOVERY} {REPOSITORY} {ALERTS}".replace("tests/", "--ign
 # With the vendor's server all plays are new, and each that is left out says why.
 OTHER_PLAYS = "-rs" if os.environ.get("ARCHIVE") else f"--deselect {ROLL} --ignore {LIFE_CYCLE}"
 OLDEST_CORE, NEWEST_CORE = "2.16", "2.22"
+CI_SCENARIOS = ("systemd", "windows")  # release_tests.py runs all others
 
 CHECKS = {
     "lint": "ruff check .",
@@ -83,6 +84,7 @@ CHECKS = {
     "newest-core": f".cache/cores/{NEWEST_CORE}/bin/{PYTEST} {LIFE_CYCLE}",
     # Where machines cannot be made it says why and is skipped, or fails with LAB_HOSTS_REQUIRED, as tests with them do.
     "machines": "scripts/molecule --no-install --power-cuts systemd@debian-13",
+    "windows": "scripts/molecule --no-install windows",
     "integration": f"{PYTEST} tests/integration {IN_FILES} -n 4",
     "plays": f"{PYTEST} tests/plays {OTHER_PLAYS} {IN_FILES} -n 3",
 }
@@ -92,8 +94,8 @@ PREPARATIONS = {
     "newest-core": f"scripts/core_venv {NEWEST_CORE}",
     "sanity": f"{CHECKS['sanity']} --prime-venvs",
 }
-# This check builds its machines' file system with the network, and then isolates itself in tests/doubles/hosts/box.
-IN_THE_BOX = "machines"
+# These build their machines' file system with the network, and then isolate themselves in tests/doubles/hosts/box.
+IN_THE_BOX = ("machines", "windows")
 CORES = ("oldest-core", "newest-core")
 # Stages, the cheapest first. The checks of one run two at once, so that one computes while the other waits for nodes.
 # A check that is alone in its stage shows its progress.
@@ -107,6 +109,7 @@ REST = (
         *CORES,
         "crash",
         "ansible-lint",
+        "windows",
         "roll",
         "docs",
         "alerts",
@@ -174,7 +177,7 @@ def run(name: str, summary: list[str], *, at_its_end: bool = False) -> bool:
     show = lines.append if at_its_end else functools.partial(print, end="", flush=True)
     status, last_line = execute(shlex.split(PREPARATIONS[name]), show) if name in PREPARATIONS else (0, "")
     if not status:
-        prefix = [] if name == IN_THE_BOX else [APART]
+        prefix = [] if name in IN_THE_BOX else [APART]
         if name in IN_MEMORY:
             prefix.append("--in-memory")
         status, last_line = execute([*prefix, *shlex.split(CHECKS[name])], show)

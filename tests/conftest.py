@@ -8,13 +8,11 @@ import importlib
 import io
 import json
 import os
-import re
 import resource
 import shutil
 import signal
 import sys
 import typing as t
-import zlib
 
 import pytest
 from ansible.module_utils import basic
@@ -49,25 +47,6 @@ settings.load_profile("patient")
 pytest.register_assert_rewrite("tests.lab_site")  # so that its failures show what differs
 
 MODULES = "ansible_collections.eventstore.cluster.plugins.modules"
-
-
-# Their tests are independent and take hours together. Those of any other file share a deployment, and so a shard.
-_SPREAD_OVER_SHARDS = ("test_each_task_fails_once.py", "test_drills.py")
-
-
-def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """With SHARD=2/12, keep the second of 12 parts."""
-    if not os.environ.get("SHARD"):
-        return
-    found = re.fullmatch(r"([0-9]+)/([0-9]+)", os.environ["SHARD"])
-    if not found or not 1 <= int(found[1]) <= int(found[2]):
-        raise pytest.UsageError(f"expected a SHARD such as 2/12, got {os.environ['SHARD']!r}")
-    kept, others = list[pytest.Item](), list[pytest.Item]()
-    for item in items:
-        key = item.nodeid if item.path.name in _SPREAD_OVER_SHARDS else item.nodeid.partition("::")[0]
-        (kept if zlib.crc32(key.encode()) % int(found[2]) == int(found[1]) - 1 else others).append(item)
-    config.hook.pytest_deselected(items=others)
-    items[:] = kept
 
 
 @pytest.hookimpl(trylast=True)

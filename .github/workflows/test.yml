@@ -61,7 +61,7 @@ jobs:
   slow:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04
-    timeout-minutes: 300
+    timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
@@ -71,47 +71,8 @@ jobs:
         with:
           persist-credentials: false
           fetch-depth: 0
-      - run: sudo tests/doubles/hosts/install
-      - run: sudo apt-get install -qq -y rclone # else the tests of the backup repository are skipped
       # A scope takes the nodes out of the runner's service, which adopt would take for theirs.
-      - run: sudo systemd-run --scope env LAB_HOSTS_REQUIRED=1 SOAK_TESTS=full SHARD=${{ matrix.shard }}/12 make test-slow
-  scenarios: # all but systemd, which .ci/run has
-    if: github.event_name == 'schedule'
-    runs-on: ubuntu-24.04
-    timeout-minutes: 120
-    strategy:
-      fail-fast: false
-      matrix:
-        target:
-          - rolling
-          - molecule T=backup
-          - molecule T=by-hand
-          - molecule T=default
-          - molecule T=faults
-          - molecule T=insecure
-          - molecule T=interrupted
-          - molecule T=modern
-          - molecule T=nodes-only
-          - molecule T=patch
-          - molecule T=replace
-          - molecule T=rolling
-          - molecule T=scale
-          - molecule T=second-site
-          - molecule T=seeds
-          - molecule T="--power-cuts take-over"
-          - molecule T=take-over-5
-          - molecule T=take-over-insecure
-          - molecule T=timers
-          - molecule T=two-nodes-per-manager
-          - molecule T=windows
-          - molecule T=year
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          persist-credentials: false
-          fetch-depth: 0
-      - run: sudo tests/doubles/hosts/install
-      - run: sudo systemd-run --scope env LAB_HOSTS_REQUIRED=1 make ${{ matrix.target }}
+      - run: sudo systemd-run --scope env SHARD=${{ matrix.shard }}/12 make test-slow
   ubuntu: # the slow tests do the same on Debian
     if: github.event_name == 'schedule'
     runs-on: ubuntu-24.04

@@ -124,14 +124,8 @@ def test_the_oldest_core_is_the_one_that_the_collection_requires() -> None:
     assert f'requires_ansible: ">={checks.OLDEST_CORE}.0"' in (ROOT / "meta/runtime.yml").read_text("utf-8")
 
 
-def test_ci_or_the_weekly_workflow_runs_each_scenario_and_the_rolling_tests() -> None:
-    job = yaml.safe_load((ROOT / ".github/workflows/test.yml").read_text("utf-8"))["jobs"]["scenarios"]
-    assert job["steps"][-1]["run"].endswith(" make ${{ matrix.target }}")
-    targets = job["strategy"]["matrix"]["target"]
-    assert "rolling" in targets
-    run_scenarios = [checks.CHECKS["machines"].split()[-1].partition("@")[0]]
-    for target in targets:
-        name, *variables = shlex.split(target)
-        if name == "molecule":
-            run_scenarios.append(variables[0].removeprefix("T=").split()[-1])
-    assert sorted(run_scenarios) == sorted(path.parent.name for path in ROOT.glob("molecule/*/molecule.yml"))
+def test_the_weekly_workflow_runs_every_part_of_the_tests_that_ci_leaves_out() -> None:
+    job = yaml.safe_load((ROOT / ".github/workflows/test.yml").read_text("utf-8"))["jobs"]["slow"]
+    shards = job["strategy"]["matrix"]["shard"]
+    assert shards == list(range(1, len(shards) + 1))
+    assert job["steps"][-1]["run"].endswith(f" SHARD=${{{{ matrix.shard }}}}/{len(shards)} make test-slow")
