@@ -45,3 +45,16 @@ def write_files(release: str, target: Path, *folders: str) -> None:
     for name, content in read_files(release, *folders).items():
         (target / name).parent.mkdir(parents=True, exist_ok=True)
         (target / name).write_bytes(content)
+
+
+def list_changes(path: str) -> list[str]:
+    """Return the first release with each version of a file; all releases in a clone without their history."""
+    first: dict[str, str] = {}
+    for release, commit in COMMITS.items():
+        command = ["git", "ls-tree", commit, path]
+        done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+        if done.returncode:
+            return list(COMMITS)
+        if done.stdout:
+            first.setdefault(done.stdout, release)
+    return list(first.values())

@@ -19,6 +19,10 @@ if t.TYPE_CHECKING:
 
 PASSPHRASE = "correct horse battery staple"  # noqa: S105 -- of a test
 needs_rclone = pytest.mark.skipif(not shutil.which("rclone"), reason="rclone is not installed")
+# For a test that uses the fixture either_rclone.
+also_with_rclone = pytest.mark.parametrize(
+    "either_rclone", ["stand-in", pytest.param("rclone", marks=pytest.mark.slow)], indirect=True
+)
 
 
 class Filled(t.NamedTuple):

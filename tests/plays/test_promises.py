@@ -42,7 +42,7 @@ def import_role(name: str, entry: str = "main") -> dict[str, t.Any]:
     return {"ansible.builtin.import_role": {"name": f"eventstore.cluster.{name}", "tasks_from": entry}}
 
 
-@pytest.mark.parametrize("release", releases.COMMITS)
+@pytest.mark.parametrize("release", releases.list_changes("examples/conditional.yml"))
 def test_the_conditional_example_of_each_release_spares_the_leader(release: str, tmp_path: Path) -> None:
     releases.write_files(release, tmp_path, "examples")
     with ScriptedCluster() as nodes:
@@ -52,7 +52,7 @@ def test_the_conditional_example_of_each_release_spares_the_leader(release: str,
     assert sorted(test_examples.worked(done)) == (["node2", "node3"] if release == "1.0.0" else ["node2"])
 
 
-@pytest.mark.parametrize("release", list(releases.COMMITS)[1:])
+@pytest.mark.parametrize("release", releases.list_changes("examples/prometheus/targets.yml"))
 def test_the_targets_example_of_each_release_lists_the_managers(release: str, tmp_path: Path) -> None:
     releases.write_files(release, tmp_path, "examples")
     play, targets = tmp_path / "examples/prometheus/targets.yml", tmp_path / "targets.json"
@@ -61,7 +61,7 @@ def test_the_targets_example_of_each_release_lists_the_managers(release: str, tm
     assert json.loads(targets.read_text())[0]["targets"] == [f"{test_examples.NET}.{last}:30778" for last in (1, 2, 3)]
 
 
-@pytest.mark.parametrize("release", releases.COMMITS)
+@pytest.mark.parametrize("release", releases.list_changes("examples/vendor-page/hosts.yml"))
 def test_the_vendors_example_of_each_release_is_rendered(release: str, tmp_path: Path) -> None:
     inventory = yaml.safe_load(releases.read_files(release, "examples")["examples/vendor-page/hosts.yml"])
     render = [{"ansible.builtin.import_playbook": "eventstore.cluster.render"}]

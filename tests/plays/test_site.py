@@ -86,15 +86,6 @@ def test_the_files_are_what_the_page_says(site: Site) -> None:
     ).read_bytes() == f"# --config {machine}/config/database.yaml\n".encode()
 
 
-@pytest.mark.slow  # with less to read: test_terminal.py
-def test_a_second_run_changes_nothing(deployed: Site) -> None:
-    site = deployed
-    before = {process.pid for process in site.processes("")}
-    done = site.deploy()
-    assert set(changed(done.stdout).values()) == {0}
-    assert {process.pid for process in site.processes("")} == before
-
-
 @pytest.mark.slow  # of an adopted inventory: the take-over scenario
 def test_check_mode_on_deployed_machines_says_that_nothing_would_change(deployed: Site) -> None:
     site = deployed

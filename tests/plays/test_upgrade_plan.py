@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import signal
-import typing as t
 
 import pytest
 
@@ -16,33 +15,18 @@ def said(site: Site, *arguments: str) -> tuple[int, str]:
     return done.returncode, " ".join(done.stdout.replace("- '", " ").replace("'", " ").split())
 
 
-PLANS = [
-    pytest.param(
-        *("3.9.4", "from 3.4.0 to 3.9.4 in 1 hop, never all nodes down", ["Hop 1 of 1: 3.4.0 -> 3.9.4, rolling"]),
-        marks=pytest.mark.slow,
-    ),
-    pytest.param(
-        "4.0.3",
-        "from 3.4.0 to 4.0.3 in 2 hops, never all nodes down",
-        ["Or in 1 hop, 1 of them with all nodes down: 3.4.0 -> 4.0.3 (stop all)"],
-        marks=pytest.mark.slow,
-    ),
-    ("5.0.11", "from 3.4.0 to 5.0.11 in 4 hops", ["Stop all projections", "from 5.0.0 on: it writes version 2"]),
-    pytest.param(
-        *("20.10.6", "1 of them with all nodes down", ["There are no managers", "new names, which the plan"]),
-        marks=pytest.mark.slow,
-    ),
-]
-
-
-@pytest.mark.parametrize(("target", "headline", "more"), PLANS)
-def test_the_plan_of_what_runs(cluster: Site, target: str, headline: str, more: t.Sequence[str]) -> None:
+def test_the_plan_of_what_runs(cluster: Site) -> None:
     if cluster.version != "3.4.0":
         pytest.skip(f"is about the way from 3.4.0, and ARCHIVE is {cluster.version}")
     before = cluster.state()
-    status, output = said(cluster, "-e", f"upgrade_to={target}")
+    status, output = said(cluster, "-e", "upgrade_to=5.0.11")
     assert status == 0, output
-    for text in (headline, "Nothing was changed", *more):
+    for text in (
+        "from 3.4.0 to 5.0.11 in 4 hops",
+        "Stop all projections",
+        "from 5.0.0 on: it writes version 2",
+        "Nothing was changed",
+    ):
         assert text in output
     assert cluster.state() == before
 

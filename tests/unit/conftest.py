@@ -84,8 +84,9 @@ def _close_held_chunks() -> t.Iterator[None]:
         holder._close(list(holder._held))
 
 
-@pytest.fixture(params=["stand-in", pytest.param("rclone", marks=pytest.mark.slow)])
+@pytest.fixture
 def either_rclone(request: pytest.FixtureRequest) -> t.Iterator[None]:
-    """Run a test with the stand-in for rclone in CI, and with the program among the slow tests."""
-    with directory_rclone.install() if request.param == "stand-in" else contextlib.nullcontext():
+    """Run a test with the stand-in for rclone. With ``also_with_rclone``, a slow test repeats it with the program."""
+    is_real = getattr(request, "param", "") == "rclone"
+    with contextlib.nullcontext() if is_real else directory_rclone.install():
         yield

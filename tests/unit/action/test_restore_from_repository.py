@@ -46,6 +46,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import backups, transfer
 from tests.doubles import backup_repository, logs
+from tests.doubles.backup_repository import also_with_rclone
 from tests.doubles.logs import NOON, SECOND
 from tests.doubles.restores import HOSTS, Cluster, Failed
 
@@ -147,6 +148,7 @@ def damage(path: Path) -> None:
     path.write_bytes(content)
 
 
+@also_with_rclone
 def test_new_hosts_get_the_log_up_to_the_last_segment_and_not_the_new_cluster(
     cluster: Cluster, original: Original
 ) -> None:
@@ -197,6 +199,7 @@ def test_a_node_keeps_its_intact_chunks_and_downloads_the_others(cluster: Cluste
 
 
 @pytest.mark.parametrize("passphrase", ["", pytest.param(backup_repository.PASSPHRASE, marks=pytest.mark.slow)])
+@also_with_rclone
 def test_a_corrupt_object_is_refused_before_any_data_are_replaced(cluster: Cluster, passphrase: str) -> None:
     original = Original(cluster, passphrase=passphrase)
     original.write(*range(1, 11))
@@ -327,6 +330,7 @@ def test_latest_follows_the_branch_of_the_last_restore(cluster: Cluster, origina
         cluster.plan(until="2026-12-18T12:00:15Z")
 
 
+@also_with_rclone
 def test_an_interrupted_download_goes_on(cluster: Cluster, original: Original, monkeypatch: pytest.MonkeyPatch) -> None:
     original.back_up()
     original.ship(*range(7, 19))

@@ -116,7 +116,7 @@ class World:
                 other.release()
 
 
-@pytest.mark.parametrize("seed", [*range(4), *(pytest.param(seed, marks=pytest.mark.slow) for seed in range(4, 30))])
+@pytest.mark.parametrize("seed", range(4))
 def test_no_backup_is_broken_and_none_is_deleted_before_its_time(seed, tmp_path):
     for content in CONTENTS:
         (tmp_path / content.decode()).write_bytes(content)

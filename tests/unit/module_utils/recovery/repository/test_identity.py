@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
     storage,
 )
 from ansible_collections.eventstore.cluster.plugins.modules import es_repository
-from tests.doubles.backup_repository import PASSPHRASE, create, make_settings, needs_rclone
+from tests.doubles.backup_repository import PASSPHRASE, also_with_rclone, create, make_settings, needs_rclone
 from tests.doubles.memory_storage import locate
 
 if t.TYPE_CHECKING:
@@ -155,6 +155,7 @@ def test_a_new_host_that_comes_first_does_not_replace_a_lost_repository(hosts: H
     assert first["id"] == second["id"]
 
 
+@also_with_rclone
 def test_a_wrong_passphrase_is_not_taken_for_a_lost_repository(hosts: Hosts) -> None:
     def site(*play: str, passphrase: str) -> None:
         hosts.site(
@@ -226,6 +227,7 @@ def test_a_dry_run_of_a_local_backup_needs_the_settings(tmp_path: Path) -> None:
         node_upload.run(task, check=True)
 
 
+@also_with_rclone
 def test_a_location_can_have_any_character(tmp_path: Path) -> None:
     files = create(tmp_path / "a, \"b\": 'c'").rclone
     files.write("objects/file", b"text")
