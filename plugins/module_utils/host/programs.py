@@ -23,6 +23,12 @@ class Program(subprocess.Popen[bytes]):
     """A program that runs."""
 
 
+def make_plain_environment() -> dict[str, str]:
+    """Return the environment of this process, but without translations, colours and a pager."""
+    # systemd 243 to 247 colour their log even in a pipe, and ignore SYSTEMD_COLORS there.
+    return {**os.environ, "LC_ALL": "C", "SYSTEMD_PAGER": "", "SYSTEMD_COLORS": "0", "SYSTEMD_LOG_COLOR": "0"}
+
+
 def run(
     argv: t.Sequence[str],
     *,
@@ -32,11 +38,11 @@ def run(
 ) -> tuple[int, str, str]:
     """Run a program; return its exit code, output and errors. Raise subprocess.TimeoutExpired if it takes too long.
 
-    ``environment``: by default that of this process, but without translations, colours and a pager.
+    ``environment``: by default that of ``make_plain_environment``.
     ``account``: ``user``, ``group`` and ``extra_groups``, as Popen takes them.
     """
     if environment is None:
-        environment = {**os.environ, "LC_ALL": "C", "SYSTEMD_PAGER": "", "SYSTEMD_COLORS": "0"}
+        environment = make_plain_environment()
     with Program(
         argv, env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, **account
     ) as program:

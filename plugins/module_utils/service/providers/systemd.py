@@ -156,6 +156,18 @@ def find_dependants(unit: str) -> list[str]:
     return sorted(set(listed.split()))
 
 
+def awaits_other_units(unit: str) -> bool:
+    """Tell whether a start of the unit first starts one that it requires, such as the mount of its disk."""
+    required = " ".join(show(unit, "Requires", "BindsTo").values()).split()
+    others = [other for other in required if other != "-.mount"]  # systemctl would take the root's for an option
+    return any(show(other, "ActiveState")["ActiveState"] != "active" for other in others)
+
+
+def is_in_effect_at_once(path: Path) -> bool:
+    """Tell whether ``systemctl set-property`` has written a drop-in, which therefore needs no restart."""
+    return path.parent.parent.name == "system.control"
+
+
 def verify(unit: str, planned: t.Mapping[Path, str]) -> list[str]:
     """Report why systemd would not load a unit from the files on disk, or from the ``planned`` ones.
 
@@ -171,7 +183,10 @@ def verify(unit: str, planned: t.Mapping[Path, str]) -> list[str]:
                 copy.parent.mkdir(exist_ok=True)
                 copy.write_text(text, "utf-8")
         # It looks for the unit and its drop-ins in this folder first, and then where systemd does.
-        _code, _output, said = programs.run(["systemd-analyze", "verify", "--man=no", f"{folder}/{unit}"])
+        # From 252.21 and 255.1 on, it needs the variable for that if the folder has only drop-ins.
+        environment = {**programs.make_plain_environment(), "SYSTEMD_UNIT_PATH": f"{folder}:"}
+        command = ["systemd-analyze", "verify", "--man=no", f"{folder}/{unit}"]
+        _code, _output, said = programs.run(command, environment=environment)
     faults = []
     for name, fault in _VERDICT.findall(said):
         # A generator can have made a unit, and verify runs none.
