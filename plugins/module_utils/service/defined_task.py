@@ -71,8 +71,18 @@ def run(request: ServiceOptions, output: Output, result: Outcome) -> ServiceProc
     if request.replaces:
         return _replace(request, output, result, **given)
     control = _make_control(request, output, **given)
+    if _stops_until_same_start(request) and control.running.provider.unit and control.running.provider.pid():
+        # A restore into another version writes the configuration anew.
+        is_other = keep_installed.is_other_version(request, systemd.read_installed_command(request.name))
+        changes_version = is_other and keep_installed.VERSION in (request.redefine or ())
+        obstacles.refuse_unwritable(control.running, keeps_config=not changes_version)
     control.bring_to(state, result)
     return control.running
+
+
+def _stops_until_same_start(request: ServiceOptions) -> bool:
+    """Tell whether an operation stops the service, and will start it with the directories that it has now."""
+    return request.state == "stopped" and request.get_cluster_option("hold") in ("restore", "repair", "patch")
 
 
 def _replace(request: ServiceOptions, output: Output, result: Outcome, **given: t.Any) -> ServiceProcesses:
@@ -141,7 +151,7 @@ def _make_kept(request: ServiceOptions, output: Output) -> ServiceProcesses:
         return _make_running(request, output)
     followed, differs = keep_installed.follow_unit(request, unit)
     running = _make_running(followed, output, writes_unit=differs)
-    if request.state in PRESENT and obstacles.find_unwritable(running):
+    if (request.state in PRESENT or _stops_until_same_start(request)) and obstacles.find_unwritable(running):
         # A run was interrupted between the configuration and the unit, with which the node cannot start.
         parts = [*(request.redefine or ()), keep_installed.DIRECTORIES]
         followed, differs = keep_installed.follow_unit(replace(request, redefine=parts), unit)

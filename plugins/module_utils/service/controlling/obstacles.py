@@ -194,33 +194,58 @@ def _check_other_options(running: ServiceProcesses) -> list[str]:
     return [f"{problem.where}: {problem.text}. {problem.hint}" for problem in problems]
 
 
-def refuse_unwritable(running: ServiceProcesses) -> None:
+def refuse_unwritable(running: ServiceProcesses, *, keeps_config: bool = True) -> None:
     """Raise ServiceError if the unit would make a directory of a node read-only."""
-    problem = find_unwritable(running)
+    problem = find_unwritable(running, keeps_config=keeps_config)
     if problem:
         raise ServiceError.of(problem)
 
 
-def find_unwritable(running: ServiceProcesses) -> Problem | None:
-    """Report the first directory of a node that the unit makes read-only."""
-    writable = running.definition.writable
+def find_unwritable(running: ServiceProcesses, *, keeps_config: bool = True) -> Problem | None:
+    """Report the first directory of a node that the unit makes read-only.
+
+    Without ``keeps_config``, the configuration file is written anew before the start, so its options do not count.
+    """
+    writable = _list_writable(running)
     if not writable:
         return None
     for place in running.places():
-        log = (
-            str(place.effective.value("Log") or "")
-            if place.effective and place.effective["Log"].source != layers.DEFAULT
-            else ""
-        )
-        needed = {"Log": log} if place.in_memory else {"Db": place.db, "Index": place.index, "Log": log}
-        for option, path in needed.items():
+        for option, path in _list_needed(place).items():
+            is_from_file = not place.effective or place.effective[option].source in (layers.DEFAULT, *layers.FILES)
+            if is_from_file and not keeps_config:
+                continue
             if os.path.isabs(path) and not any(locations.is_inside(path, directory) for directory in writable):
-                return Problem(
-                    "not-writable-in-unit",
-                    f"{option} of {place.config} is {path}, but the unit would let the node write only to "
-                    f"{', '.join(writable)}. It would fail at its next start",
-                    "Nothing was changed. Set the directory in the inventory back, or add it to writable",
-                    running.definition.name,
-                    [Remedy("To change the directory", Playbook("site" if option == "Log" else "move_data"))],
-                )
+                return _report_unwritable(running, place.config if is_from_file else "", option, path, writable)
     return None
+
+
+def _list_needed(place: Place) -> dict[str, str]:
+    """Map the options that name a directory to which a node writes to that directory."""
+    needed = {} if place.in_memory else {"Db": place.db, "Index": place.index}
+    if place.effective and place.effective["Log"].source != layers.DEFAULT:
+        needed["Log"] = str(place.effective.value("Log") or "")
+    return needed
+
+
+def _list_writable(running: ServiceProcesses) -> t.Sequence[str]:
+    """List the directories to which one of our units, with its drop-ins, confines a node; empty if it does not."""
+    if not running.definition.writable or not running.start.directives:
+        return running.definition.writable
+    return unit_start.list_writable(running.start)
+
+
+def _report_unwritable(
+    running: ServiceProcesses, config: str, option: str, path: str, writable: t.Sequence[str]
+) -> Problem:
+    """``config``: the file that sets the option; empty if a variable, an argument or a JSON file does."""
+    name = running.definition.name
+    effect = f"the unit would let the node write only to {', '.join(writable)}. It would fail at its next start"
+    if config:
+        text = f"{option} of {config} is {path}, but {effect}"
+        hint = "Nothing was changed. Set the directory in the inventory back, or add it to writable"
+        remedy = Remedy("To change the directory", Playbook("site" if option == "Log" else "move_data"))
+    else:
+        text = f"a variable, an argument or a JSON file sets {option} to {path}, but {effect}"
+        hint = f"Nothing was changed. Remove that setting, or add ReadWritePaths={path} in a drop-in of the unit"
+        remedy = Remedy("To see the unit and its drop-ins", Shell("", f"systemctl cat {shlex.quote(name)}"))
+    return Problem("not-writable-in-unit", text, hint, name, [remedy])

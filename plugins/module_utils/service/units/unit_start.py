@@ -32,6 +32,18 @@ OWN_PATHS = ("RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths")
 _MORE_ACCESS = (*OWN_PATHS, "DynamicUser", "SupplementaryGroups", "AmbientCapabilities")
 # With these, the start itself can make files and directories, or change their owner.
 _PREPARATIONS = ("StateDirectory", "CacheDirectory")
+# Each of these makes directories below its own writable.
+_WRITABLE_BELOW = {
+    "ReadWritePaths": "/",
+    "ReadWriteDirectories": "/",
+    "StateDirectory": "/var/lib",
+    "LogsDirectory": "/var/log",
+    "CacheDirectory": "/var/cache",
+    "RuntimeDirectory": "/run",
+    "ConfigurationDirectory": "/etc",
+    "TemporaryFileSystem": "/",
+    "BindPaths": "/",
+}
 _CREDENTIALS = (
     "LoadCredential",
     "LoadCredentialEncrypted",
@@ -158,6 +170,19 @@ def get_deciding_account(start: Start) -> tuple[str | None, str | None]:
     if not start.user or UNKNOWN in f"{start.user}{start.group}" or start.directives.keys() & _MORE_ACCESS:
         return None, None
     return start.user, start.group
+
+
+def list_writable(start: Start) -> list[str]:
+    """List the only directories to which the node may write; empty if it is not confined, or they are unknown."""
+    if get_last(start, "ProtectSystem") != "strict":
+        return []
+    writable = []
+    for directive, parent in _WRITABLE_BELOW.items():
+        for word in split(" ".join(start.directives.get(directive, ()))):
+            paths = [word] if directive.startswith("ReadWrite") else word.split(":")
+            is_bound_elsewhere = directive == "BindPaths" and len(paths) > 1
+            writable.append(os.path.join(parent, paths[1 if is_bound_elsewhere else 0].lstrip("-+")))
+    return [] if UNKNOWN in "".join(writable) else writable
 
 
 def may_prepare_files(start: Start, *, is_ours: bool) -> bool:

@@ -184,3 +184,21 @@ def test_no_unit_is_written_that_makes_a_directory_of_the_node_read_only(
 ) -> None:
     with pytest.raises(ServiceError, match=f"{refused} of {CONFIG}") if refused else contextlib.nullcontext():
         obstacles.refuse_unwritable(define(f"Insecure: true\n{text}", version="24.10.4", writable=writable))
+
+
+@pytest.mark.parametrize(
+    ("lines", "is_refused"),
+    [
+        ({}, True),
+        ({"ReadWritePaths": ["/a", "-/var/log/es"]}, False),
+        ({"LogsDirectory": ["other es"]}, False),
+        ({"BindPaths": ["/srv/logs:/var/log/es:rbind"]}, False),
+        ({"BindPaths": ["/var/log/es:/srv/logs"]}, True),
+        ({"ProtectSystem": ["strict", "full"]}, False),
+    ],
+)
+def test_the_drop_ins_of_a_unit_can_let_the_node_write(lines: dict[str, list[str]], is_refused: bool) -> None:
+    running = define("Insecure: true\nDb: /a\nLog: /var/log/es", version="24.10.4", writable=("/a",))
+    running.start.directives = {"ProtectSystem": ["strict"], "ReadWritePaths": ["/a"], **lines}
+    assert bool(obstacles.find_unwritable(running)) is is_refused
+    assert obstacles.find_unwritable(running, keeps_config=False) is None
