@@ -54,6 +54,7 @@ class ServiceOptions:
     start_empty: bool = False
     cluster: t.Mapping[str, t.Any] | None = None
     step: str = ""
+    run_s: float = 0.0
     as_node: t.Mapping[str, t.Any] | None = None
     upgrade: t.Mapping[str, t.Any] | None = None
     check_mode: bool = False

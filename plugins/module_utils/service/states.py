@@ -60,6 +60,7 @@ class Outcome:
     seen: dict[str, t.Any] = field(default_factory=dict)
     reload_needed: list[str] = field(default_factory=list)
     is_alone: bool = False  # it was started, and was not seen to join a cluster
+    is_outside: bool = False  # and it is a voter that waits for a leader, not one that still opens its database
     handed_over: dict[str, t.Any] = field(default_factory=dict)
 
     def change(self, what: str, before: str, after: str) -> None:

@@ -15,6 +15,7 @@ import typing as t
 from ansible import constants
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import name_locks
@@ -23,6 +24,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
 
 _NOTE = "failed restarts"
+_OUTSIDE_NOTE = "restarts without a leader"
 _FAILED = "failed to start or to rejoin the cluster"
 _UNKNOWN = "was not seen to finish its restart"
 
@@ -42,12 +44,12 @@ class Roll:
         self._alone_note = f"started alone {task} {batch} {service}"
         self._task, self._members = task, name_locks(cluster)
         self._service, self._node = service, f"{service} on {host}"
+        self._size = int(cluster.get("cluster_size") or 0)
 
     def refuse_if_ended(self) -> None:
         """Raise ServiceError if another node has not come back. Call it under the lock of the stops."""
         for node, failure in (notes.load(_NOTE) or {}).items():
-            is_same_cluster = not set(self._members).isdisjoint(failure["members"])
-            if node != self._node and failure["task"] == self._task and is_same_cluster:
+            if node != self._node and self._is_of_this_roll(failure):
                 problem = Problem(
                     "roll-ended",
                     f"not restarted, because {node} {failure['reason']}",
@@ -56,6 +58,9 @@ class Roll:
                     self._service,
                 )
                 raise ServiceError.of(problem)
+
+    def _is_of_this_roll(self, entry: t.Mapping[str, t.Any]) -> bool:
+        return entry["task"] == self._task and not set(self._members).isdisjoint(entry["members"])
 
     def has_lone_node(self) -> bool:
         """Tell whether a node of this batch was started, and was not seen to join, as with wrong seeds."""
@@ -76,8 +81,13 @@ class Roll:
         except BaseException:  # a lost connection, or the task's timeout
             self._record(_UNKNOWN)
             raise
-        if result.pop("is_alone", False):
+        is_alone, is_outside = result.pop("is_alone", False), result.pop("is_outside", False)
+        if is_alone:
             notes.store(self._alone_note, self._node)
+        if is_outside:
+            result = self._count_outside(result)
+        elif result.get("changed") and not is_alone:
+            self._forget_outside()
         if not (result.get("failed") or result.get("unreachable")):
             self._record("")
         elif result.get("changed"):
@@ -87,6 +97,30 @@ class Roll:
         elif is_absent and "no-majority" not in result["codes"]:
             self._record(_FAILED)
         return result
+
+    def _count_outside(self, result: Result) -> Result:
+        """Fail once a majority has restarted without finding a leader: with sound files it would have elected one."""
+        with notes.lock_note(_OUTSIDE_NOTE):
+            entries = notes.load(_OUTSIDE_NOTE) or {}
+            entries[self._node] = {"task": self._task, "members": self._members}
+            notes.store(_OUTSIDE_NOTE, entries)
+        nodes = [node for node, entry in entries.items() if self._is_of_this_roll(entry)]
+        if self._size <= 1 or len(nodes) < quorum(self._size):
+            return result
+        problem = Problem(
+            "not-back",
+            f"{len(nodes)} of {self._size} nodes were restarted and have found no leader: {', '.join(nodes)}",
+            "They were left running. Check their seeds, their certificates and the network, and then restart them",
+            self._service,
+        )
+        return {**result, **ServiceError.of(problem).facts(), "failed": True, "changed": True}
+
+    def _forget_outside(self) -> None:
+        """Begin the count again, because a node has found a leader."""
+        with notes.lock_note(_OUTSIDE_NOTE):
+            entries = notes.load(_OUTSIDE_NOTE) or {}
+            others = {node: entry for node, entry in entries.items() if not self._is_of_this_roll(entry)}
+            notes.store(_OUTSIDE_NOTE, others)
 
     def _record(self, reason: str) -> None:
         with notes.lock_note(_NOTE):

@@ -498,3 +498,16 @@ def test_the_advice_for_a_handler_needs_no_plan(turn: Turn, remedy: Remedy, advi
 def test_an_inventory_with_a_plan_is_sent_to_the_playbooks(turn: Turn) -> None:
     turn.variables["eventstore_version"] = "26.0.3"
     assert str(SEE_STATUS) in handle(turn, "es1", ServiceError("refused", remedies=[SEE_STATUS]))["msg"]
+
+
+def test_a_roll_fails_once_a_majority_has_restarted_without_finding_a_leader(turn: Turn) -> None:
+    cluster, outside = {**FOUND["cluster"], "cluster_size": 3}, {**DONE, "is_alone": True, "is_outside": True}
+
+    def restart(host: str, result: dict[str, object]) -> dict[str, t.Any]:
+        return handle(turn, host, dict(result), is_in_cluster=False, cluster=cluster)
+
+    assert restart("es3", outside) == restart("es2", DONE) == DONE  # a leader was found, so the count begins again
+    assert restart("es1", outside) == restart("es3", {**DONE, "is_alone": True}) == DONE
+    failed = restart("es2", outside)
+    assert (failed["failed"], failed["changed"], failed["codes"]) == (True, True, ["not-back"])
+    assert restart("es3", DONE)["codes"] == ["roll-ended"]

@@ -329,6 +329,11 @@ def open_upgrade_note(path: Path) -> None:
 
 
 def open_stop_note(path: Path) -> None:
+    if path.parent.name == "2.10.0":
+        note = restart_check.recall(path)
+        assert (note.directory, note.size, note.is_restart) == ("/var/lib/kurrentdb", 3, False)
+        assert (note.database.id[:8], note.database.writer, len(note.database.header)) == ("e41ccbe8", 4711, 256)
+        return
     assert restart_check.recall(path) == restart_check.NodeAtStop(
         "/var/lib/kurrentdb", 3, ["api.service"], is_restart=True
     )

@@ -11,6 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import TIMES
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import (
     Stop,
@@ -29,8 +30,13 @@ def wait_until_caught_up(
     *,
     was_started: bool,
     wait_s: float | None,
+    is_new: bool = False,
 ) -> list[str]:
-    """Wait as after a restart. The first host of a stopped cluster cannot, and gets a warning after ``wait_s``."""
+    """Wait as after a restart. The first host of a stopped cluster cannot, and gets a warning after ``wait_s``.
+
+    A node that ran already and makes no progress gets a warning too, because a later task may be its repair. That does
+    not hold if it ``is_new``: the same run has started it, as by a reboot, and must not go on to the next host.
+    """
     if not own.nodes or own.cluster_size == 1:
         return []
     if not all(own.nodes):
@@ -61,8 +67,16 @@ def wait_until_caught_up(
             raise
         text = f"it runs, but has made no progress for {peers.stall_s:g} s: {'; '.join(missing(look(), own))}"
         hint = "Read its log and correct the cause. Then use state: restarted, which takes this node first"
+        if not is_new:
+            return [f"{own.service}: {text}. {hint}"]
         raise ServiceError(text, where=own.service, hint=hint, codes=["not-back"]) from None
     return []
+
+
+def is_younger(pid: int | None, seconds: float) -> bool:
+    """Tell whether a process was started within the last ``seconds``."""
+    started = procfs.started_at(pid) if pid and seconds else None
+    return started is not None and time.time() - started < seconds
 
 
 def _is_surplus(cluster: ClusterView, own: Stop) -> bool:

@@ -302,7 +302,7 @@ class Control:
             if self._check_mode:
                 return
             if not self._start_empty:
-                self.before = self.before or restart_check.recall(self._note)
+                self.before = self.before or self._recall()
             self._provider.start()
             self._wait_until_ready(result, self._provider.pid(), fresh=True)
             self._compare_opened(result)
@@ -557,27 +557,40 @@ class Control:
         effective, size = self.running.effective, self._size
         if size and effective:  # a change that the checks have seen is intended
             size = effective.value("ClusterSize")
-        self.before = restart_check.NodeAtStop(now.directory if now else "", size, self._provider.list_dependants())
+        self.before = restart_check.describe(now, size, self._provider.list_dependants(), is_restart=True)
+
+    def _recall(self) -> restart_check.NodeAtStop | None:
+        """Read the note of an earlier run. An operation, such as a restore, may have brought another database."""
+        before = restart_check.recall(self._note)
+        return replace(before, database=None) if before and self.admission.has_operation else before
+
+    def _leader_has(self, position: int) -> bool:
+        """Tell whether the cluster has a leader whose log reaches ``position``."""
+        peers = self._find_peers()
+        leader = peers.sweep().master if peers and peers.targets else None
+        return bool(leader and leader.own and leader.own.writer_checkpoint >= position)
+
+    def _find_peers(self) -> ClusterClient | None:
+        return self._cluster
 
     def _compare_opened(self, result: Outcome) -> None:
         """Once the node has opened a database, stop it if it is not its former self: clients would write to it."""
         before = self.before
-        now = restart_check.read(self.running.pids()) if before and self._definition.kind == "database" else None
+        is_compared = before and self._definition.kind == "database"
+        now = restart_check.read(self.running.pids(), is_fresh=True) if is_compared else None
         if not before or not now:
             return
-        fault = restart_check.find_fault(before, now)
-        if fault and before.is_restart:
+        difference = restart_check.compare(before, now, self._leader_has)
+        if difference.fault:
             result.warnings += restart_check.keep(self._note, before)
             self.stop(result)
-            raise self._explain_other_node(fault, "It was stopped again, but clients may have written to it")
-        if fault:
-            result.warnings.append(f"{self.name}: {fault}")
-        elif before.is_restart and before.size and now.size not in (None, before.size):
-            result.warnings.append(f"{self.name} has started with ClusterSize {now.size} instead of {before.size}")
+            raise self._explain_other_node(difference.fault, "It was stopped again, but clients may have written to it")
+        if difference.warning:
+            result.warnings.append(f"{self.name}: {difference.warning}")
         self._accept_start(result)
 
     def _explain_other_node(self, fault: str, state: str) -> ServiceError:
-        hint = f"{state}. Correct its start script or its options before the host boots again, and restart it"
+        hint = f"{state}. Correct its mounts, start script or options before the host boots again, and restart it"
         dependants = self.before.dependants if self.before else ()
         start = shlex.join(["systemctl", "start", "--", self.name, *dependants])
         accept = Remedy("If the change is intended", Shell("", f"rm {self._note} && {start}"))
@@ -591,6 +604,9 @@ class Control:
                 self._provider.start_dependants(before.dependants)
             except ServiceError as error:
                 result.warnings.append(f"Units that depend on {self.name} were not started again: {error.problem}")
+        self._close_note(result)
+
+    def _close_note(self, _result: Outcome) -> None:
         if self._note.exists():
             notes.remove(self._note)
 

@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import peer_trial, peer_verdict
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
+    is_younger,
     wait_until_caught_up,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
@@ -23,13 +24,19 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import provide_run_dir
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
+    database_summary,
     process_tree,
     readiness,
     restart_check,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, installed
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import (
+    foreign_unit,
+    installed,
+    unit_start,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
@@ -100,7 +107,10 @@ class InstalledNode(ServiceProcesses):
 
 
 class InstalledControl(Control):
-    """``examine`` reads the node and its cluster again after a start, when the node itself can be asked."""
+    """``examine`` reads the node and its cluster again after a start, when the node itself can be asked.
+
+    ``run_s``: for how long the run of Ansible has lasted.
+    """
 
     running: InstalledNode
 
@@ -108,10 +118,11 @@ class InstalledControl(Control):
         self,
         running: InstalledNode,
         examine: t.Callable[[], tuple[InstalledNode, ClusterClient | None]],
+        run_s: float = 0.0,
         **given: t.Any,
     ) -> None:
         super().__init__(running, **given)
-        self._examine = examine
+        self._examine, self._run_s = examine, run_s
         self._doubts: list[str] = []
 
     def find_running_nodes(self) -> Stop:
@@ -140,26 +151,58 @@ class InstalledControl(Control):
         return [*self._provider.obstacles(check_mode=self._check_mode), *self._find_missing()]
 
     def _refuse_repetition(self, effective: Effective) -> None:
-        """Raise ServiceError if a start is certain to fail the comparison that an earlier restart has left."""
-        before, place = restart_check.recall(self._note), data.make_place(effective, "")
-        if not before or not before.is_restart or not self.running.start.is_certain:
+        """Raise ServiceError if a start is certain to fail the comparison with the note of an earlier run."""
+        before, start = self._recall(), self.running.start
+        if not before or not start.is_certain or start.directives.keys() & unit_start.OWN_PATHS:
             return
-        if self.running.unit.pid and not self._find_earlier_fault():  # the note is obsolete
+        if self.running.unit.pid and not self._find_earlier_fault():  # the running node tells more than the note
             return
-        coming = restart_check.Opened("" if place.in_memory else place.db, effective.value("ClusterSize"))
-        fault = restart_check.find_fault(before, coming)
-        if fault:
+        coming = restart_check.foresee(data.make_place(effective, ""), effective.value("ClusterSize"))
+        fault = restart_check.compare(before, coming, self._leader_has).fault
+        if fault and not (coming.directory and self._may_bring_data()):
             raise self._explain_other_node(fault, "Nothing was changed")
 
+    def _may_bring_data(self) -> bool:
+        """Tell whether the start itself may put the data in their place, for example by mounting their disk."""
+        commands = self.running.start.directives.get("ExecStartPre", ())[not self._definition.is_foreign :]
+        return bool(commands) or systemd.awaits_other_units(f"{self.name}.service")
+
     def _compare_data(self, effective: Effective) -> t.Iterator[str]:
-        place = data.make_place(effective, self.running.config)
-        used = next(filter(None, map(data.used_by, self.running.pids())), None)
-        if used and data.find_losses(place, None, [used]):
-            coming = "in memory" if place.in_memory else f"in {place.db}"
+        """Report a next start without the data that the node has open."""
+        used, held = database_summary.find_open(self.running.pids())
+        coming = restart_check.foresee(data.make_place(effective, self.running.config), None)
+        if not held or not held.writer or (coming.directory and self._sees_other_files(used, held)):
+            return
+        is_in_place, found = coming.directory == used, coming.database
+        other = "another database"
+        if found and is_in_place and not found.header:  # it is unreadable
+            return
+        if found and held.is_same(found):
+            if found.writer >= held.writer or self._can_catch_up():
+                return
+            other = "an older copy of its database"
+        if is_in_place:
             yield (
-                f"its data are in {used}, but it would start with another database {coming}; set the option back, or "
-                "stop the node, move the data, and start it"
+                f"it would start with {other}, because {used} no longer has the files that it has open; if a disk was "
+                "mounted there, unmount it, and copy the data to it while the node is stopped"
             )
+        else:
+            yield (
+                f"its data are in {used}, but it would start with {other} in {coming.directory or 'memory'}; set the "
+                "option back, or stop the node, move the data, and start it"
+            )
+
+    def _sees_other_files(self, used: str, held: database_summary.DatabaseSummary) -> bool:
+        """Tell whether the unit's own mounts give the node its data, so that only its start tells what it opens."""
+        if not self.running.start.directives.keys() & unit_start.OWN_PATHS:
+            return False
+        on_host = database_summary.read_directory(used)
+        return not (on_host and held.is_same(on_host) and on_host.writer >= held.writer)
+
+    def _can_catch_up(self) -> bool:
+        """Tell whether the quorum check makes sure that other nodes have the end of this one's log."""
+        member = self.running.found.member
+        return bool(member and member.is_in_sync and self._cluster and not self._cluster.override)
 
     def _compare_version(self) -> t.Iterator[str]:
         answers = self.running.found.answers
@@ -208,17 +251,30 @@ class InstalledControl(Control):
     def _note(self) -> Path:
         return installed.locate_note(self.name)
 
-    def _find_earlier_fault(self) -> str:
-        """Say how the running node differs from the one before a restart that has failed or was interrupted."""
-        before = restart_check.recall(self._note)
+    def _recall(self) -> restart_check.NodeAtStop | None:
+        """Leave the data of our own units to their state files, unless a restart has failed or was interrupted."""
+        before = super()._recall()
+        if before and not (before.is_restart or self._definition.is_foreign):  # a playbook may have replaced them
+            return replace(before, directory="", database=None)
+        return before
+
+    def _find_peers(self) -> ClusterClient | None:
+        return self._cluster or self._examine()[1]
+
+    def _compare_running(self) -> restart_check.Difference:
+        """Compare the node that runs already with the note of an earlier run."""
+        before = self._recall()
         now = restart_check.read(self.running.pids()) if before else None
-        return restart_check.find_fault(before, now) if before and now and before.is_restart else ""
+        return restart_check.compare(before, now, self._leader_has) if before and now else restart_check.Difference()
+
+    def _find_earlier_fault(self) -> str:
+        return self._compare_running().fault
 
     def _remember(self, result: Outcome) -> None:
         """Also write the note: nothing else tells a later run where a foreign node had its data."""
         super()._remember(result)
-        now, earlier = restart_check.read(self.running.pids()), restart_check.recall(self._note)
-        before = self.before or restart_check.NodeAtStop(now.directory if now else "", self._size, is_restart=False)
+        now, earlier = restart_check.read(self.running.pids()), self._recall()
+        before = self.before or restart_check.describe(now, self._size, is_restart=False)
         if earlier and (not now or self._find_earlier_fault()):
             before = replace(earlier, dependants=before.dependants)
         if earlier:
@@ -226,12 +282,23 @@ class InstalledControl(Control):
         self.before = before
         result.warnings += restart_check.keep(self._note, before)
 
+    def _close_note(self, result: Outcome) -> None:
+        """Keep a foreign node's database in the note, because a package or a crash can stop the node, too."""
+        now = restart_check.read(self.running.pids()) if self._definition.is_foreign else None
+        if now:
+            size = now.size or self.running.found.size or None
+            result.warnings += restart_check.keep(self._note, restart_check.describe(now, size, is_restart=False))
+        else:
+            super()._close_note(result)
+
     def take_down(self, result: Outcome, permitted: Permission) -> None:
-        had_note = self._note.exists()
+        earlier = restart_check.recall(self._note)
         try:
             super().take_down(result, permitted)
         finally:
-            if not permitted.is_confirmed and not had_note:  # it was refused at the last moment
+            if not permitted.is_confirmed and earlier:  # it was refused at the last moment
+                restart_check.keep(self._note, earlier)
+            elif not permitted.is_confirmed:
                 notes.remove(self._note)
 
     def _wait_until_ready(self, result: Outcome, pid: int | None, *, fresh: bool) -> None:
@@ -274,13 +341,15 @@ class InstalledControl(Control):
         if not self.running.unit.pid and not self._check_mode:  # its script has not started it yet
             pid = self._wait_for_node(result, pid) or pid
         super()._check_running(result, pid)
-        fault = self._find_earlier_fault()
-        if fault:
-            raise self._explain_other_node(fault, "It was left running, and clients may write to it")
+        difference = self._compare_running()
+        if difference.fault:
+            raise self._explain_other_node(difference.fault, "It was left running, and clients may write to it")
+        if difference.warning:
+            result.warnings.append(f"{self.name}: {difference.warning}")
         if self._check_mode:
             return
-        self.before = restart_check.recall(self._note)
-        self._compare_opened(result)
+        self.before = self._recall()
+        self._accept_start(result)
         member = self.running.found.member
         # A pending change may be the repair without which the node cannot join.
         is_pending = result.reload_needed or self.running.find_restart_reasons(pid)
@@ -292,6 +361,8 @@ class InstalledControl(Control):
             super().begin(result, permitted)
             if not result.seen and not self._check_mode:
                 self._wait_until_in_sync(result, self._read_again(), was_started=True)
+        if not self._check_mode:  # a new node has only now got its database
+            self._close_note(result)
 
     def _wait_until_in_sync(self, result: Outcome, peers: ClusterClient | None, *, was_started: bool) -> None:
         if peers and peers.targets and peers.size > 1:
@@ -302,9 +373,11 @@ class InstalledControl(Control):
                 self.measure_work,
                 was_started=was_started,
                 wait_s=peers.wait_s,
+                is_new=is_younger(self._main, self._run_s),
             )
             result.warnings += warnings
             result.is_alone = self._restarts and bool(warnings)
+            result.is_outside = result.is_alone and conditions.is_outside(peers.sweep(), self.running.nodes())
 
     def _reload(self, result: Outcome, pid: int | None) -> None:
         if not self._check_mode:  # for the record of the reload; a start by anyone else has not made it

@@ -9,6 +9,7 @@ import signal
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.catching_up import (
+    is_younger,
     wait_until_caught_up,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
@@ -67,4 +68,5 @@ class ManagerControl(Control):
                 self.measure_work,
                 was_started=was_started,
                 wait_s=self._request.get_cluster_option("wait"),
+                is_new=is_younger(self._main, self._request.run_s),
             )

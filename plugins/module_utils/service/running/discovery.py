@@ -61,6 +61,7 @@ class DiscoveredCluster:
     ``own``: the address among ``endpoints`` that is the node's. ``ca_paths`` is empty without TLS.
     ``running_size``: the ClusterSize with which the node runs, 0 if unknown. ``size``: the one to count by.
     ``identity``: the certificate that the node accepts or, if it does not answer, the one in its files.
+    ``seems_single``: it does not answer, its files describe a single node, and it holds no port for other nodes.
     """
 
     answers: Answers | None
@@ -71,6 +72,7 @@ class DiscoveredCluster:
     running_size: int
     size: int
     identity: peers.Identity | None = None
+    seems_single: bool = False
 
     @property
     def own_addresses(self) -> frozenset[Endpoint]:
@@ -85,7 +87,8 @@ class DiscoveredCluster:
         """
         gossip = self.answers.gossip if self.answers else None
         size = self.running_size or read
-        if not size and (gossip or self.size > 1 or (self.answers and self.answers.lets_gossip_hang)):
+        is_single = self.seems_single or (self.answers and self.answers.lets_gossip_hang)
+        if not size and (gossip or self.size > 1 or is_single):
             size = self.size
         voters = [member for member in _list_nodes(gossip).values() if member.is_voting]
         count = _count_voters(voters) if self.running_size else len(voters)
@@ -135,9 +138,8 @@ def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Discov
         size = max(size, _count_voters(listed.values()))
     endpoints = [_describe_endpoint(address, answers, options) for address in sorted(found)]
     identity = answers.identity if answers else next(iter(_list_identities(configured)), None)
-    return DiscoveredCluster(
-        answers, endpoints, own, member, _list_ca_paths(answers, configured), running_size, size, identity
-    )
+    ca_paths, seems_single = _list_ca_paths(answers, configured), not answers and _seems_single(pids, options)
+    return DiscoveredCluster(answers, endpoints, own, member, ca_paths, running_size, size, identity, seems_single)
 
 
 # -- the running node --------------------------------------------------------------------------------------------------
@@ -149,6 +151,14 @@ def ask_version(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> str
     has_key = bool(configured and configured[0].value("CertificatePrivateKeyFile"))
     answers = _find_http_port(pids, configured, prefers_tls=has_key)
     return answers.version if answers else ""
+
+
+def _seems_single(pids: t.Sequence[int], options: Effective | None) -> bool:
+    """Tell whether the ports of a node agree with files that say ClusterSize 1. A member has one for replication."""
+    if not options or options.value("ClusterSize") != 1:
+        return False
+    held = {address.port for _pid, address in procfs.listening(pids)}
+    return len(held) <= 1 or held <= {listener.endpoint.port for listener in readiness.list_listeners(options)}
 
 
 def _ask_node(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Answers | None:

@@ -123,7 +123,7 @@ class ServiceProcesses:
             reasons.append(f"the environment differs in {', '.join(names)}")
         started = procfs.started_at(pid)
         for path in self._list_sources():
-            if started is not None and procfs.is_later(path, started):
+            if started is not None and procfs.is_later(path, started) and not systemd.is_in_effect_at_once(path):
                 reasons.append(f"{path} was written after pid {pid} was started")
         if not reasons and self._has_other_arguments(pid):
             reasons.append("its unit gives it other arguments")

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import typing as t
 from dataclasses import asdict, dataclass
 from pathlib import Path
@@ -13,9 +14,15 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data, process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
+    data,
+    database_summary,
+    process_tree,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.database_summary import DatabaseSummary
 
-FORMAT = 1
+FORMAT = 2
+_READABLE = (1, FORMAT)  # format 1 has no database
 
 
 class Opened(t.NamedTuple):
@@ -23,29 +30,58 @@ class Opened(t.NamedTuple):
 
     directory: str
     size: int | None
+    database: DatabaseSummary | None = None
 
 
 @dataclass(frozen=True)
 class NodeAtStop:
     """A node at its stop. ``directory`` is empty if it had none open. ``dependants``: the units that stopped with it.
 
-    ``is_restart`` is false after ``state: stopped``, when the operator may change the node on purpose.
+    ``is_restart`` is false after ``state: stopped``, and for a node that was last seen running. The operator may then
+    restore a backup, replace a member's disk, or change ClusterSize on purpose.
     """
 
     directory: str = ""
     size: int | None = None
     dependants: t.Sequence[str] = ()
     is_restart: bool = True
+    database: DatabaseSummary | None = None
 
 
-def read(pids: t.Sequence[int]) -> Opened | None:
-    """Describe the node among these processes; None until it has a database."""
+class Difference(t.NamedTuple):
+    """How a node differs from its former self. It must not run with a ``fault``, and may with a ``warning``."""
+
+    fault: str = ""
+    warning: str = ""
+
+
+def read(pids: t.Sequence[int], *, is_fresh: bool = False) -> Opened | None:
+    """Describe the node among these processes; None until it has a database.
+
+    ``is_fresh``: it has just been started, so its files tell its options, even if its start script has written them.
+    """
     nodes = list(filter(process_tree.is_node, pids)) or [pid for pid, _address in procfs.listening(pids)]
     for pid in set(nodes).difference(map(procfs.parent, nodes)):  # a script can have the program's name
-        directory = data.used_by(pid)
+        directory, database = database_summary.find_open([pid])
         if directory or _is_in_memory(pid):
-            return Opened(directory or "", process_tree.read_cluster_size(pid))
+            options = process_tree.read_process_options(pid) if is_fresh else None
+            size = options.value("ClusterSize") if options else process_tree.read_cluster_size(pid)
+            return Opened(directory, size, database)
     return None
+
+
+def describe(now: Opened | None, size: int | None, dependants: t.Sequence[str] = (), *, is_restart: bool) -> NodeAtStop:
+    """Return what a later start is compared with."""
+    if not now:
+        return NodeAtStop("", size, dependants, is_restart)
+    return NodeAtStop(now.directory, size, dependants, is_restart, now.database)
+
+
+def foresee(place: data.Place, size: int | None) -> Opened:
+    """Describe what a node with these options would open."""
+    if place.in_memory:
+        return Opened("", size)
+    return Opened(os.path.realpath(place.db), size, database_summary.read_directory(place.db))
 
 
 def _is_in_memory(pid: int) -> bool:
@@ -53,15 +89,50 @@ def _is_in_memory(pid: int) -> bool:
     return bool(options and options.value("MemDb"))
 
 
-def find_fault(before: NodeAtStop, now: Opened) -> str:
-    """Say why the node is not its former self; empty if it is. Its data may have been moved, or copied in full."""
-    place = data.Place("", now.directory, "", in_memory=not now.directory, option="Db")
-    if now.directory != before.directory and data.find_losses(place, None, [before.directory]):
-        other = now.directory or "memory"
-        return f"its data are in {before.directory}, but it now starts with another database in {other}"
-    if now.size == 1 and (before.size or 1) > 1:
-        return f"it was one of {before.size} nodes, but now starts as a cluster of one"
-    return ""
+def compare(before: NodeAtStop, now: Opened, leader_has: t.Callable[[int], bool] = lambda _end: False) -> Difference:
+    """Compare a node with its former self. Its data may have been moved, or copied in full.
+
+    ``leader_has``: tells whether its cluster has a leader whose log reaches a position.
+    """
+    difference = _compare_data(before, now, leader_has)
+    if difference.fault or not (before.size and now.size) or now.size == before.size:
+        return difference
+    if now.size == 1:
+        text = f"it was one of {before.size} nodes, but now starts as a cluster of one"
+        return Difference(fault=text) if before.is_restart else Difference(warning=text)
+    if before.is_restart:
+        return Difference(warning=f"it has started with ClusterSize {now.size} instead of {before.size}")
+    return difference
+
+
+def _compare_data(before: NodeAtStop, now: Opened, leader_has: t.Callable[[int], bool]) -> Difference:
+    is_in_place = now.directory == before.directory
+    left = _read_left_behind(before)
+    old, new = left if left and not is_in_place else before.database, now.database
+    if not old or not old.writer or (is_in_place and new and not new.header):  # nothing is lost, or nothing is known
+        return Difference()
+    is_member = (before.size or 1) > 1 and now.size != 1 and bool(now.directory)
+    if new and old.is_same(new):
+        # A member gets the rest from the others. Its switchover has added an epoch, which no earlier copy has.
+        if new.writer >= old.writer or (is_member and (before.is_restart or leader_has(old.writer))):
+            return Difference()
+        text = f"its log reached {old.writer} in {before.directory}, but only reaches {new.writer} in {now.directory}"
+        return Difference(warning=text) if is_in_place else Difference(fault=text)
+    is_emptied = not left and not (new and new.id)
+    if is_emptied and is_member and not before.is_restart and leader_has(old.writer):
+        return Difference(warning=f"its data are gone from {before.directory}, so it copies those of the leader")
+    if is_in_place:
+        return Difference(f"its data were in {before.directory}, but it now finds another database there, or none")
+    other = now.directory or "memory"
+    return Difference(f"its data were in {before.directory}, but it now starts with another database in {other}")
+
+
+def _read_left_behind(before: NodeAtStop) -> DatabaseSummary | None:
+    """Describe the node's database if that is still in its former directory. It may have grown since the note."""
+    found = database_summary.read_directory(before.directory) if before.directory else None
+    if found and before.database and not before.database.is_same(found):
+        return None
+    return found
 
 
 def keep(note: Path, before: NodeAtStop) -> list[str]:
@@ -81,7 +152,8 @@ def recall(note: Path) -> NodeAtStop | None:
         return None
     with contextlib.suppress(ValueError, TypeError, KeyError, AttributeError):
         stored = json.loads(text)
-        if stored.pop("format") == FORMAT:
-            return NodeAtStop(**stored)
+        if stored.pop("format") in _READABLE:
+            database = stored.pop("database", None)
+            return NodeAtStop(**stored, database=database and DatabaseSummary(**database))
     hint = "Check that the node's options name its own database, and remove the file"
     raise StorageError(f"expected a note of format {FORMAT} about the node's database", where=str(note), hint=hint)

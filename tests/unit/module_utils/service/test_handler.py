@@ -26,13 +26,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
+    database_summary,
     discovery,
     process_tree,
     readiness,
     restart_check,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import foreign_unit, installed
 from tests.doubles.database import Database
 
 ADDRESS = Endpoint("127.0.0.1", 2113)
@@ -165,10 +166,15 @@ class Host:
         return task.run(SimpleNamespace(params=params, check_mode=check, _diff=False, written=(), **output))
 
     def require_refusal(self, reason: str, state: str = "restarted") -> None:
+        note = restart_check.recall(self.note)
         for check in (True, False):
             with pytest.raises(EventStoreError, match=reason) as raised:
                 self.run(state, check=check)
-            assert (self.told, "changed" in raised.value.facts(), self.note.exists()) == ([], False, False)
+            assert (self.told, "changed" in raised.value.facts(), restart_check.recall(self.note)) == ([], False, note)
+
+    def has_unfinished_stop(self) -> bool:
+        note = restart_check.recall(self.note)
+        return bool(note and (note.is_restart or note.dependants))
 
 
 @pytest.fixture
@@ -182,7 +188,7 @@ def test_a_restart_reloads_after_the_stop_and_writes_no_unit(host: Host, mark: s
     assert (host.run(check=True)["changed"], host.told, host.note.exists()) == (True, [], False)
     assert host.run()["restart_needed"] == []
     assert (host.told, host.warnings) == (["stop", "daemon-reload", "start"], [])
-    assert ([path.read_text() for path in host.unit.parent.iterdir()], host.note.exists()) == ([text], False)
+    assert ([path.read_text() for path in host.unit.parent.iterdir()], host.note.exists()) == ([text], not mark)
     assert Path(f"{host.config}.data").exists() is bool(mark)
 
 
@@ -274,7 +280,7 @@ def test_a_node_that_is_not_its_former_self_is_stopped_until_that_is_corrected(
         host.run("started")
     host.variables = {}
     host.run()
-    assert (host.told[-1], host.note.exists()) == ("api", False)
+    assert (host.told[-1], host.has_unfinished_stop()) == ("api", False)
 
 
 def test_data_that_were_copied_and_another_size_are_accepted(host: Host) -> None:
@@ -283,17 +289,19 @@ def test_data_that_were_copied_and_another_size_are_accepted(host: Host) -> None
     shutil.copytree(host.folder / "orders", host.folder / "copy")
     host.variables = {"EVENTSTORE_DB": f"{host.folder}/copy", "EVENTSTORE_CLUSTER_SIZE": "5"}
     host.run()
-    assert host.warnings == ["es has started with ClusterSize 5 instead of 3"]
+    assert host.warnings == ["es: it has started with ClusterSize 5 instead of 3"]
 
 
-def test_started_starts_what_stopped_has_stopped_and_warns_of_another_database(host: Host) -> None:
+def test_started_starts_what_stopped_has_stopped_but_not_on_another_database(host: Host) -> None:
     host.use_script()
     host.dependants = {"es.service": "api"}
     assert [host.run("stopped")["changed"] for _run in range(2)] == [True, False]
     host.variables = {"EVENTSTORE_DB": "/other"}
+    with pytest.raises(EventStoreError, match=r"another database in /other\. It was stopped again"):
+        host.run("started")
+    host.variables = {}
     assert host.run("started")["pid"] == host.pid
-    assert (host.told, host.note.exists()) == (["daemon-reload", "start"], False)
-    assert "another database in /other" in host.warnings[0]
+    assert (host.told[:2], host.has_unfinished_stop()) == (["daemon-reload", "start"], False)
 
 
 def test_a_unit_that_has_never_been_seen_to_run_a_node_is_not_started(host: Host) -> None:
@@ -366,7 +374,10 @@ def test_a_dry_run_does_not_move_the_leader(host: Host, how: dict[str, t.Any], i
 
 
 def test_a_node_with_the_kontrol_plane_is_stopped_only_on_request(host: Host) -> None:
-    host.options = {"isdataplanenode": "True"}
+    host.options = {"isdataplanenode": "True", "clustersize": "1"}
+    assert host.run()["changed"]  # a single node has no quorum to lose
+    host.join_cluster()
+    host.options["isdataplanenode"] = "True"
     host.require_refusal("cluster: {override: es}.*kontrol-plane")
     assert host.run("stopped", cluster={"override": "es"})["changed"]
 
@@ -446,7 +457,7 @@ def test_the_next_run_finishes_a_restart_that_was_killed(host: Host, state: str)
         restart_check.keep(host.note, restart_check.NodeAtStop(f"{host.folder}/orders", 1, ["api"]))
         host.pid *= is_running
         host.run(state)
-        assert (host.told[-1], host.note.exists()) == ("api", False)
+        assert (host.told[-1], host.has_unfinished_stop()) == ("api", False)
 
 
 def test_a_restart_does_not_take_a_wrong_database_for_the_right_one(host: Host) -> None:
@@ -458,14 +469,109 @@ def test_a_restart_does_not_take_a_wrong_database_for_the_right_one(host: Host) 
 
 
 @pytest.mark.parametrize("is_booted", [True, False])
-def test_a_stopped_node_may_get_another_database(host: Host, is_booted: bool) -> None:
-    host.run("stopped")
+@pytest.mark.parametrize("last_task", ["stopped", "started", "restarted"])
+def test_a_node_that_anything_has_stopped_does_not_get_another_database(
+    host: Host, last_task: str, is_booted: bool
+) -> None:
+    host.run(last_task)
+    host.pid = 0
     host.change(host.unit, "Environment=EVENTSTORE_DB=/other")
     host.variables = {"EVENTSTORE_DB": "/other"}
     if is_booted:
         host.boot()
+    host.require_refusal("another database in /other", "started")
+    host.note.unlink()
+    assert host.run("started")["pid"] == host.pid
+
+
+@pytest.mark.parametrize("other", ["none", "another"])
+def test_a_mount_over_the_data_of_a_running_node_is_refused(host: Host, other: str) -> None:
+    """The node's open files stay those of the hidden directory."""
+    hidden = (host.folder / "orders").rename(host.folder / "hidden")
+    if other == "another":
+        Database(host.folder / "orders").write(950)
+    with contextlib.ExitStack() as files:
+        held = {name: files.enter_context((hidden / name).open()) for name in ("writer.chk", "chunk-000000.000000")}
+        descriptors = [(str(file.fileno()), f"{host.folder}/orders/{name}") for name, file in held.items()]
+        host.patch(procfs, "list_descendants", lambda pids: [os.getpid()] if list(pids) == [host.pid] else [])
+        host.patch(procfs, "list_descriptors", lambda pid: descriptors if pid == os.getpid() else [])
+        assert database_summary.find_open([host.pid])[1].writer == 900
+        host.require_refusal("another database, because .* no longer has the files")
+        shutil.rmtree(host.folder / "orders", ignore_errors=True)
+        shutil.copytree(hidden, host.folder / "orders")
+        assert host.run(check=True)["changed"]
+
+
+def test_an_emptied_directory_is_refused_unless_the_start_may_mount_the_disk(host: Host) -> None:
+    host.run("stopped")
+    (host.folder / "orders").rename(host.folder / "away")
+    host.require_refusal("finds another database there, or none", "started")
+    host.patch(systemd, "awaits_other_units", lambda _unit: True)
+    with pytest.raises(EventStoreError, match="stopped again"):
+        host.run("started")
+    host.patch(host, "boot", lambda: (Host.boot(host), (host.folder / "away").rename(host.folder / "orders")))
+    assert host.run("started")["changed"]
+
+
+@pytest.mark.parametrize(("leader_end", "may_start"), [(900, True), (899, False)])
+def test_an_emptied_member_starts_if_the_leader_has_its_events(host: Host, leader_end: int, may_start: bool) -> None:
+    host.join_cluster()
+    ClusterClient.sweep.return_value.master.own.writer_checkpoint = leader_end
+    host.run("stopped")
+    shutil.rmtree(host.folder / "orders")
+    if may_start:
+        assert (host.run("started")["changed"], "copies those of the leader" in host.warnings[0]) == (True, True)
+    else:
+        host.require_refusal("finds another database there, or none", "started")
+
+
+def test_a_member_may_move_to_a_copy_that_lacks_the_epoch_of_its_switchover(host: Host) -> None:
+    host.join_cluster()
+    shutil.copytree(host.folder / "orders", host.folder / "copy")
+    (host.folder / "orders/writer.chk").write_bytes((950).to_bytes(8, "little"))
+    host.change(host.unit, f"Environment=EVENTSTORE_DB={host.folder}/copy")
+    host.variables = {"EVENTSTORE_DB": f"{host.folder}/copy"}
+    host.require_refusal("an older copy")  # it is not seen to be in sync
+    found = replace(discovery.discover([1], []), member=MagicMock(internal_http=None, external_http=None))
+    host.patch(discovery, "discover", lambda *_node: found)
+    assert (host.run()["pid"], host.warnings) == (host.pid, [])
+
+
+def test_a_backup_may_be_restored_in_place_while_the_node_is_stopped(host: Host) -> None:
+    host.run("stopped")
+    (host.folder / "orders/writer.chk").write_bytes((500).to_bytes(8, "little"))
+    assert (host.run("started")["changed"], "only reaches 500" in host.warnings[0]) == (True, True)
+
+
+def test_a_scavenge_does_not_make_another_database(host: Host) -> None:
+    shutil.rmtree(host.folder / "orders")
+    database = Database(host.folder / "orders")
+    database.write(1500)
     host.run("started")
-    assert ("another database" in host.warnings[0], host.note.exists()) == (True, False)
+    database.scavenge(0)
+    assert (host.run("started")["changed"], host.warnings) == (False, [])
+
+
+def test_a_size_that_the_start_script_has_written_is_compared(host: Host) -> None:
+    host.use_script()
+    host.join_cluster()
+
+    def boot() -> None:
+        Host.boot(host)
+        host.config.write_text(f"Db: {host.folder}/orders\n")
+        host.change(host.config, "Insecure: true")
+
+    host.patch(host, "boot", boot)
+    with pytest.raises(EventStoreError, match=r"cluster of one\. It was stopped again"):
+        host.run()
+
+
+def test_a_property_that_is_in_effect_already_is_no_pending_restart(host: Host) -> None:
+    drop_in = host.folder / "system.control/es.service.d/50-TasksMax.conf"
+    drop_in.parent.mkdir(parents=True)
+    host.change(drop_in, "[Service]\nTasksMax=8000")
+    host.patch(foreign_unit, "complete_drop_ins", lambda *_of: [drop_in])
+    assert host.run("started")["restart_needed"] == []
 
 
 @pytest.mark.parametrize("has_script", [True, False])
@@ -566,3 +672,26 @@ def test_the_controller_learns_of_a_restarted_node_that_has_not_joined(host: Hos
 def test_a_stop_asks_the_program_if_the_node_does_not_tell_its_version(host: Host) -> None:
     host.patch(discovery, "ask_version", lambda *_node: "")
     assert host.run("stopped", step="discover")["version"] == "24.10.14"
+
+
+@pytest.mark.parametrize(("hold", "is_refused"), [("restore", True), ("repair", True), ("move_data", False)])
+def test_an_operation_does_not_stop_a_node_that_its_unit_would_not_let_start(
+    host: Host, hold: str, is_refused: bool
+) -> None:
+    orders = f"{host.folder}/orders"
+    confined = (
+        f"[Unit]\nRequiresMountsFor={orders}\n{host.unit.read_text()}ProtectSystem=strict\nReadWritePaths={orders}\n"
+    )
+    host.unit.write_text(systemd.MARK + confined)
+    (host.unit.parent / "es.service.d").mkdir()
+    drop_in = host.unit.parent / "es.service.d/ours.conf"
+    host.change(drop_in, "[Service]\nEnvironment=EVENTSTORE_LOG=/var/tmp")
+    given = {"kind": "database", "executable": host.command[0], "config": str(host.config), "version": host.version}
+    given |= {"writable": [orders], "redefine": ["version"], "cluster": {"name": "es", "override": "es", "hold": hold}}
+    for check in (True, False) if is_refused else ():
+        with pytest.raises(EventStoreError, match=r"sets Log to /var/tmp.*add ReadWritePaths=/var/tmp"):
+            host.run("stopped", check=check, **given)
+        assert host.told == []
+    if is_refused:
+        host.change(drop_in, "ReadWritePaths=/var/tmp")
+    assert host.run("stopped", check=True, **given)["changed"]

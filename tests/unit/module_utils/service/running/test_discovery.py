@@ -141,3 +141,21 @@ def test_a_node_that_does_not_answer_is_represented_by_the_certificate_in_its_fi
     assert network.held == []
     found = discover("CertificateFile: /node.crt\nCertificatePrivateKeyFile: /node.key\n")
     assert found.identity == ("/node.crt", "/node.key", "")
+
+
+@pytest.mark.parametrize(
+    ("version", "ports", "size"),
+    [
+        ("24.10.14", [], 1),
+        ("24.10.14", [2113], 1),
+        ("24.10.14", [1112, 2113], None),
+        ("3.4.0", [1113, 2113], 1),
+        ("3.4.0", [1112, 1113, 2112, 2113], None),
+    ],
+)
+def test_a_silent_node_is_single_if_its_files_and_its_ports_say_so(
+    network: Network, version: str, ports: list[int], size: int | None
+) -> None:
+    network.held = [Endpoint("127.0.0.1", port) for port in ports]
+    found = discover("StatsPeriodSec: 60", version)
+    assert (found.choose_size(None), found.choose_size(3)) == (size, 3)
