@@ -10,6 +10,7 @@ import typing as t
 from pathlib import Path
 
 MAP = "indexmap"
+FIRST_FORMAT_ERROR = "The Stream Existence Filter is not supported with V1 index files"
 
 
 def find_directory(db: str, index: str | None) -> Path:
@@ -32,6 +33,15 @@ def clean(directory: Path) -> None:
     for path in directory.iterdir():
         if path.name not in kept and not path.is_dir():
             path.unlink()
+
+
+def is_fatal(directory: Path, version: str) -> bool:
+    """Tell whether this version exits because of a table of format 1 (measured on 22.10.5; 21.10 has the same code)."""
+    if not version.startswith(("21.10.", "22.10.")) or not (directory / MAP).is_file():
+        return False
+    lines = (directory / MAP).read_text("utf-8", "replace").split()
+    tables = [directory / line.rpartition(",")[2] for line in lines if "," in line]
+    return any(table.is_file() and table.read_bytes()[1:2] == b"\1" for table in tables)
 
 
 class Stored(t.NamedTuple):

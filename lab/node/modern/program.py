@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.server import HttpServer
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from lab.node import index
 from lab.node.failures import AFTERWARDS, CORRUPT, DamagedLog, Terminating, UnexpectedContent
 from lab.node.modern import former_defaults, json_options, licences, secondary_indexes, tls, truncation
 from lab.node.modern.log import ERROR, FATAL, WARNING, Log
@@ -211,6 +212,9 @@ async def _serve(
     if not secondary_indexes.open_file(Path(named["Db"]), VERSION):
         log("Exiting", FATAL, exception=secondary_indexes.BINDER_ERROR)
         raise Refusal(1)
+    if index.is_fatal(index.find_directory(named["Db"], named["Index"]), VERSION):
+        log("Host terminated unexpectedly.", FATAL, exception=index.FIRST_FORMAT_ERROR)
+        raise Refusal(TRAITS.failed_start)
     await asyncio.sleep(float(os.environ.get(OPENING, "0")))
     if truncation.truncate(Path(named["Db"]), named["MaxTruncation"], log) and TRAITS.truncations > 1:
         log("Truncation successful. Shutting down.")

@@ -47,6 +47,7 @@ SCAVENGED_CHUNKS = f"{LAST_SCAVENGE}-chunks"  # see database/scavenge_note.py
 FORMER, MARK = "moved-from", "log-history"
 # Directories there that only root may read: a copy on its way into its place, and the data that were there before.
 COPY, ASIDE = ".restore-", "before-restore-"
+OLD_INDEX = "before-upgrade"  # in the directory of the index, during an upgrade (database/old_index.py)
 JOURNAL = "exchange.json"  # in COPY: which files come and go (database/exchange.py)
 
 _UUID = r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
@@ -75,7 +76,9 @@ OUR_FILE = re.compile(
     rf"|{LAST_VERIFICATION}|{VERIFIED_FILES}|{SCAVENGED_CHUNKS}"
 )
 # A node copies an index that it calls corrupt to index-backup-TIME.
-_DIRECTORY = re.compile(rf"index|index-backup-[\d_.-]+|{INDEX_DIRECTORY.pattern}|(?:{re.escape(COPY)}|{ASIDE}){_TIME}")
+_DIRECTORY = re.compile(
+    rf"index|index-backup-[\d_.-]+|{OLD_INDEX}|{INDEX_DIRECTORY.pattern}|(?:{re.escape(COPY)}|{ASIDE}){_TIME}"
+)
 
 
 def is_known_file(name: str) -> bool:
@@ -376,6 +379,7 @@ __all__ = [
     "LOG_FILE",
     "MARK",
     "NOTES",
+    "OLD_INDEX",
     "OUR_FILE",
     "PROPOSAL",
     "SCAVENGED_CHUNKS",

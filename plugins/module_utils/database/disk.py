@@ -166,6 +166,9 @@ class Disk(t.Protocol):
     def remove_notes(self, directory: Path, names: t.Sequence[str]) -> None:
         """Delete state files that this collection has written, and sync their directory."""
 
+    def remove_files(self, directory: Path, names: t.Sequence[str]) -> None:
+        """Delete files of a stopped node in their order. Afterwards they are gone from the disk."""
+
     def remove_scratch(self, directory: Path) -> None:
         """Delete a temporary directory that this collection has made for one job, with all that is in it."""
 
@@ -296,6 +299,14 @@ class LocalDisk:
         for name in present:
             (directory / name).unlink(missing_ok=True)
         if present:
+            atomic.sync(directory)
+
+    def remove_files(self, directory: Path, names: t.Sequence[str]) -> None:
+        """Delete files of a database in their order; raise DistributionError if a process uses one."""
+        gate.require_unused(directory, names)
+        for name in names:
+            gate.remove_file(directory / name)
+        if names:
             atomic.sync(directory)
 
     def remove_scratch(self, directory: Path) -> None:

@@ -32,8 +32,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.link
 
 BLOOM = ".bloomfilter"
 _HEADER_BYTES, _FOOTER_BYTES, _MD5_BYTES = 128, 128, 16
-_ENTRY_BYTES = {1: 16, 2: 20, 3: 24, 4: 24}  # by the version of a table; each entry ends with its log position
-_MIDPOINTS_VERSION, _MIDPOINT_BYTES = 4, 24
+ENTRY_BYTES = {1: 16, 2: 20, 3: 24, 4: 24}  # by the version of a table; each entry ends with its log position
+MIDPOINTS_VERSION, _MIDPOINT_BYTES = 4, 24
+# 26.1.0 indexed this many cached events in a CPU second. A log of large events is limited by the disk instead.
+_INDEXED_RECORDS_PER_S, _READ_BYTES_PER_S = 63_000, 200 * 2**20
 _BLOCK_ENTRIES = 8192
 _UNFINISHED_TABLE = "incoming.part"
 _LONGEST_MAP_BYTES = 1024 * 1024
@@ -112,6 +114,11 @@ def read_reach(directory: Path) -> int:
         return max(0, read_map(directory).commit)
     except (FormatError, OSError):  # the node rebuilds such an index from the start
         return 0
+
+
+def estimate_rebuild_seconds(records: float, log_bytes: int) -> int:
+    """Estimate how long a node takes to index a log."""
+    return max(1, round(records / _INDEXED_RECORDS_PER_S + log_bytes / _READ_BYTES_PER_S))
 
 
 def is_unspoiled(log: Log, limit: int) -> bool:
@@ -217,10 +224,10 @@ class _TableReader:
         self._descriptor, self._error = descriptor, error
         self._md5_at = self._end = os.fstat(descriptor).st_size - _MD5_BYTES
         self.header, self.footer = os.pread(descriptor, _HEADER_BYTES, 0), b""
-        if self._end < _HEADER_BYTES or self.header[1] not in _ENTRY_BYTES:
+        if self._end < _HEADER_BYTES or self.header[1] not in ENTRY_BYTES:
             raise error
-        self._entry = struct.Struct(f"<{_ENTRY_BYTES[self.header[1]] - 8}xq")
-        if self.header[1] >= _MIDPOINTS_VERSION:
+        self._entry = struct.Struct(f"<{ENTRY_BYTES[self.header[1]] - 8}xq")
+        if self.header[1] >= MIDPOINTS_VERSION:
             self.footer = os.pread(descriptor, _FOOTER_BYTES, self._end - _FOOTER_BYTES)
             self._end -= _FOOTER_BYTES + int.from_bytes(self.footer[2:6], "little") * _MIDPOINT_BYTES
         if self._end < _HEADER_BYTES or (self._end - _HEADER_BYTES) % self._entry.size:

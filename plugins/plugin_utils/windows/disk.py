@@ -7,14 +7,23 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER, is_known_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import File, Keep, Space, Wanted
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.data_script import Copy
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, Mirror
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import LOG, Mirror, open_mirror
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.work import lock_directory
 
 if t.TYPE_CHECKING:
     from pathlib import Path
+
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+
+
+@contextlib.contextmanager
+def open_directory(host: WindowsHost, directory: str) -> t.Iterator[tuple[WindowsDisk, Path]]:
+    """Yield the disk of a host, and the place of one of its directories in a new mirror."""
+    with open_mirror(host) as mirror:
+        yield WindowsDisk(mirror), mirror.mount(directory)
 
 
 # ruff: noqa: ARG002 -- the arguments are those of Disk
@@ -88,6 +97,9 @@ class WindowsDisk:
 
     def remove_notes(self, directory: Path, names: t.Sequence[str]) -> None:
         self.mirror.remove_notes(directory, names)
+
+    def remove_files(self, directory: Path, names: t.Sequence[str]) -> None:
+        self.mirror.remove_notes(directory, list(filter(is_known_file, names)))
 
     def remove_scratch(self, directory: Path) -> None:
         self.mirror.remove_scratch(directory)

@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.old_index import Rebuild
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
@@ -30,11 +31,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
     LinuxDirectory,
     SecondaryIndexes,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, readiness
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.restart_check import NodeAtStop
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
 
@@ -90,6 +92,9 @@ class Change(Control):
     def back(self, result: Outcome) -> None:
         """Undo ``go``."""
 
+    def restore_data(self) -> None:
+        """Undo the part of ``go`` that must wait until the previous service is installed again."""
+
     def stays(self, _permitted: Permission) -> tuple[bool, str]:
         """Tell whether the service must stay stopped in place of a rollback, and what else to tell the operator."""
         return False, ""
@@ -100,6 +105,7 @@ class Change(Control):
         def revive() -> None:
             self.back(result)
             self._previous.install(result, present=True, enabled=self._enabled)
+            self.restore_data()
             self._previous.before, self.before = before, None
             self._previous.start(result)
             permitted.wait_until_back(self._previous.check_crash_loop, self._previous.measure_work)
@@ -235,6 +241,11 @@ class Upgrade(Change):
         directories = [LinuxDirectory(node.db) for node in self.running.list_planned_nodes() if not node.in_memory]
         return SecondaryIndexes(self._start, self._end, directories, self._notes)
 
+    @functools.cached_property
+    def _rebuild(self) -> Rebuild:
+        indexes = [node.index for node in self.running.list_planned_nodes() if not node.in_memory]
+        return Rebuild(self._start, self._end, indexes)
+
     def prepare(self, result: Outcome, *, present: bool | None) -> None:
         if self._may_revive:
             super().prepare(result, present=present)
@@ -244,25 +255,31 @@ class Upgrade(Change):
         result.warnings += self._notes
 
     def go(self, _result: Outcome) -> None:
+        self._rebuild.set_aside()
         self._indexes.forward()
         self._files.forward()
 
     def back(self, _result: Outcome) -> None:
+        self._rebuild.discard_new()
         self._indexes.back()
         self._files.back()
+
+    def restore_data(self) -> None:
+        self._rebuild.put_back()
 
     def verify(self) -> None:
         """Check that each node answers in the new version: an archive can have another, and a manager answers alone.
 
-        In a full stop nothing else notices it: no other node runs that could miss them.
+        In a full stop nothing else notices it: no other node runs that could miss them. For the same reason, wait here
+        until each has opened its database.
         """
         timeout_s = self._cluster.stall_s if self._cluster else self._definition.timeout_s
         for node in self.running.list_planned_nodes():
             seen = activity.wait_while_working(
-                functools.partial(self.running.inspect, node.effective),
+                functools.partial(self._inspect, node),
                 lambda seen: not seen.problem or bool(self.check_crash_loop()),
                 timeout_s=timeout_s,
-                work=self.measure_work,
+                work=self._watch_work(node),
             ).last
             if seen.problem:
                 loops = self.check_crash_loop()  # if none does, one of them may only be slow
@@ -270,6 +287,16 @@ class Upgrade(Change):
                 raise ServiceError(loops or seen.problem, where=self._definition.name, hint=hint)
             if seen.answer["version"]:
                 self.refuse_other_version(seen.answer)
+
+    def _inspect(self, node: Place) -> readiness.Readiness:
+        seen = self.running.inspect(node.effective)
+        return replace(seen, problem=seen.problem or readiness.explain_opening(seen.answer))
+
+    def _watch_work(self, node: Place) -> t.Callable[[], float]:
+        """Return the measure of one node's work, apart from the other nodes of its manager."""
+        if len(self.running.node_commands) <= 1:
+            return self.measure_work
+        return activity.Work(lambda: activity.measure(process_tree.find_with_config([node.config]))).count_steps
 
     def stays(self, permitted: Permission) -> tuple[bool, str]:
         return stays_stopped(self._start, self._end, permitted, revive=self._may_revive)

@@ -185,6 +185,11 @@ def ask(contact: Contact) -> dict[str, t.Any]:
     return {**facts, "certificate": tls.compute_thumbprint(result.certificate)} if result.certificate else facts
 
 
+def explain_opening(answer: t.Mapping[str, t.Any]) -> str:
+    """Say so if a node has not opened its database yet. Up to 5.x, ``ask`` accepts such an answer."""
+    return "the node is initializing" if str(answer.get("state")).lower() == "initializing" else ""
+
+
 def choose_local_address(listener: Endpoint) -> Endpoint:
     """Return the address at which this host reaches a listener: loopback if it listens on all addresses."""
     return Endpoint({"0.0.0.0": "127.0.0.1", "::": "::1"}.get(listener.host, listener.host), listener.port)

@@ -39,7 +39,7 @@ def change(db: Path, start: str, end: str, *, fails: str = "", check_mode: bool 
         if failure:
             raise ServiceError("it exited")
 
-    node = SimpleNamespace(db=str(db), in_memory=False)
+    node = SimpleNamespace(db=str(db), index=str(db / "index"), in_memory=False)
     running = Mock(effective=None, list_planned_nodes=lambda: [node], definition=SimpleNamespace(name="es"))
     previous = Mock(start=lambda _result: run(start))
     upgrade = Upgrade(running, previous, StagedFiles(start, end, ()), revive=True, check_mode=check_mode)

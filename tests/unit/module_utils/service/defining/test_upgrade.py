@@ -41,6 +41,7 @@ class Steps:
             definition=SimpleNamespace(name="es", kind="database", program="/bin/sh", timeout_s=0.0),
             effective=None,
             provider=None,
+            node_commands=[],
             options=SimpleNamespace(version="4.1.4"),
             list_planned_nodes=lambda: [data.make_place(EFFECTIVE, "/etc/es.yaml")],
             inspect=lambda _node: Readiness(lacks, {"url": "http://x/info", "version": says}),
