@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     split_list,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import configuration, way_back
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search
@@ -72,28 +73,34 @@ class ActionModule(HostAction):
         return {"changed": False, **steps.get(self._params["step"], super().act)()}
 
     def on_windows(self, host: WindowsHost) -> Result:
-        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import disk, files
 
-        path, content = self._task.args["path"], self._task.args["content"]
+        path, content, indexes = (self._task.args[name] for name in ("path", "content", "indexes"))
+        opener = functools.partial(disk.open_directory, host)
         file = host.look(path)
         stored = file.content.decode("utf-8", "replace") if file else ""
         if self._params["step"] == "inspect":
             age_s = time.time() - datetime.fromisoformat(f"{file.written}+00:00").timestamp() if file else 0.0
-            return {"note": stored, "note_age_s": age_s}
+            surveys = [old_index.try_survey(db, index, opener) for db, index in zip(self._task.args["data"], indexes)]
+            return {"note": stored, "note_age_s": age_s, "indexes": surveys}
+        has_removed = old_index.remove_old(indexes, opener, check_mode=host.check_mode)
         if not host.check_mode:
             if content:  # also the same again, which renews its age
                 files.write(host, {path: content.encode()})
             elif stored:
                 host.remove(path)
-        return {"changed": stored != content}
+        return {"changed": stored != content or has_removed}
 
     def _run_on_host(self, content: str = "") -> Result:
         """Read or replace the note, which lies next to the configuration of the host's first node."""
         nodes = self.plan["hosts"][self.host]["nodes"]
         if not nodes:
             return {}
-        data = [] if self.is_on_windows else [locate_data(node).db for node in nodes]
-        self._task.args.update(path=nodes[0]["config"] + SUFFIX, content=content, data=data)
+        places, step = [locate_data(node) for node in nodes], self._params["step"]
+        may_rebuild = self._hop and old_index.may_rebuild(self._hop["from"], self._hop["to"])
+        indexes = [place.index for place in places] if step == "forget" or (step == "inspect" and may_rebuild) else []
+        data = [place.db for place in places]
+        self._task.args.update(path=nodes[0]["config"] + SUFFIX, content=content, data=data, indexes=indexes)
         return super().act()
 
     def _inspect(self) -> Result:
@@ -108,6 +115,7 @@ class ActionModule(HostAction):
         note = self._find_note(warnings)
         if note is None or not self._hop:
             return {"note": format_note(note) if note else "", "warnings": warnings}
+        warnings += self._review_indexes()
         if self._goes_back:
             position = self._make_rollback(note).review(self._search_log)
             return {"note": format_note(note), "position": position, "warnings": warnings}
@@ -148,6 +156,18 @@ class ActionModule(HostAction):
             problems += [each.facts() for each in configuration.check_chunk_sizes(self._hop["to"], host, nodes, sizes)]
         if problems:
             raise TaskFailure.of(problems, "Not upgraded. Nothing was changed.")
+
+    def _review_indexes(self) -> list[str]:
+        """Show what the rebuilds of the indexes take, and return warnings."""
+        warnings = []
+        for host, result in self._collect(INSPECTED).items():
+            names = (f"{host}/{node['name']}" for node in self.plan["hosts"][host]["nodes"])
+            due = {name: found for name, found in zip(names, result.get("indexes", ())) if name in self._hop["nodes"]}
+            lines, more = old_index.describe_rebuilds(self._hop["from"], self._hop["to"], due)
+            for line in lines:
+                show(line)
+            warnings += more
+        return warnings
 
     def _review_backups(self, note: Note, *, has_begun: bool) -> list[str]:
         """Show the newest backup, and return a warning if backups do not work."""

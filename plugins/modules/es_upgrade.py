@@ -17,12 +17,12 @@ options:
   step:
     description:
       - What to do.
-      - V(inspect) reads the note of this host, and the size of its chunks.
+      - V(inspect) reads the note of this host, the size of its chunks, and its indexes.
       - V(review) makes the checks before the first change, once for all hosts.
       - V(note) writes the note on this host.
       - V(turn) moves the leader and makes the checks that are due before O(hosts) change their version.
       - V(finish) makes the checks at the end, once for all hosts.
-      - V(forget) removes the note from this host.
+      - V(forget) removes the note from this host, and the indexes that the upgrade has set aside.
       - V(search) reads the log of this host from O(position) on. Other steps use it.
     type: str
     required: true
@@ -44,6 +44,11 @@ options:
     default: ""
   data:
     description: The data directories of the nodes. The action plugin sets them.
+    type: list
+    elements: path
+    default: []
+  indexes:
+    description: The index directories of the nodes, if the step needs them. The action plugin sets them.
     type: list
     elements: path
     default: []
@@ -81,6 +86,7 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import read_chunk
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import find_new_appends
@@ -98,6 +104,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "path": {"type": "path"},
     "content": {"type": "str", "default": ""},
     "data": {"type": "list", "elements": "path", "default": []},
+    "indexes": {"type": "list", "elements": "path", "default": []},
     "position": {"type": "int", "default": 0},
 }
 
@@ -110,8 +117,11 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     if params["step"] == "inspect":
         sizes = [_read_chunk_size(Path(db)) for db in params["data"]]
         age_s = time.time() - path.stat().st_mtime if stored else 0.0
-        return {"changed": False, "note": stored, "note_age_s": age_s, "chunk_sizes": sizes}
+        indexes = list(map(old_index.try_survey, params["data"], params["indexes"]))
+        return {"changed": False, "note": stored, "note_age_s": age_s, "chunk_sizes": sizes, "indexes": indexes}
     changed = stored != params["content"]
+    if params["step"] == "forget":
+        changed |= old_index.remove_old(params["indexes"], check_mode=check)
     if not check:
         if params["content"]:  # also the same again, which renews its age
             atomic.write(path, params["content"].encode(), mode=0o644)

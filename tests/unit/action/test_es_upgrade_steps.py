@@ -226,6 +226,28 @@ def test_the_leaders_log_is_searched_or_else_unknown(play: Play, monkeypatch: py
     assert "Windows" in search("es3/a", 7).unknown
 
 
+@pytest.mark.parametrize(
+    ("step", "start", "end", "is_read"),
+    [("inspect", "3.4.0", "3.9.4", True), ("inspect", "4.1.4", "5.0.11", False), ("forget", "4.1.4", "5.0.11", True)],
+)
+def test_the_indexes_are_read_only_for_a_rebuild_and_at_the_end(play: Play, step, start, end, is_read) -> None:
+    play.hop |= {"from": start, "to": end}
+    action = play.make(step)
+    action._run_on_host()
+    index = f"{PLAN['hosts']['es1']['nodes'][0]['options']['Db']}/index"
+    assert action._task.args["indexes"] == ([index] if is_read else [])
+
+
+def test_the_review_shows_the_rebuilds_that_are_still_to_come(play: Play) -> None:
+    found = {"formats": [1], "entries": 10**6, "log_bytes": 0, "device": "1", "free": 2**20, "problem": ""}
+    play.hop["nodes"] = ["es2/database"]
+    for variables in play.hosts.values():
+        variables["upgrade_inspected"] = {"indexes": [found]}
+    warning, _backlog = play.make("review").act()["warnings"]
+    assert [line.partition(" rebuilds its index")[0] for line in play.shown] == ["es2/database"]
+    assert "es2/database may fill up" in warning
+
+
 def make_windows_host(stored: str, *, check: bool = False, age_s: int = 0) -> Mock:
     written = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(time.time() - age_s))
     host = Mock(check_mode=check)
@@ -239,7 +261,7 @@ def test_both_platforms_write_and_remove_the_note(
     play: Play, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stored: str, content: str, check: bool
 ) -> None:
     path = tmp_path / "note"
-    arguments = {"step": "note", "path": str(path), "content": content}
+    arguments = {"step": "note", "path": str(path), "content": content, "indexes": []}
     host = make_windows_host(stored, check=check)
     host.remove = lambda name: Path(name).unlink()
     monkeypatch.setattr(files, "write", lambda _host, contents: path.write_bytes(contents[str(path)]))
@@ -253,8 +275,9 @@ def test_both_platforms_write_and_remove_the_note(
 
 
 def test_a_note_grows_old_on_windows_too(play: Play) -> None:
-    action = play.make("inspect", {"path": "c:\\note", "content": ""})
+    action = play.make("inspect", {"path": "c:\\note", "content": "", "data": [], "indexes": []})
     assert action.on_windows(make_windows_host("a", age_s=9000)) == {
+        "indexes": [],
         "note": "a",
         "note_age_s": pytest.approx(9000, abs=60),
     }
@@ -262,7 +285,7 @@ def test_a_note_grows_old_on_windows_too(play: Play) -> None:
 
 
 def test_a_node_without_readable_chunks_has_no_chunk_size(tmp_path: Path) -> None:
-    arguments = {"step": "inspect", "path": tmp_path / "note", "data": [tmp_path, tmp_path / "absent"]}
+    arguments = {"step": "inspect", "path": tmp_path / "note", "data": [tmp_path, tmp_path / "absent"], "indexes": []}
     assert module.run(arguments, check=False)["chunk_sizes"] == [0, 0]
     (tmp_path / "chunk-000000.000000").write_text("damaged")
     assert module.run(arguments, check=False)["chunk_sizes"] == [0, 0]
