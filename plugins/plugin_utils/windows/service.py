@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.old_index import Rebuild
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.activity import wait_while_working
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
     answers,
@@ -61,6 +62,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.admissi
     WindowsNodeFiles,
     make_admission,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.disk import open_directory
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.files import WindowsUpgradeDisk
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.registration import Launch, Registration
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.secondary_indexes import WindowsDirectory
@@ -540,10 +542,11 @@ class WindowsService:
             self._start(files, wanted)
             return
         notes: list[str] = []
-        indexes = self._find_indexes(files, staged, notes)
+        indexes, rebuild = self._find_indexes(files, staged, notes)
         try:
             if staged:
                 self._registration.disable()  # one that has exited by itself must not come back half changed
+                rebuild.set_aside()
                 indexes.forward()
                 staged.forward()
             self._start(files, wanted)
@@ -553,16 +556,19 @@ class WindowsService:
         except (ServiceError, HostError) as failure:
             if not staged and (self._is_new or (before.account, before.wrapper) == (wanted.account, wanted.wrapper)):
                 raise
-            self._make_rollback(permitted, staged, indexes, before).take(permitted, failure, notes)
+            self._make_rollback(permitted, staged, indexes, rebuild, before).take(permitted, failure, notes)
         self._result.warnings += notes
 
     def _find_indexes(
         self, files: servers.Files, staged: upgrade.StagedFiles | None, notes: list[str]
-    ) -> SecondaryIndexes:
+    ) -> tuple[SecondaryIndexes, Rebuild]:
         version = self._params["version"]
+        start = staged.start if staged else version
         places = [make_place(node.effective, config) for config, node in files.nodes.items()]
         directories = [WindowsDirectory(self._host, place.db) for place in places if not place.in_memory]
-        return SecondaryIndexes(staged.start if staged else version, version, directories, notes)
+        indexes = [place.index for place in places if not place.in_memory]
+        rebuild = Rebuild(start, version, indexes, functools.partial(open_directory, self._host))
+        return SecondaryIndexes(start, version, directories, notes), rebuild
 
     def _stop_failed(self) -> None:
         """Stop the service after a failed start, under the permission of the stop before it."""
@@ -577,10 +583,12 @@ class WindowsService:
         permitted: permission.Permission,
         staged: upgrade.StagedFiles | None,
         indexes: SecondaryIndexes,
+        rebuild: Rebuild,
         old: Launch,
     ) -> upgrade.Rollback:
         def revive() -> None:
             if staged:
+                rebuild.discard_new()
                 indexes.back()
                 staged.back()
             # The new version may refuse the old file, or not know the names of its addresses.
@@ -589,6 +597,9 @@ class WindowsService:
             self._refuse_taken(files)
             line = self._registration.planned(self._previous_program if staged else self._program).line
             self._restarts_left = server_traits.traits(self._params["version"]).truncations if self._is_node else 0
+            if staged:
+                self._registration.set_launch(old._replace(line=line))
+                rebuild.put_back()
             self._start(files, old._replace(line=line))
             permitted.wait_until_back(self._explain_exit, self._watch_work())
 
@@ -607,7 +618,7 @@ class WindowsService:
         """Require the new version from each node: an archive can have another, and a manager answers alone."""
         wanted = self._params["version"]
         for node in files.nodes.values():
-            answer = self._await_answer(node.effective, timeout_s)
+            answer = self._await_answer(node.effective, timeout_s, until_open=True)
             if not is_release(answer["version"], wanted):
                 raise ServiceError(
                     f"it answers as {answer['version']}, and not as {wanted}",
@@ -646,14 +657,16 @@ class WindowsService:
         ]
         return replace(contact, endpoint=min(known) if known else Endpoint(self._host.address, contact.endpoint.port))
 
-    def _await_answer(self, effective: Effective, timeout_s: float) -> dict[str, t.Any]:
+    def _await_answer(self, effective: Effective, timeout_s: float, *, until_open: bool = False) -> dict[str, t.Any]:
         contact = self._find_contact(effective)
         ended = ""
 
         def ask() -> dict[str, t.Any] | GossipError:
             nonlocal ended
             try:
-                return readiness.ask(contact)
+                answer = readiness.ask(contact)
+                opening = readiness.explain_opening(answer) if until_open else ""
+                return GossipError(opening) if opening else answer
             except GossipError as error:
                 ended = self._explain_exit() if self._is_node else ""
                 return error
@@ -671,13 +684,16 @@ class WindowsService:
         if isinstance(waited.last, GossipError):
             reserved = "" if self._is_node else " that the URL is reserved (es_urlacl), and"
             slow = f" {readiness.SLOW}." if self._is_node else ""
-            raise self._make_error(
+            error = self._make_error(
                 f"the service control manager reports RUNNING, but within {timeout_s:g} s it did not answer the "
                 f"controller as a {contact.kind}: {waited.last}",
                 f"It was left running.{slow} Read {_name_log(effective)}. Check{reserved} that the firewall lets the "
                 "controller reach it. To open the Windows firewall, set eventstore_firewall_clients",
                 Remedy("Then", Playbook("site")),
             )
+            silent = f"within {timeout_s:g} s it did not answer the controller as a {contact.kind}: {waited.last}"
+            error.if_stopped = self._make_error(silent, f"Read {_name_log(effective)}. {readiness.WAS_SLOW}")
+            raise error
         return waited.last
 
     def _make_error(self, problem: str, hint: str = "", *remedies: Remedy) -> ServiceError:
