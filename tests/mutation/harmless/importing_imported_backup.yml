@@ -5,7 +5,5 @@ After Ctrl-C, the step runs to its end, which changes no file:
   - "importing/imported_backup._verify_chunks: reverses `read_only=True`"
 The log has at least its epoch:
   - "importing/imported_backup._plan_backup: always `log.last`"
-It changes only the printed estimate of the time to rebuild the index:
-  - "importing/imported_backup._estimate_rebuild_seconds: becomes `min(1, round(count / INDEXED_RECORDS_PER_S + size / READ_BYTES_PER_S))`"
 It only saves verifying a chunk twice:
   - "importing/imported_backup._verify_chunks: without `chunk.name not in intact.verified`"

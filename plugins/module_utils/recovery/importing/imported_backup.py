@@ -32,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     disk,
     emptiness,
     history_marker,
+    index_rewind,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
@@ -50,8 +51,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.import
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import node_upload
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import cut_chunk
 
-# 26.1.0 indexed this many cached events in a CPU second. A log of large events is limited by the disk instead.
-INDEXED_RECORDS_PER_S, READ_BYTES_PER_S = 63_000, 200 * disk.MIB
 _SAMPLED_RECORDS = 1000
 
 
@@ -249,7 +248,7 @@ def _estimate_rebuild_seconds(intact: IntactLog, size: int) -> int:
     """Estimate how long a node takes to index ``size`` bytes of records like the last ones of the log."""
     lengths = [record.length for record in itertools.islice(intact.log.walk_back(intact.log.end), _SAMPLED_RECORDS)]
     count = size * len(lengths) / sum(lengths)
-    return max(1, round(count / INDEXED_RECORDS_PER_S + size / READ_BYTES_PER_S))
+    return index_rewind.estimate_rebuild_seconds(count, size)
 
 
 def _has_intact_backup(backups: store.Store, name: str) -> bool:
