@@ -23,6 +23,10 @@ severities:
     title: Certificate warning
     consequence: >-
       The playbook prints a warning about the files in `eventstore_certificates` and continues.
+  upgrade-notice:
+    title: Upgrade notice
+    consequence: >-
+      Playbook `upgrade_plan`, and an upgrade or a migration from 5.x or earlier, print the finding and continue.
   inventory:
     title: Inventory refused
     consequence: >-
@@ -77,6 +81,14 @@ codes:
     remedy: >-
       Set a different `eventstore_int_ip` or `eventstore_advertise_host` for each host, or different ports behind one
       NAT address. To run several nodes on one host, list them in its `eventstore_nodes`.
+
+  anonymous-access:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some ACLs. They admit clients without a user. From 23.6 on, such clients
+      get 401.
+    remedy: >-
+      Give each client a user, or set `AllowAnonymousStreamAccess: true`.
 
   archive:
     severity: [preflight]
@@ -594,6 +606,15 @@ codes:
     remedy: >-
       Set `eventstore_admin_password`, and a password for `ops` in `eventstore_users`. Then run playbook `users`.
 
+  deleted-stream-is-back:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. The log has their hard delete, but the node serves them,
+      because its index is from 3.x. It also accepts new events, which vanish when the index is rebuilt. Only a sample
+      was asked for, so there can be more.
+    remedy: >-
+      Rebuild the index of each node, as the guide to upgrades shows under 'Rebuilding the indexes'.
+
   dev-mode:
     severity: [inventory]
     meaning: >-
@@ -701,6 +722,24 @@ codes:
     remedy: >-
       Check whether a host is missing from the inventory: a cloud inventory may omit a stopped instance. Otherwise add or
       remove one voting node.
+
+  event-not-json:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. They have events that are marked as JSON, but are no object
+      or array. In current versions, a projection skips such an event if it is empty, and otherwise can fault when it
+      reads the data.
+    remedy: >-
+      Try the projections that read these streams on a copy of the database, and rewrite those that fault.
+
+  explicit-transactions:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. They have events of explicit transactions, for which gRPC
+      sends no position when a stream is read. The Python client 1.3.5 then raises an error. A reader of `$all` that
+      stores only the commit position skips events.
+    remedy: >-
+      Test your new client library on these streams, and store both positions of `$all`.
 
   fence-closed:
     severity: [preflight]
@@ -904,6 +943,14 @@ codes:
       Run `systemctl unset-environment` with the variable's name, and remove it from `DefaultEnvironment` in
       `/etc/systemd/system.conf`.
 
+  interleaved-transactions:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. Other writes lie inside their transactions. In 26,
+      subscriptions to the secondary indexes (`$idx-`) skip events there.
+    remedy: >-
+      Subscribe to `$all`, `$ce-` or `$et-` streams instead.
+
   job-failed:
     severity: [alert]
     meaning: >-
@@ -948,6 +995,14 @@ codes:
       for a read-only replica, see [replica-lagging].
     remedy: >-
       Check the disk and the network of that host. Do not stop another node until it has caught up.
+
+  large-appends:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. They have had appends of more than 1 MiB. These stay
+      readable, but 20.6 to 25.0 refuse new ones by default.
+    remedy: >-
+      Raise MaxAppendSize in those versions, or let the applications write less at once.
 
   leader-corrupt:
     severity: [refusal]
@@ -1052,6 +1107,14 @@ codes:
     remedy: >-
       Run the playbook again later, or restart the service of the current leader.
 
+  max-count-overflows:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. Their `$maxCount` is above 2147483647, and 3.x cuts it to 32
+      bits. From 4.0 on, the whole number counts, so hidden events can come back.
+    remedy: >-
+      Write the intended metadata through the old server.
+
   may-return:
     severity: [preflight, refusal]
     meaning: >-
@@ -1059,6 +1122,33 @@ codes:
       for a single node whose former peers `scale` cannot stop.
     remedy: >-
       If the dead node cannot return, run `replace` with `-e lost=<address>`, as the message shows.
+  metadata-in-transaction:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. Their metadata were written in an explicit transaction. In
+      current versions, every scavenge then fails.
+    remedy: >-
+      No cure is known. Ask the vendor before you leave 5.x, or plan for a disk that is never scavenged.
+
+  metadata-invalid:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. The log has metadata of theirs that are no JSON object, have
+      a limit that is no integer, or begin with a byte order mark. A projection that replays them, as after a reset,
+      skips other events without a fault.
+    remedy: >-
+      Stop the projections on the old server before the upgrade, and do not reset them afterwards.
+
+  metadata-not-json:
+    severity: [refusal, upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. Their metadata have `$maxCount`, `$maxAge` or `$tb`, but are
+      not marked as JSON, so reads ignore the limit. The scavenge of current versions obeys it, and deletes events that
+      are visible now.
+    remedy: >-
+      Write the intended metadata as JSON through the old server: `{}` keeps all events, and the same limit hides them
+      at once. To accept the loss, add `-e accept_loss=metadata-not-json`.
+
   missing-member:
     severity: [unhealthy]
     meaning: >-
@@ -1555,6 +1645,30 @@ codes:
     remedy: >-
       Deploy or start the cluster with playbook `site`.
 
+  old-active-chunk:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found an active chunk in the format of 3.x. From 4.0 on, the first start
+      rewrites its header, after which 3.4.0 refuses the data directory.
+    remedy: >-
+      Make a backup first. Try a later version only on a copy, never on hard links or a shared volume.
+
+  old-hard-deletes:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found hard deletes that 3.x wrote. The streams stay deleted, but current
+      versions give the event `$streamDeleted` the number 9223372036854775807 in place of 2147483647.
+    remedy: >-
+      Let applications that test for this number accept both.
+
+  old-index-tables:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some tables of the index. They are from 3.8 or older, and several later
+      versions misread them or exit.
+    remedy: >-
+      The upgrade has the index rebuilt where that is needed. Allow for the time and space that its dry run shows.
+
   old-member:
     severity: [warning]
     meaning: >-
@@ -1572,6 +1686,24 @@ codes:
       Point all clients to the valid site, and leave the fence as it is. With an inventory in which the valid site
       votes, run playbook `promote` with `stop_cluster`. It sets the old site's data aside and turns its nodes into
       replicas.
+  old-soft-deletes:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. They were soft-deleted by 3.x, and stay deleted. But in
+      current versions, a new or reset projection gets no `$deleted` for them.
+    remedy: >-
+      Do not reset projections that handle `$deleted`.
+
+  old-tcp-clients:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some applications. They use, or may use, the library of 3.x. That works up
+      to 5.0.11. From 20.6 on it cannot discover the cluster, and from 22.6 on it fails at each hard delete, which stops
+      its subscriptions to `$all`.
+    remedy: >-
+      Update them to the TCP library 5.0.12 or later while the cluster runs 5.0.11, which serves both. Libraries from
+      4.1 on cannot connect to 3.4.0, so with playbook migrate they must change at the switch.
+
   only-replicas:
     severity: [unhealthy]
     meaning: >-
@@ -1781,6 +1913,22 @@ codes:
     remedy: >-
       Stop that process, or choose another port. If it is a node of this cluster that the vendor's package runs, use
       playbook `take_over`.
+
+  projection-replays:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some projections. They have read beyond their last checkpoint, so the new
+      version replays the log from there. With invalid metadata in it, that can write links twice and end in a fault.
+    remedy: >-
+      Disable them on the old server just before the upgrade, which writes a checkpoint, and enable them afterwards.
+
+  projection-uses-removed-function:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some projections. They fault in a later version: 4.0 has removed whenAny,
+      and 20.6 fromStreamCatalog and fromStreamsMatching.
+    remedy: >-
+      Rewrite the queries before that hop. In place of whenAny(f), write `when({$any: f})`.
 
   projections-enabled:
     severity: [warning]
@@ -2218,6 +2366,15 @@ codes:
     remedy: >-
       Update the group with a client or in the web UI.
 
+  subscription-skips-event:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some subscription groups. Servers before 3.9.3 resume a group at its
+      checkpoint, and later ones after it. If such a server wrote the checkpoint and the named event is not
+      acknowledged, it is never delivered. It stays in its stream.
+    remedy: >-
+      Let the consumers catch up before the upgrade, or check afterwards that they have handled these events.
+
   subscription-would-skip:
     severity: [refusal]
     meaning: >-
@@ -2259,6 +2416,16 @@ codes:
       interrupted.
     remedy: >-
       Run `take_over` again. To abandon it, run `take_over` with `-e take_over_back=<cluster name>`.
+  tcp-clients:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some applications. They use the TCP protocol, which is off by default from
+      20.6 on, and needs a licence from 24.2 on.
+    remedy: >-
+      For 20.6 to 23.10, set `EnableExternalTcp: true`, and `DisableExternalTcpTls: true` if they have no TLS. They need
+      a fixed address with port 1113, or the library 5.0.12 or later with CompatibilityMode=auto. Before 24.2, move them
+      to a gRPC client, or get a licence for TcpPlugin.
+
   temporary-disk:
     severity: [preflight]
     meaning: >-
@@ -2306,6 +2473,23 @@ codes:
     remedy: >-
       Install a certificate with an RSA key of at least 2048 bits and a SHA-256 signature, and send the node SIGHUP or
       restart it. If the certificate is valid, check which program listens on that port.
+
+  transactions-not-scavenged:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. They have truncated or soft-deleted events of transactions.
+      Current versions never scavenge these, so they stay in `$all`.
+    remedy: >-
+      Scavenge on the old server before the upgrade.
+
+  truncation-overflows:
+    severity: [refusal, upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. Their `$tb` is above 2147483647, and 3.x cuts it to 32 bits.
+      From 4.0 on, the whole number counts: it hides their events, and a scavenge deletes them.
+    remedy: >-
+      Write the intended metadata through the old server, or `{}` for none. After the upgrade it can be too late. To
+      accept the loss, add `-e accept_loss=truncation-overflows`.
 
   two-databases:
     severity: [unhealthy, preflight, start]
@@ -2515,6 +2699,14 @@ codes:
       message lists these steps.
     remedy: >-
       Choose a quiet time, and confirm with `-e stop_cluster=<cluster name>`.
+
+  written-after-delete:
+    severity: [refusal, upgrade-notice]
+    meaning: >-
+      The checks before an upgrade have found some streams. They got new events after a hard delete, which an index of
+      3.x allows from 4.0 on. When the index is rebuilt, they are deleted again, with the new events.
+    remedy: >-
+      Copy the new events to streams with other names. To accept the loss, add `-e accept_loss=written-after-delete`.
 
   wrong-name:
     severity: [refusal]
