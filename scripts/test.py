@@ -85,6 +85,7 @@ CHECKS = {
     # Where machines cannot be made it says why and is skipped, or fails with LAB_HOSTS_REQUIRED, as tests with them do.
     "machines": "scripts/molecule --no-install --power-cuts systemd@debian-13",
     "windows": "scripts/molecule --no-install windows",
+    "systemd-verdicts": "scripts/systemd_verdicts",
     "integration": f"{PYTEST} tests/integration {IN_FILES} -n 4",
     "plays": f"{PYTEST} tests/plays {OTHER_PLAYS} {IN_FILES} -n 3",
 }
@@ -95,7 +96,7 @@ PREPARATIONS = {
     "sanity": f"{CHECKS['sanity']} --prime-venvs",
 }
 # These build their machines' file system with the network, and then isolate themselves in tests/doubles/hosts/box.
-IN_THE_BOX = ("machines", "windows")
+IN_THE_BOX = ("machines", "windows", "systemd-verdicts")
 CORES = ("oldest-core", "newest-core")
 # Stages, the cheapest first. The checks of one run two at once, so that one computes while the other waits for nodes.
 # A check that is alone in its stage shows its progress.
@@ -110,6 +111,7 @@ REST = (
         "crash",
         "ansible-lint",
         "windows",
+        "systemd-verdicts",
         "roll",
         "docs",
         "alerts",
