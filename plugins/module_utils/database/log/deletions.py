@@ -43,15 +43,20 @@ def read_limits(record: Record) -> dict[str, int]:
     """Return the settings of a stream's metadata that hide events; none for any other record."""
     if not record.stream.startswith(METADATA) or record.size > _LONGEST_BYTES or not _LIMIT.search(record.data):
         return {}
-    try:
-        content = parse_json(record.data)
-    except FormatError:
-        content = _parse_leniently(record.data)
+    content = parse_metadata(record.data)
     given = content if isinstance(content, dict) else {}
     limits = {name: given.get(name) for name in (TRUNCATE_BEFORE, "$maxCount", "$maxAge")}
     numbers = {name: value for name, value in limits.items() if isinstance(value, int)}
     # The server takes a maximum of 0 or less for no limit.
     return {name: value for name, value in numbers.items() if value > 0 or name == TRUNCATE_BEFORE}
+
+
+def parse_metadata(data: bytes) -> object:
+    """Parse the metadata of a stream as the server does; None if it would find no JSON."""
+    try:
+        return parse_json(data)
+    except FormatError:
+        return _parse_leniently(data)
 
 
 def _parse_leniently(data: bytes) -> object:

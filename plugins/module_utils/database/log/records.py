@@ -81,6 +81,12 @@ class Record(t.NamedTuple):
         at = self.data_at + self.size
         return self.block[at + 4 : at + 4 + _unpack_length(self.block, at)[0]]
 
+    @property
+    def version(self) -> int:
+        """The version of a prepare: 0 if release 3 wrote it, and 1 from 4.0 on."""
+        end = self.data_at + self.size + len(self.metadata) + FRAME_BYTES
+        return self.block[end - self.length + POSITION_AT - 1]
+
 
 class Epoch(t.NamedTuple):
     """The term of one leader. Two logs with the same ``id`` have the same bytes, as far as both have this epoch."""
