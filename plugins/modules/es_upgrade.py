@@ -12,6 +12,7 @@ version_added: 2.7.0
 description:
   - Notes on the hosts which projections ran before an upgrade and where the log ended. Checks these projections under
     a leader of the new version, and the log before a rollback.
+  - Before an upgrade from 5.x or earlier, reports what later versions would do with the data and the clients.
   - Reads the variables of the role C(upgrade), and the options of its playbooks.
 options:
   step:
@@ -23,10 +24,12 @@ options:
       - V(turn) moves the leader and makes the checks that are due before O(hosts) change their version.
       - V(finish) makes the checks at the end, once for all hosts.
       - V(forget) removes the note from this host, and the indexes that the upgrade has set aside.
-      - V(search) reads the log of this host from O(position) on. Other steps use it.
+      - V(plan) reports what the upgrade in the variable C(upgrade_plan) will meet, once for all hosts.
+      - V(search) and V(checkpoints) read the log of this host from O(position) on, V(scan) reads all of it, and
+        V(ask) queries a node of this host. Other steps use them.
     type: str
     required: true
-    choices: [inspect, review, note, turn, finish, forget, search]
+    choices: [inspect, review, note, turn, finish, forget, plan, search, checkpoints, scan, ask]
   hosts:
     description: The hosts that change their version next.
     type: list
@@ -36,7 +39,7 @@ options:
     description: The C(cluster) of the plan with which the nodes run now, if that is not C(preflight_plan).
     type: dict
   path:
-    description: The file of the note. The action plugin sets it.
+    description: The file of the note, or the cache of a scan. The action plugin sets it.
     type: path
   content:
     description: The text of the note. The action plugin sets it.
@@ -56,6 +59,16 @@ options:
     description: Where the search of the log begins. The action plugin sets it.
     type: int
     default: 0
+  question:
+    description: The node to query, and what to ask it. The action plugin sets it.
+    type: dict
+  user:
+    description: The user of the database for O(question). The action plugin sets it.
+    type: str
+    default: ""
+  password:
+    description: The password of O(user). The action plugin sets it.
+    type: str
 extends_documentation_fragment:
   - eventstore.cluster.attributes
 attributes:
@@ -81,23 +94,46 @@ paused:
   type: bool
 """
 
+import os
 import time
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import read_chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import find_new_appends
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import scan_log
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
+    ask_own_node,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.survey import (
+    list_checkpoints_at_elections,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish
 
+NICE = 10  # the server comes first
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "step": {
         "type": "str",
         "required": True,
-        "choices": ["inspect", "review", "note", "turn", "finish", "forget", "search"],
+        "choices": [
+            "inspect",
+            "review",
+            "note",
+            "turn",
+            "finish",
+            "forget",
+            "plan",
+            "search",
+            "checkpoints",
+            "scan",
+            "ask",
+        ],
     },
     "hosts": {"type": "list", "elements": "str", "default": []},
     "cluster": {"type": "dict"},
@@ -106,10 +142,24 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "data": {"type": "list", "elements": "path", "default": []},
     "indexes": {"type": "list", "elements": "path", "default": []},
     "position": {"type": "int", "default": 0},
+    "question": {"type": "dict"},
+    "user": {"type": "str", "default": ""},
+    "password": {"type": "str", "no_log": True},
 }
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
+    if params["step"] == "scan":
+        os.nice(NICE)
+        cache = Path(params["path"]) if params["path"] else None
+        index = Path(params["indexes"][0]) if params["indexes"] else None
+        return {"changed": False, "scan": scan_log(Path(params["data"][0]), cache=cache, index=index)}
+    if params["step"] == "ask":
+        admin = Admin(None, params["user"], params["password"] or "")
+        return {"changed": False, "answers": ask_own_node(params["question"], admin)}
+    if params["step"] == "checkpoints":
+        found = list_checkpoints_at_elections(Log(Path(params["data"][0])), params["position"])
+        return {"changed": False, "checkpoints": found}
     if params["step"] == "search":
         return {"changed": False, "search": find_new_appends(Path(params["data"][0]), params["position"])._asdict()}
     path = Path(params["path"])

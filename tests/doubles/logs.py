@@ -55,6 +55,8 @@ def _text(value: bytes) -> bytes:
 class Writer:
     """Writes a log as 4.0 and later do. Each record is one ``step`` later than the one before, from ``time`` on."""
 
+    version = 1  # of the prepares; 0 is that of release 3
+
     def __init__(self, directory: Path, *, chunk_size: int = 65536, step: int = SECOND) -> None:
         directory.mkdir(parents=True, exist_ok=True)
         self.directory, self.time, self.position = directory, NOON, 0
@@ -84,7 +86,8 @@ class Writer:
         rest += struct.pack("<i", len(data)) + data + bytes(4)
         self._make_room(40 + len(rest))
         place = part_of or (self.position, 0)
-        return self._append(struct.pack("<BBqHqiq", 0, 1, self.position, flags, *place, number - 1) + rest)
+        head = "<BBqHqiq" if self.version else "<BBqHqii"
+        return self._append(struct.pack(head, 0, self.version, self.position, flags, *place, number - 1) + rest)
 
     def commit(self, transaction: int, number: int) -> int:
         """Commit an explicit transaction, whose first event gets this number."""

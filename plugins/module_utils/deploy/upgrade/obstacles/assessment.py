@@ -1,0 +1,187 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Decides what the scan of a log and the answers of the nodes mean for one upgrade, and says it."""
+
+from __future__ import annotations
+
+import dataclasses
+import textwrap
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    Problem,
+    Remedy,
+    end_sentence,
+    join_list,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import MAX_NAMES
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.catalog import Obstacle
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.clients import (
+    Client,
+    merge_clients,
+)
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import LogScan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
+        NodeAnswers,
+    )
+
+ACCEPT = "accept_loss"
+LOSS, NOTICES, LATER = "Can lose data", "Notices", "For a later upgrade"
+_FIRST_MODERN, _RESUMES_AFTER = Version.parse("20.6.0"), Version.parse(catalog.SUBSCRIPTION_SKIPS.since)
+_VERSION_4 = Version.parse("4.0.0")
+_WIDTH = 100
+
+
+class Finding(t.NamedTuple):
+    """An obstacle that this cluster has. There can be fewer ``names`` than their ``total``.
+
+    ``is_later``: the upgrade ends before the version that it concerns.
+    """
+
+    obstacle: Obstacle
+    names: t.Sequence[str]
+    total: int
+    is_later: bool = False
+    needs_confirmation: bool = False
+
+    @property
+    def code(self) -> str:
+        return self.obstacle.code
+
+    @property
+    def loses_data(self) -> bool:
+        return self.obstacle.loses_data and not self.is_later
+
+    @property
+    def amount(self) -> str:
+        return f"{self.total:,} {self.obstacle.noun}{'' if self.total == 1 else 's'}"
+
+    def summarize(self) -> str:
+        """Return the count and the first names. Groups are all named, as the next run may no longer know them."""
+        shown = self.names if self.obstacle is catalog.SUBSCRIPTION_SKIPS else self.names[:MAX_NAMES]
+        more = f" and {self.total - len(shown):,} more" if self.total > len(shown) else ""
+        return f"{self.amount}: {', '.join(map(make_printable, shown))}{more}" if shown else self.amount
+
+    def problem(self) -> Problem:
+        return dataclasses.replace(self.obstacle.problem, text=f"{self.summarize()}. {self.obstacle.problem.text}")
+
+
+class Assessment(t.NamedTuple):
+    """What an upgrade from ``start`` to ``target`` will meet, the findings that lose data first."""
+
+    start: str
+    target: str
+    findings: list[Finding]
+    clients: list[Client]
+    unchecked: list[str]
+
+    def group_findings(self) -> dict[str, list[Finding]]:
+        """Map the title of each section of a report to its findings, if it has any."""
+        sections: dict[str, list[Finding]] = {}
+        for finding in self.findings:
+            title = LATER if finding.is_later else NOTICES
+            sections.setdefault(LOSS if finding.loses_data else title, []).append(finding)
+        return sections
+
+    def format_lines(self) -> list[str]:
+        lines = [] if self.findings else [f"The checks found no obstacle between {self.start} and {self.target}"]
+        for title, findings in self.group_findings().items():
+            lines += ["", f"{title.upper() if title == LOSS else title}:"]
+            for finding in findings:
+                problem = finding.obstacle.problem
+                lines += _wrap(f"- {finding.code}: {finding.summarize()}", "")
+                lines += _wrap(f"{end_sentence(problem.text)} {end_sentence(problem.hint)}", "  ")
+        if self.unchecked:
+            lines += ["", "Not checked:"]
+        for text in self.unchecked:
+            lines += _wrap(f"- {text}", "")
+        return lines
+
+    def refuse(self, accepted: t.Collection[str]) -> list[Problem]:
+        """Return a problem for each loss of data whose code the operator has not typed."""
+        losses = [finding for finding in self.findings if finding.needs_confirmation]
+        again = Again({ACCEPT: join_list([finding.code for finding in losses])})
+        remedy = Remedy("To go on nevertheless", again, discards="events of these streams")
+        return [dataclasses.replace(each.problem(), remedies=[remedy]) for each in losses if each.code not in accepted]
+
+
+def is_checked(version: str) -> bool:
+    """Tell whether an upgrade from this version gets these checks."""
+    return Version.parse(version) < _FIRST_MODERN
+
+
+def assess(
+    start: str,
+    target: str,
+    scan: LogScan | None,
+    answers: t.Sequence[NodeAnswers] = (),
+    *,
+    unchecked: t.Sequence[str] = (),
+    new_index: bool = False,
+) -> Assessment:
+    """Assess an upgrade. ``scan``: None if no log could be read. ``new_index``: the new nodes rebuild the index."""
+    old, new = Version.parse(start), Version.parse(target)
+    clients = merge_clients(client for answer in answers for client in answer["clients"])
+    names = _collect_names(scan, answers, clients, old)
+    findings = []
+    for obstacle in catalog.OBSTACLES:
+        listed, since = list(dict.fromkeys(names.get(obstacle.code, ()))), Version.parse(obstacle.since)
+        total = max(len(listed), scan["counts"].get(obstacle.code, 0) if scan else 0)
+        is_forced = new_index and obstacle is catalog.WRITTEN_AFTER_DELETE
+        is_later = new < since and not is_forced
+        is_crossed = old < since <= new or is_forced
+        if total and not _is_past(obstacle, old):
+            findings.append(Finding(obstacle, listed, total, is_later, obstacle.is_certain and is_crossed))
+    findings.sort(key=lambda finding: (not finding.loses_data, finding.is_later))
+    gaps = [*unchecked, *_list_gaps(scan, old), *(text for answer in answers for text in answer["unchecked"])]
+    return Assessment(start, target, findings, clients, list(dict.fromkeys(gaps)))
+
+
+def _is_past(obstacle: Obstacle, old: Version) -> bool:
+    if obstacle is catalog.SUBSCRIPTION_SKIPS:  # the records of these servers look like those of earlier ones
+        return _RESUMES_AFTER <= old < _VERSION_4
+    return obstacle.ends and old >= Version.parse(obstacle.since)
+
+
+def skips_checkpoint(start: str, target: str) -> bool:
+    """Tell whether an upgrade makes subscriptions resume after their checkpoint, where they resumed at it."""
+    return Version.parse(start) < _RESUMES_AFTER <= Version.parse(target)
+
+
+def _collect_names(
+    scan: LogScan | None, answers: t.Sequence[NodeAnswers], clients: t.Sequence[Client], old: Version
+) -> dict[str, list[str]]:
+    names: dict[str, list[str]] = {}
+    for found in [scan["found"] if scan else {}, *(answer["found"] for answer in answers)]:
+        for code, listed in found.items():
+            names.setdefault(code, []).extend(listed)
+    names[catalog.TCP_CLIENTS.code] = list(map(_name_client, clients))
+    maybe_old = [client for client in clients if client["is_old"] is not False or old < _VERSION_4]
+    names[catalog.OLD_TCP_CLIENTS.code] = list(map(_name_client, maybe_old))
+    return names
+
+
+def _name_client(client: Client) -> str:
+    return f"{client['address']} ({client['name']})" if client["name"] else client["address"]
+
+
+def _list_gaps(scan: LogScan | None, old: Version) -> t.Iterator[str]:
+    yield from scan["unchecked"] if scan else ()
+    if scan and scan["caught_up"] and old < _RESUMES_AFTER:
+        yield (
+            f"Groups whose checkpoint is the last event of their stream ({len(scan['caught_up'])}): the log does not "
+            "show whether that event was acknowledged. Keep their consumers connected until the upgrade"
+        )
+    yield "HTTP clients, and TCP clients that have not connected lately"
+
+
+def _wrap(text: str, indent: str) -> list[str]:
+    return textwrap.wrap(
+        text, _WIDTH, initial_indent=indent, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False
+    )

@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Inspects a cluster of 5.x or earlier for an upgrade: scans the log of a follower, and asks every node."""
+
+from __future__ import annotations
+
+import hashlib
+import typing as t
+
+from ansible.errors import AnsibleError
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import MASTERS
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
+    Assessment,
+    Finding,
+    assess,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import (
+    LogScan,
+    name_skipped_event,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
+    NodeAnswers,
+    Question,
+    ask_node,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import locate_data
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Operator
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
+        ClusterFacts,
+        MemberFacts,
+    )
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan, Plan
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Arguments, Result
+
+MODULE = "eventstore.cluster.es_upgrade"
+CACHE = "~/.cache/eventstore.cluster"
+CACHED_BYTES = 2 * 1024**3  # a shorter log is read in half a minute, so nothing is left on its host
+_TCP_PORT = 1113
+
+
+class _Node(t.NamedTuple):
+    member: MemberFacts
+    planned: NodePlan
+    is_on_windows: bool
+
+    @property
+    def is_leader(self) -> bool:
+        return self.member["state"] in MASTERS
+
+
+def inspect_cluster(action: Action, plan: Plan, gossip: ClusterFacts, start: str, target: str) -> Assessment:
+    """Assess an upgrade of the running cluster. What cannot be read is reported as not checked."""
+    nodes = _list_nodes(plan, gossip)
+    scan, reasons = _scan_one_log(action, nodes)
+    unchecked = [] if scan else [_describe_missing_scan(nodes, reasons)]
+    return assess(start, target, scan, ask_nodes(action, plan, gossip, scan), unchecked=unchecked)
+
+
+def ask_nodes(action: Action, plan: Plan, gossip: ClusterFacts, scan: LogScan | None) -> list[NodeAnswers]:
+    """Ask each running node. These versions have no TLS, so a password is sent only from the node's own host."""
+    operator, answers = Operator(action.variables, action._templar), []
+    for node in _list_nodes(plan, gossip):
+        member, options = node.member, node.planned["options"]
+        question = Question(
+            name=member["name"],
+            address=member["address"],
+            version=member["es_version"],
+            is_leader=node.is_leader,
+            deleted=scan["deleted_sample"] if scan else [],
+            groups=scan["caught_up"] if scan else None,
+            tcp_port=int(options.get("ExtTcpPort") or _TCP_PORT),
+            log=node.planned["log"],
+        )
+        arguments = {"step": "ask", "question": question, "user": operator.user, "password": operator.password or None}
+        result = {} if node.is_on_windows else _run_on(action, member["host"], arguments)
+        answers.append(result.get("answers") or _ask_from_here(node, question, str(result.get("msg"))))
+    return answers
+
+
+def describe_skipped_events(action: Action, plan: Plan, gossip: ClusterFacts, position: int | None) -> list[str]:
+    """Return a warning for the groups that wrote a checkpoint during the upgrade, which began at this position."""
+    reason = "the log of a Windows host cannot be read" if position is not None else "its beginning is not known"
+    for node in _list_nodes(plan, gossip):
+        if position is None or node.is_on_windows:
+            continue
+        arguments = {"step": "checkpoints", "data": [locate_data(node.planned).db], "position": position}
+        result = _run_on(action, node.member["host"], arguments)
+        if "checkpoints" in result:
+            names = [name_skipped_event(group, number) for group, number in result["checkpoints"]]
+            problem = Finding(catalog.SUBSCRIPTION_SKIPS, names, len(names)).problem()
+            advice = "Check that the consumers have handled these events"
+            return [f"Checkpoints have moved during the upgrade, in {problem.text}. {advice}"] if names else []
+        reason = f"{node.member['host']}: {result.get('msg')}"
+    return [
+        "A subscription group that wrote a checkpoint during the upgrade may have skipped the event at that "
+        f"checkpoint. The log since the upgrade began was not checked for that: {reason}"
+    ]
+
+
+def _list_nodes(plan: Plan, gossip: ClusterFacts) -> list[_Node]:
+    """List the nodes of the plan that answer: first the followers that are in sync, and the leader last."""
+    nodes = []
+    answering = {member["name"]: member for member in gossip["members"] if member["es_version"]}
+    for host, machine in plan["hosts"].items():
+        for planned in machine["nodes"]:
+            member = answering.get(f"{host}/{planned['name']}")
+            if member:
+                nodes.append(_Node(member, planned, machine["platform"] == "windows"))
+    return sorted(nodes, key=lambda node: (not node.member["in_sync"], node.is_leader))
+
+
+def _scan_one_log(action: Action, nodes: t.Sequence[_Node]) -> tuple[LogScan | None, list[str]]:
+    """Return the scan of the first log that can be read, and why those before it could not."""
+    reasons = []
+    for node in nodes:
+        if node.is_on_windows or not node.member["in_sync"]:  # it may lack the latest metadata
+            continue
+        place, host = locate_data(node.planned), node.member["host"]
+        arguments: Arguments = {"step": "scan", "data": [place.db], "indexes": [place.index]}
+        if (node.member["writer_checkpoint"] or 0) > CACHED_BYTES:
+            arguments["path"] = f"{CACHE}/scan-{hashlib.sha256(place.db.encode()).hexdigest()[:16]}"
+        show(f"Checking the log of {node.member['name']}")
+        result = _run_on(action, host, arguments)
+        if "scan" in result:
+            return result["scan"], reasons
+        reasons.append(f"{host}: {result.get('msg')}")
+    return None, reasons
+
+
+def _describe_missing_scan(nodes: t.Sequence[_Node], reasons: t.Sequence[str]) -> str:
+    subject = "The log, so neither metadata that lose events, deleted streams, transactions nor projections' queries"
+    if not reasons and any(node.is_on_windows for node in nodes):
+        return f"{subject}: it cannot be read on Windows. {Playbook('migrate')} checks a copy of it on Linux"
+    return f"{subject}: {'; '.join(reasons) or 'no node is in sync'}"
+
+
+def _ask_from_here(node: _Node, question: Question, failure: str) -> NodeAnswers:
+    member = node.member
+    target = Target(Endpoint.parse(member["address"], names=True), member["name"], member["host"])
+    answers = ask_node(
+        target,
+        Admin(None),
+        question["version"],
+        deleted=question["deleted"],
+        groups=question["groups"],
+        is_leader=node.is_leader,
+    )
+    if node.is_on_windows:
+        command = f"Get-NetTCPConnection -LocalPort {question['tcp_port']}"
+        answers["unchecked"].append(f"The sockets and the server's log on Windows. To see the TCP clients: `{command}`")
+    else:
+        answers["unchecked"].append(f"The TCP clients in the sockets and the log of {member['host']}: {failure}")
+    return answers
+
+
+def _run_on(action: Action, host: str, arguments: Arguments) -> Result:
+    try:
+        with visit_host(action, host) as visitor:
+            visitor.shows_progress = True
+            return t.cast("Result", visitor.run_module(arguments, module_name=MODULE))
+    except AnsibleError as error:
+        return {"msg": " ".join(error.message.split())}
