@@ -47,7 +47,7 @@ class Crossing:
     ``windows``: of machines with Windows. ``managers``: of clusters with managers. ``clusters``: of more than one
     node. ``by_leader``: only a leader of the later version makes the change; a follower changes none of its own files.
     ``in_log``: a search of the log (new_appends.py) tells whether a leader has made it.
-    ``backported``: earlier versions that already have the change.
+    ``backported``: earlier versions that already have the change, or that it does not concern.
     """
 
     reached: Span
@@ -191,16 +191,37 @@ _PROJECTION_STATE = (
     "In a projection without a handler, transformBy gets the state as an object and no longer as text, so "
     "JSON.parse of it faults. A state that is a string is served in quotes"
 )
+INSECURE_ENDS_USERS = (
+    "From 20.6 on, eventstore_tls: insecure ends users and ACLs, so anyone who reaches a node can read and delete all "
+    "data. To keep them for TCP clients without TLS, use certificates with EnableExternalTcp: true and "
+    "DisableExternalTcpTls: true"
+)
+_REBUILD = "Each node rebuilds its index, because {}. The dry run shows the time and the space that this takes"
+_CLIENTS = "measured with real clients on 3.4.0, 5.0.11 and 22.10.5"
 BACK_UP_INDEX = "Back up the index of every node"
 _INDEX_BACK = "stop the node, restore the backup of its index, or delete the index and wait until it is rebuilt"
 
 CROSSINGS: tuple[Crossing, ...] = (
     Crossing(
+        span("3.9.0", "4.0.0"),
+        "measured on 3.9.4",
+        note=_REBUILD.format("3.9 and 4.0 lose entries of an index of 3.8 or older"),
+    ),
+    Crossing(
         span("3.9.4", _ANY),
         _3_9_4,
-        before=BACK_UP_INDEX,
         one_way="older versions cannot read the index of this version",
         going_back=_INDEX_BACK,
+    ),
+    # The upgrade itself keeps an index of 3.8 or older until it has finished.
+    Crossing(span("3.9.4", _ANY), _3_9_4, before=BACK_UP_INDEX, backported=span("3.0.0", "3.9.0")),
+    Crossing(
+        span("4.0.0", _ANY),
+        "measured on 4.0.3",
+        note=_REBUILD.format("an index of 3.x would bring hard-deleted streams back"),
+    ),
+    Crossing(
+        span("4.0.0", _ANY), "source code of 4.0.0", note="Projections that use whenAny fault: write when({$any: ...})"
     ),
     Crossing(
         span("4.0.0", _ANY),
@@ -234,6 +255,12 @@ CROSSINGS: tuple[Crossing, ...] = (
         "is retried once before another one is elected",
     ),
     Crossing(
+        span("5.0.0", "6.0.0"),
+        _CLIENTS,
+        note="Update TCP clients to the library 5.0.12 or later while 5.0.11 runs, which serves old and new ones. "
+        "Libraries from 4.1 on cannot connect to 3.4.0, so they cannot be updated first",
+    ),
+    Crossing(
         span("5.0.2", _ANY),
         _5_0_2,
         # Measured on 5.0.11: GET /elections is 404, with a user and without.
@@ -243,7 +270,7 @@ CROSSINGS: tuple[Crossing, ...] = (
     Crossing(
         span("20.6.0", _ANY),
         _20_6,
-        before="Create a certificate for every node, or set eventstore_tls: insecure",
+        before=f"Create a certificate for every node. {INSECURE_ENDS_USERS}",
         one_way="gossip, elections and replication differ, so a node of 5.x cannot join",
         going_back="undocumented; in one test each, 5.0.11 opened the data of 20.10.6 and of 22.10.5 with every event, "
         "after all nodes were stopped",
@@ -253,6 +280,18 @@ CROSSINGS: tuple[Crossing, ...] = (
         _20_6,
         before="Enable the protocols that clients use, as both are off by default: EnableAtomPubOverHTTP: true for "
         "HTTP, and EnableExternalTcp: true for TCP",
+    ),
+    Crossing(
+        span("20.6.0", _ANY),
+        _CLIENTS,
+        note="TCP clients of 4.1 and older cannot discover the cluster, and need a fixed address with port 1113. With "
+        "TLS, those of 5.0.12 need CompatibilityMode=auto to discover it",
+    ),
+    Crossing(
+        span("20.6.0", _ANY),
+        _CLIENTS,
+        note="With TLS, AtomPub clients need HTTPS. They must send their password unasked, because a 401 has no Basic "
+        "challenge",
     ),
     Crossing(
         span("20.6.0", _ANY),
@@ -266,12 +305,28 @@ CROSSINGS: tuple[Crossing, ...] = (
         note="Projections run in another JavaScript engine: try yours on a clone first",
     ),
     Crossing(
+        span("21.10.0", _ANY),
+        "measured on 22.10.5",
+        note="A node whose index still has tables of 3.8 or older rebuilds it; the dry run shows which nodes do",
+    ),
+    Crossing(
+        span("22.6.0", _ANY),
+        _CLIENTS,
+        note="TCP clients of 3.4 fail at each hard delete, which stops their subscriptions to $all",
+    ),
+    Crossing(
         span("22.10.0", _ANY), _GUIDE.format("22.10"), note="A leader of 22.10 or later cannot replicate to older nodes"
     ),
     Crossing(
         span("23.6.0", _ANY),
         _GUIDE.format("23.10"),
         note="Over TLS, streams, /stats and /metrics need a user: anonymous access is off by default",
+    ),
+    Crossing(
+        span("24.2.0", _ANY),
+        _GUIDE.format("24.10"),
+        note="The TCP protocol for clients needs a licence and TcpPlugin: {EnableExternalTcp: true}. Without a "
+        "licence, move every TCP client to gRPC before this hop",
     ),
     Crossing(
         span("24.2.0", _ANY),
@@ -287,7 +342,6 @@ CROSSINGS: tuple[Crossing, ...] = (
         "of 24.10 became leader stays stopped",
         prepared=span("23.10.8", "24.0.0"),
         by_leader=True,
-        note="A node whose index has files of 3.8 or older (PTable 1) does not start",
     ),
     Crossing(
         span("24.10.4", _ANY),

@@ -31,6 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade 
     routes,
     support,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import is_checked
 
 HopFacts = t.Mapping[str, t.Any]
 
@@ -205,7 +206,19 @@ def _format_count(hops: t.Sequence[routes.Hop]) -> str:
     return f"{count}, {stops} of them with all nodes down" if stops else f"{count}, never all nodes down"
 
 
+def _recommend_migration(route: routes.Route) -> t.Iterator[str]:
+    """Yield the lines about playbook migrate, if it spares this cluster a full stop or several hops."""
+    if is_checked(str(route.hops[0].start)) and (len(route.hops) > 1 or route.hops[0].stops_all):
+        yield ""
+        yield from _wrap(
+            f"RECOMMENDED: playbook migrate moves this cluster to {route.target} on new Linux hosts in one step, with "
+            "a short outage and a way back. See the guide 'Migrating to a new server' (guide_migrate.rst). To upgrade "
+            "the present hosts instead, take these hops:"
+        )
+
+
 def _format_body(route: routes.Route, hops: t.Sequence[HopFacts], plan: Plan) -> t.Iterator[str]:
+    yield from _recommend_migration(route)
     for number, hop in enumerate(hops, start=1):
         yield from ("", f"Hop {number} of {len(hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}")
         if len(hop["nodes"]) < len(route.running):

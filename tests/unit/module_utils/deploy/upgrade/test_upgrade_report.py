@@ -86,16 +86,21 @@ def test_every_hop_is_told_with_what_cannot_be_undone_before_it_is_done():
         said.index(part)
         for part in (
             "3.4.0 runs on node1/database (Master), node2/database (Slave)",
-            "Hop 1 of 5: 3.4.0 -> 3.9.4, rolling before Back up the index of every node node1: /var/lib/eventstore/in",
-            "ONE WAY from 3.9.4 on: older versions cannot read the index",
+            "RECOMMENDED: playbook migrate moves this cluster to 20.10.6",
+            "Hop 1 of 5: 3.4.0 -> 3.9.4, rolling ONE WAY from 3.9.4 on: older versions cannot read the index",
+            "note Each node rebuilds its index",
             "inferred the vendor's post covers upgrades from 3.9.x",
             "source release notes of 3.9.4 (2017-05-03)",
             "Hop 2 of 5: 3.9.4 -> 4.0.3, rolling ONE WAY from 4.0.0 on",
+            "whenAny",
             "Hop 3 of 5: 4.0.3 -> 4.1.4, rolling, followers first, leader last before Back up the index",
             "before Stop all projections",
             "Hop 4 of 5: 4.1.4 -> 5.0.11",
             "rollback a full rebuild of the index",
+            "Update TCP clients to the library 5.0.12",
             "Hop 5 of 5: 5.0.11 -> 20.10.6, STOP ALL nodes, upgrade, start all",
+            "insecure ends users and ACLs",
+            "CompatibilityMode=auto",
             "note There are no managers",
             "Or in 4 hops, 2 of them with all nodes down: 3.4.0 -> 4.0.3 (stop all) -> 4.1.4",
             "20.10.6: new names, which the plan writes: ExtHttpPort -> HttpPort (node1/database, node2/database",
@@ -130,6 +135,17 @@ def test_an_interrupted_roll_names_the_nodes_that_are_left():
     assert "An upgrade was interrupted; hop 1 finishes it" in said
     assert "nodes node1/database; the others already run 3.9.4" in said
     assert "node1: /var/lib/eventstore/index ONE WAY" in said
+
+
+def test_the_way_to_26_names_grpc_and_no_node_that_does_not_start():
+    said = text(gossip(*["5.0.11"] * 3), "26.0.4")
+    assert "move every TCP client to gRPC" in said
+    assert "does not start" not in said
+
+
+@pytest.mark.parametrize(("start", "target"), [("5.0.8", "5.0.11"), ("20.10.6", "26.0.4")])
+def test_no_migration_is_recommended_where_it_saves_nothing(start, target):
+    assert "migrate" not in text(gossip(*[start] * 3), target)
 
 
 def test_nothing_to_do():
