@@ -332,10 +332,10 @@ def test_expiry_after_an_upload_to_an_encrypted_repository(tmp_path):
     upload.upload_backup(filled.repository, back_up(filled.database.path, tmp_path / "backups", "20261203T023000Z"))
     root = tmp_path / "repository" / "orders"
     before = set(root.glob("objects/*"))
-    assert aftercare.run(filled.repository) == []
+    assert aftercare.run(filled.repository, filled.database.path) == []
     assert len(list(root.glob("backups/*"))) == 3
     limited = storage.open_repository(dataclasses.replace(filled.repository.rclone.settings, keep_days=1), "orders")
-    assert aftercare.run(limited) == []
+    assert aftercare.run(limited, filled.database.path) == []
     assert sorted(path.name[:8] for path in root.glob("backups/*")) == ["20261202", "20261203"]
     needed = {stored.sha256 for found in limited.read_manifests() for stored in found.objects.values()}
     assert {path.name[:64] for path in root.glob("objects/*")} == needed
