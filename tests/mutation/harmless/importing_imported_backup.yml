@@ -6,4 +6,4 @@ After Ctrl-C, the step runs to its end, which changes no file:
 The log has at least its epoch:
   - "importing/imported_backup._plan_backup: always `log.last`"
 It only saves verifying a chunk twice:
-  - "importing/imported_backup._verify_chunks: without `chunk.name not in intact.verified`"
+  - "importing/imported_backup._verify_chunks: without `chunk.name not in skipped`"

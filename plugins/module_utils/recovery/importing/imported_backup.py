@@ -77,6 +77,13 @@ class _FileState(t.NamedTuple):
     modified_ns: int
 
 
+class _StoredChunk(t.NamedTuple):
+    """A complete chunk in the ``directory`` of an earlier import, with its entry in that manifest."""
+
+    directory: Path
+    file: disk.File
+
+
 def run(request: Request, *, check: bool) -> dict[str, t.Any]:
     """Import a copy unless the store has its log already, and return the result of es_backup_import.
 
@@ -92,8 +99,9 @@ def run(request: Request, *, check: bool) -> dict[str, t.Any]:
             result = _describe(request, intact, new)
             is_needed = not _has_intact_backup(request.backups, new.name)
             if is_needed and check:
-                node_copy.require_space(request.backups.path, result["size"])
-                _verify_chunks(intact)
+                shared = _find_stored_chunks(request.backups, intact, new.name)
+                node_copy.require_space(request.backups.path, result["size"] - _count_shared_bytes(shared))
+                _verify_chunks(intact, shared)
                 _require_unchanged(db, before)
             elif is_needed:
                 _write_backup(request, intact, new, before)
@@ -230,7 +238,7 @@ def format_result(result: t.Mapping[str, t.Any], *, check: bool) -> list[str]:
         f"found database {result['database']} in {result['source']}, with {format_byte_size(result['size'])} of log",
         f"its last event is of {result['last_event']}" if result["last_event"] else "it has no event",
         f"its last complete batch ends at position {result['position']}; {cut}",
-        f"after a restore, each node needs about {rebuild} to rebuild its index",
+        f"after a restore, each node needs about {rebuild} to rebuild its index, unless it has one of this log",
         f"retention never deletes an import; remove {result['directory']} when you no longer need it",
         *([f"it {upload} the repository, where it never expires"] if "uploaded" in result else []),
         f"it {outcome if result['changed'] else 'is already imported'} as backup {result['backup']}",
@@ -262,9 +270,38 @@ def _has_intact_backup(backups: store.Store, name: str) -> bool:
     return True
 
 
-def _verify_chunks(intact: IntactLog) -> None:
-    """Raise CorruptionError if a chunk does not match its checksum. A real run finds that out while it copies."""
-    chunks = [chunk for chunk in intact.log.chunks if intact.is_whole(chunk) and chunk.name not in intact.verified]
+def _find_stored_chunks(backups: store.Store, intact: IntactLog, name: str) -> dict[str, _StoredChunk]:
+    """Find the chunks that other imports have, by name. The same header and footer mean the same ID and checksum."""
+    wanted = {chunk.name: chunk for chunk in intact.log.chunks if intact.is_whole(chunk)}
+    found = {}
+    for entry in reversed(backups.all()):
+        if not (wanted and entry.is_imported) or entry.name == name or entry.status.failed:
+            continue
+        # What cannot be read here is copied instead, which reports a fault of the copy.
+        with contextlib.suppress(FormatError, OSError):
+            for key, file in backup_manifest.load(entry.path).files.items():
+                chunk = wanted.get(FileKey.parse(key).name)
+                if chunk and _is_same_chunk(chunk, entry.path / key, file):
+                    found[chunk.name] = _StoredChunk(entry.path / DB, file)
+                    del wanted[chunk.name]
+    return found
+
+
+def _is_same_chunk(chunk: Chunk, stored: Path, file: disk.File) -> bool:
+    """Tell whether a file of a backup is a whole copy of a complete chunk."""
+    is_whole = stored.is_file() and file.used == file.size == chunk.size == stored.stat().st_size
+    return is_whole and node_copy.read_ends(stored) == node_copy.read_ends(chunk.path)
+
+
+def _count_shared_bytes(shared: t.Mapping[str, _StoredChunk]) -> int:
+    """Return the bytes of the chunks that need not be copied."""
+    return sum(stored.file.size for stored in shared.values())
+
+
+def _verify_chunks(intact: IntactLog, shared: t.Iterable[str]) -> None:
+    """Raise CorruptionError if a chunk to copy does not match its checksum. A real run finds that out as it copies."""
+    skipped = {*intact.verified, *shared}
+    chunks = [chunk for chunk in intact.log.chunks if intact.is_whole(chunk) and chunk.name not in skipped]
     with meter.step("verifying the copy", sum(chunk.size for chunk in chunks), read_only=True):
         for chunk in chunks:
             if not foreign_copy.matches_checksum(chunk):
@@ -273,12 +310,10 @@ def _verify_chunks(intact: IntactLog) -> None:
 
 def _write_backup(request: Request, intact: IntactLog, new: Backup, before: t.Mapping[str, _FileState]) -> None:
     """Copy the log into the store. Only when that is complete, delete a damaged backup of the same name."""
-    backups, size = request.backups, _count_bytes(intact)
+    backups = request.backups
     backups.create()
-    with backups.begun(new), meter.step("copying the data", size):
-        node_copy.require_space(backups.path, size)  # the remains of a killed run are gone by now
-        for chunk in intact.log.chunks:
-            new.files[str(FileKey(DB, chunk.name))] = _copy_chunk(intact, chunk, new.path / DB / chunk.name)
+    with backups.begun(new):
+        _store_chunks(backups, intact, new)
         for name, position in _list_checkpoints(intact).items():
             content = checkpoints.encode(position)
             backups.disk.write(new.path / DB / name, content)
@@ -292,6 +327,23 @@ def _write_backup(request: Request, intact: IntactLog, new: Backup, before: t.Ma
             if damaged.name == new.name:
                 backups.remove(damaged)
         backups.finish(new)
+
+
+def _store_chunks(backups: store.Store, intact: IntactLog, new: Backup) -> None:
+    """Put the chunks into the new backup: hard-link those that other imports have, and copy the rest."""
+    linked = _find_stored_chunks(backups, intact, new.name)
+    for name, stored in list(linked.items()):
+        if not backups.disk.link(stored.directory, new.path / DB, [name]):
+            del linked[name]
+    size = _count_bytes(intact) - _count_shared_bytes(linked)
+    node_copy.require_space(backups.path, size)  # the remains of a killed run are gone by now
+    with meter.step("copying the data", size):
+        for chunk in intact.log.chunks:
+            key = str(FileKey(DB, chunk.name))
+            if chunk.name in linked:
+                new.files[key] = linked[chunk.name].file
+            else:
+                new.files[key] = _copy_chunk(intact, chunk, new.path / key)
 
 
 def _copy_chunk(intact: IntactLog, chunk: Chunk, target: Path) -> disk.File:
