@@ -21,6 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_d
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 
+_IMPORT = "import"  # an entry like the note itself, for the last imported log that was restored
+
 
 def note_position(log: Log, ask_leader: t.Callable[[], int | None]) -> None:
     """Record how far the log had grown when its chunks were scavenged, unless the leader's end is unknown.
@@ -34,21 +36,40 @@ def note_position(log: Log, ask_leader: t.Callable[[], int | None]) -> None:
         last_verification.write_note(log.directory, SCAVENGED_CHUNKS, {"position": position, "digest": digest})
 
 
+def note_import(db: Path) -> None:
+    """Record the end of an imported log that was just restored: its chunks were scavenged before it grew further.
+
+    What es_scavenge has noted stays, because the data that were set aside may still need it.
+    """
+    with contextlib.suppress(FormatError, OSError):  # without the note, a later restore rebuilds the index
+        log = Log(db)
+        if log.scavenged:
+            entry = {"position": log.end, "digest": _digest_scavenged_chunks(log)}
+            last_verification.write_note(db, SCAVENGED_CHUNKS, {**_read_note(db), _IMPORT: entry})
+
+
 def read_position(log: Log) -> int | None:
     """Return how far a log had grown when its chunks were scavenged; None if no note matches these chunks.
 
     For data that were set aside, the note is in the data directory above them.
     """
     directory = log.directory.parent if log.directory.name.startswith(ASIDE) else log.directory
-    with contextlib.suppress(FormatError, OSError, KeyError, TypeError):  # an unreadable note proves nothing
-        note = parse_json(last_verification.read_note(directory, SCAVENGED_CHUNKS))
-        if (
-            note["format"] == last_verification.FORMAT
-            and isinstance(note["position"], int)
-            and note["digest"] == _digest_scavenged_chunks(log)
-        ):
-            return note["position"]
+    with contextlib.suppress(FormatError, OSError):  # an unreadable note proves nothing
+        note = _read_note(directory)
+        digest = _digest_scavenged_chunks(log) if note else ""
+        for entry in (note, note.get(_IMPORT)):
+            if isinstance(entry, dict) and isinstance(entry.get("position"), int) and entry.get("digest") == digest:
+                return int(entry["position"])
     return None
+
+
+def _read_note(db: Path) -> dict[str, object]:
+    """Read the note in a data directory; it is empty if it is missing, damaged or of another format."""
+    with contextlib.suppress(FormatError):
+        note = parse_json(last_verification.read_note(db, SCAVENGED_CHUNKS))
+        if isinstance(note, dict) and note.get("format") == last_verification.FORMAT:
+            return note
+    return {}
 
 
 @contextlib.contextmanager

@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.scavenge_note import (
     keep_note,
+    note_import,
     note_position,
     read_position,
 )
@@ -62,6 +63,15 @@ def test_the_note_holds_for_set_aside_data_with_another_active_chunk(db: Path) -
     note_position(Log(db), lambda: 0)
     flip(aside / ACTIVE, IN_GUID)
     assert read_position(Log(aside)) == 1500
+
+
+def test_an_import_leaves_the_note_of_the_data_that_it_replaces(db: Path) -> None:
+    note_position(Log(db), lambda: 0)
+    aside = Path(shutil.copytree(db, db / "before-restore-20261218T120000Z"))
+    flip(db / SCAVENGED, IN_GUID)
+    point(db / "writer.chk", 1600)
+    note_import(db)
+    assert (read_position(Log(aside)), read_position(Log(db))) == (1500, 1600)
 
 
 def test_a_repair_renews_only_a_valid_note(db: Path) -> None:

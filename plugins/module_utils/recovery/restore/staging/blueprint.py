@@ -9,12 +9,17 @@ names the donor, whose log goes beyond the point, and perhaps a base: a backup t
 from __future__ import annotations
 
 import base64
+import contextlib
 import json
 import typing as t
 import zlib
 from dataclasses import dataclass, field, replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    EventStoreError,
+    FormatError,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
     backup_manifest,
     data_directory,
@@ -35,7 +40,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     source_node,
     store,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import PROPOSAL
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
+    PROPOSAL,
+    describe_kept,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.source_choice import REFUSED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import (
     BACKUP,
@@ -76,7 +84,8 @@ class StoredParts(t.TypedDict):
 class Blueprint:
     """The target state. ``pieces`` are copied or kept, ``checkpoints`` are written.
 
-    ``kept`` describes a cut, and is None for a whole backup. ``indexed``: how far the index among the pieces goes.
+    ``kept`` describes a cut or an import, so that a node can keep its own index. It is None for any other backup.
+    ``indexed``: how far the index among the pieces goes.
     ``keys``: the master keys that the log needs. ``suspects``: chunks that a backup has recorded as corrupt.
     ``stored``: set if the pieces are in the repository, and not on a host.
 
@@ -102,6 +111,11 @@ class Blueprint:
     def position(self) -> int:
         """The position at which the restored log ends."""
         return self.checkpoints[data_directory.WRITER]
+
+    @property
+    def is_whole_backup(self) -> bool:
+        """True unless the log is cut at a point."""
+        return self.kept is None or backup_manifest.BackupName.parse(self.name).is_imported
 
     @property
     def size(self) -> int:
@@ -169,6 +183,11 @@ def _describe_backup_files(backup: backup_manifest.Backup) -> Blueprint:
         elif FileKey.parse(key).is_log:
             found.pieces[key] = _describe_backup_file(backup, key, is_final=key != last_chunk)
     _add_index(found, backup)
+    # Any other backup lacks an index only if its log is short, or if the node's own index was corrupt.
+    if backup_manifest.BackupName.parse(backup.name).is_imported:
+        with contextlib.suppress(FormatError):  # the copy reports a corrupt chunk
+            log = Log(backup.path / DB)
+            found.kept = describe_kept(log, backup.position) if log.epochs else None
     return _apply_recorded_corruption(found, [backup])
 
 

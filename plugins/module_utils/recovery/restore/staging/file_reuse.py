@@ -308,7 +308,7 @@ def list_places(data_dirs: DataDirectories) -> list[DataDirectories]:
 def _open_database(directories: DataDirectories, blueprint: Blueprint, *, is_live: bool) -> _Database:
     """Read the log and the index map of live or set-aside data, and find where that log diverges from the target.
 
-    A whole backup has no facts for that comparison, so for its restore nothing is read.
+    A whole backup has no facts for that comparison unless it was imported, so for its restore nothing is read.
     """
     if blueprint.kept is None:
         return _Database(directories, is_live)

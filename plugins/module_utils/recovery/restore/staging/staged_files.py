@@ -165,7 +165,7 @@ class Stager:
         if not (path and path.exists()):
             return False
         # All copies of a backup have the same files, but the samples of this copy may be corrupt.
-        if self._blueprint.kept is None:
+        if self._blueprint.is_whole_backup:
             return path.stat().st_size == piece.size
         there = sample(path, piece.used)
         return there.likeness == piece.likeness and (piece.is_final or there.tail == piece.tail)

@@ -28,9 +28,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     identity,
     index_directory,
     move_aside,
+    scavenge_note,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.linked_index import warn_of_linked_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import (
     keys,
@@ -449,6 +451,8 @@ def replace_data(found: exchange.Exchange, params: t.Mapping[str, t.Any], disk: 
     if disk.is_local and found.journal.discards_index:
         staged_files.delete_old(found, node_copy.INDEX)
     if name:
+        if disk.is_local and backup_manifest.BackupName.parse(RestoreName.parse(name).backup).is_imported:
+            scavenge_note.note_import(Path(db))
         mark = history_marker.make_mark(name, params["version"])
         if params["outvote"]:
             _raise_proposal(db, _read_proposal(str(found.aside[node_copy.DB]), disk), disk)
