@@ -290,7 +290,7 @@ def _process(machine: Machine, given: dict[str, t.Any]) -> dict[str, t.Any]:
     stored = machine.read("services")
     programs = {process: services.program_of(stored[name]) for name, process in services.running(machine)}
     programs |= {node: said["program"] for node, said in services.wrapped(machine)}
-    programs |= {node: _node_next_to(stored[name]) for name, node, _config in services.nodes(machine)}
+    programs |= {node: _node_next_to(stored[name]) for name, node, _words in services.nodes(machine)}
     processes = [process for process in programs if process.pid == pid]
     if not isinstance(pid, int):
         raise NotUnderstood(f"Get-Process -Id {pid!r}")
@@ -340,8 +340,8 @@ def _processes(machine: Machine) -> list[dict[str, t.Any]]:
     stored = machine.read("services")
     hides = machine.setting("hides_command_lines")
     rows = [(each.pid, 700, stored[name]["image"]) for name, each in services.running(machine)]
-    for _name, node, config in services.nodes(machine):
-        rows.append((node.pid, node.ppid(), f'"c:\\EventStore\\{software.NAMES[0]}" --config {config}'))
+    for _name, node, words in services.nodes(machine):
+        rows.append((node.pid, node.ppid(), f'"c:\\EventStore\\{software.NAMES[0]}" {" ".join(words)}'))
     for node, said in services.wrapped(machine):
         with contextlib.suppress(psutil.NoSuchProcess):
             rows.append((node.pid, node.ppid(), said["command"]))

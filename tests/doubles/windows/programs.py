@@ -364,13 +364,16 @@ def _registered(machine: Machine) -> list[tuple[int, list[str]]]:
     found = []
     stored = machine.read("services")
     managers = [
-        (each.pid, stored[name]["config"], True)
+        (each.pid, services.urls_of(machine, stored[name]))
         for name, each in services.running(machine)
         if services.is_manager(stored[name])  # a node that is a service itself does not use http.sys
     ]
-    nodes = [(each.pid, config, False) for _name, each, config in services.nodes(machine)]
-    planned = [(pid, services.urls_of(machine, file, is_manager=manages)) for pid, file, manages in [*managers, *nodes]]
-    for pid, urls in [*planned, *((node.pid, said["urls"]) for node, said in services.wrapped(machine))]:
+    gone = {"image": "c:\\gone.exe"}  # a node can outlive its service
+    nodes = [
+        (each.pid, services.urls_of(machine, stored.get(name, gone), words))
+        for name, each, words in services.nodes(machine)
+    ]
+    for pid, urls in [*managers, *nodes, *((node.pid, said["urls"]) for node, said in services.wrapped(machine))]:
         shown = [re.sub(r"http://([0-9.]+):(\d+)/", r"HTTP://\1:\2:\1/", url) for url in urls if _answers(url)]
         found += [(pid, shown)] if shown else []
     return found + [(each["pid"], each["urls"]) for each in machine.setting("foreign") if each.get("urls")]

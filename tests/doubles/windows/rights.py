@@ -33,6 +33,6 @@ def icacls(machine: Machine, arguments: list[str]) -> int:
         raise NotUnderstood(f"icacls {' '.join(arguments)}")
     if not machine.path(path).exists():
         return 2
-    entries = "".join(f"(A;OICI;{MASKS[right[2]]};;;{ALIASES[right[1]]})" for right in found if right)
+    entries = "".join(f"(A;OICI;{MASKS[right[2]]};;;{ALIASES.get(right[1], right[1])})" for right in found if right)
     machine.write("acl", {**machine.read("acl"), path: ("O:BAD:PAI" if replaces else of(machine, path)) + entries})
     return 0

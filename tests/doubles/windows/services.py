@@ -35,6 +35,11 @@ AUTOMATIC, MANUAL, OFF = 2, 3, 4
 STOP_TIMEOUT_S = 20.0
 DRIVE = re.compile(r"[A-Za-z]:[\\/].*", re.DOTALL)
 CONFIG = re.compile(r'(?: --config=| -ManagerConfig )(?:"([^"]*)"|(\S+))')
+# Those that managers and nodes both have.
+SHARED_OPTIONS = (
+    *("IntIp", "ExtIp", "IntHttpPort", "ExtHttpPort", "Log"),
+    *("DiscoverViaDns", "ClusterDns", "ClusterGossipPort", "GossipSeed"),
+)
 
 Service = dict[str, t.Any]
 
@@ -157,12 +162,12 @@ def running(machine: Machine) -> list[tuple[str, psutil.Process]]:
     return [(name, each) for name, each in found if each]
 
 
-def nodes(machine: Machine) -> list[tuple[str, psutil.Process, str]]:
-    """The database nodes that run, also those that outlived their manager: (service, process, file on Windows)."""
+def nodes(machine: Machine) -> list[tuple[str, psutil.Process, list[str]]]:
+    """The database nodes that run, also those that outlived their manager: (service, process, arguments)."""
     files = {
-        word: (path.parent.name, config)
+        word: (path.parent.name, words)
         for path in (machine.folder / "run").glob("*/nodes.json")
-        for word, config in json.loads(path.read_text(encoding="utf-8")).items()
+        for word, words in json.loads(path.read_text(encoding="utf-8")).items()
     }
     return [
         (files[word][0], process, files[word][1])
@@ -281,7 +286,7 @@ def _launch_node(machine: Machine, name: str, service: Service) -> str:
         return "it exits at once, as machine.json says"
     if _lacks_runtime(machine, version):
         return "Unable to load DLL 'duckdb' or one of its dependencies"
-    options = _read_node(machine, service, config)
+    options = _read_node(machine, service, ["--config", config])
     directory = options["Db"]
     is_denied = machine.path(directory).exists() and not rights.local_service_writes(machine, directory)
     if service["account"] != "LocalSystem" and is_denied:
@@ -346,57 +351,78 @@ NODE_SERVICES = re.compile(r"24\.10\.([6-9]|\d\d)|25\.1\.\d+|26\.\d+\.\d+")
 CHILDREN: list[subprocess.Popen[bytes]] = []
 
 
+class Managed(t.NamedTuple):
+    """What a manager reads at its start: its options, and the words and the options of each of its nodes."""
+
+    options: dict[str, t.Any]
+    nodes: list[tuple[list[str], dict[str, t.Any]]]
+
+    @property
+    def urls(self) -> list[str]:
+        of_nodes = [url for _words, node in self.nodes for url in _urls(node, 2112, 2113)]
+        return [*_urls(self.options, 30777, 30778), *of_nodes]
+
+
+def read_managed(machine: Machine, service: Service) -> Managed:
+    """Read the files and the variables as the manager of this service would if it started now."""
+    options = _read_manager(machine, service["config"])
+    watchdog, nodes = options.get("WatchdogConfig"), []
+    for line in wrappers.decode(machine.get(watchdog)).splitlines() if watchdog else ():
+        if not line.startswith("#"):
+            raise ValueError(f"{watchdog}: a line that is no command line: {line!r}")
+        words = _split(line[1:])
+        nodes.append((words, _read_node(machine, service, words)))
+    return Managed(options, nodes)
+
+
 def _translate(machine: Machine, service: Service, folder: Path) -> list[str]:
     """Write the files that the manager and its nodes really read; the URLs that they listen on."""
-    options = _read(machine, service["config"])
-    urls = _urls(options, 30777, 30778)
-    watchdog = options.get("WatchdogConfig")
-    lines = []
+    managed = read_managed(machine, service)
     files = {}
-    if watchdog:
-        for number, line in enumerate(machine.get(watchdog).decode("utf-8-sig").splitlines()):
-            if not line.startswith("# "):
-                raise ValueError(f"{watchdog}: a line that is no command line: {line!r}")
-            words = _split(line[2:])
-            if len(words) != 2 or words[0] != "--config":
-                raise ValueError(f"{watchdog}: the stand-in knows --config PATH only, not {line!r}")
-            node = _read_node(machine, service, words[1])
-            urls += _urls(node, 2112, 2113)
-            target = folder / f"node{number}.yaml"
-            default = {"Log": str(folder / "logs")}  # the stand-in's own is /var/log of this computer
-            target.write_text(yaml.safe_dump(default | _local(machine, node)), encoding="utf-8")
-            files[str(target)] = words[1]
-            lines.append(f"# --config {target}\n")
-        options["WatchdogConfig"] = None
-    local = _local(machine, options)
-    if watchdog:
-        (folder / "watchdog.esconfig").write_text("".join(lines), encoding="utf-8")
+    for number, (words, node) in enumerate(managed.nodes):
+        target = folder / f"node{number}.yaml"
+        default = {"Log": str(folder / "logs")}  # the stand-in's own is /var/log of this computer
+        target.write_text(yaml.safe_dump(default | _local(machine, node)), encoding="utf-8")
+        files[str(target)] = words
+    local = {"Log": str(folder / "logs")} | _local(machine, managed.options)
+    if managed.options.get("WatchdogConfig"):
+        (folder / "watchdog.esconfig").write_text("".join(f"# --config {file}\n" for file in files), encoding="utf-8")
         local["WatchdogConfig"] = str(folder / "watchdog.esconfig")
     (folder / "manager.yaml").write_text(yaml.safe_dump(local), encoding="utf-8")
     machine.write(f"run/{folder.name}/nodes", files)
-    return urls
+    return managed.urls
 
 
-def urls_of(machine: Machine, config: str, *, is_manager: bool) -> list[str]:
-    """The URLs of a manager or a node, as its file says now; none if it cannot be read."""
+def urls_of(machine: Machine, service: Service, words: list[str] | None = None) -> list[str]:
+    """The URLs of a manager, or of its node with these words, as the files say now; none if they cannot be read."""
     with contextlib.suppress(OSError, Refused, ValueError, KeyError, yaml.YAMLError):
-        if is_manager:
-            return _urls(_read(machine, config), 30777, 30778)
-        return _urls(_read(machine, config) | wrappers.read_system_options(machine), 2112, 2113)
+        if words is None:
+            return _urls(_read_manager(machine, service["config"]), 30777, 30778)
+        return _urls(_read_node(machine, service, words), 2112, 2113)
     return []
 
 
-def _read_node(machine: Machine, service: Service, path: str) -> dict[str, t.Any]:
-    """The variables of the system override the file. By default the data are next to the program (Locations.cs)."""
+def _read_manager(machine: Machine, path: str) -> dict[str, t.Any]:
+    """A manager has the layers of a node (the vendor's guide), and ignores the variables for options that it lacks."""
+    variables = wrappers.read_system_options(machine)
+    return _read(machine, path) | {name: value for name, value in variables.items() if name in SHARED_OPTIONS}
+
+
+def _read_node(machine: Machine, service: Service, words: list[str]) -> dict[str, t.Any]:
+    """Arguments override variables, and those the file. By default the data are next to the program (Locations.cs)."""
     default = {"Db": ntpath.join(ntpath.dirname(program_of(service)), "data")}
-    return default | _read(machine, path) | wrappers.read_system_options(machine)
+    given = wrappers.read_arguments(" ".join(f'"{word}"' if " " in word else word for word in words))
+    in_file = _read(machine, given.pop("Config")) if "Config" in given else {}
+    return default | in_file | wrappers.read_system_options(machine) | given
 
 
 def _read(machine: Machine, path: str) -> dict[str, t.Any]:
-    data = yaml.safe_load(machine.get(path).decode("utf-8-sig"))
+    """The server ignores the case of a key, and its dashes (measured on 3.4.0)."""
+    data = yaml.safe_load(wrappers.decode(machine.get(path)))
     if not isinstance(data, dict):
         raise ValueError(f"{path}: no options")
-    return data
+    usual = {name.lower(): name for name in (*SHARED_OPTIONS, "Db", "Index", "ClusterSize", "WatchdogConfig")}
+    return {usual.get(key.replace("-", "").lower(), key): value for key, value in data.items()}
 
 
 def _split(line: str) -> list[str]:

@@ -29,17 +29,24 @@ def gather_options(machine: Machine, values: dict[str, t.Any]) -> dict[str, t.An
     """The options of the node, with absolute paths. By default its data and its logs are next to its program."""
     home = ntpath.dirname(values["Application"])
     directory = values.get("AppDirectory", home)
-    found = re.findall(r'--([a-z-]+)[= ](?:"([^"]*)"|(\S+))', values.get("AppParameters", ""))
     pairs = [line.removeprefix("EVENTSTORE_").split("=", 1) for line in values.get("AppEnvironmentExtra", [])]
     pairs = [pair for pair, line in zip(pairs, values.get("AppEnvironmentExtra", [])) if line.startswith("EVENTSTORE_")]
-    pairs += [[name, quoted or bare] for name, quoted, bare in found]
-    given = read_system_options(machine) | _convert(pairs)
+    given = read_system_options(machine) | _convert(pairs) | read_arguments(values.get("AppParameters", ""))
     options = {"Db": ntpath.join(home, "data"), "Log": ntpath.join(home, "logs")}
     if "Config" in given:
         content = machine.get(_resolve(directory, given.pop("Config")))
-        options |= yaml.safe_load(content.decode("utf-16" if content.startswith(codecs.BOM_UTF16_LE) else "utf-8-sig"))
+        options |= yaml.safe_load(decode(content))
     options |= given
     return options | {name: _resolve(directory, options[name]) for name in ("Db", "Log", "Index") if name in options}
+
+
+def decode(content: bytes) -> str:
+    return content.decode("utf-16" if content.startswith(codecs.BOM_UTF16_LE) else "utf-8-sig")
+
+
+def read_arguments(line: str) -> dict[str, t.Any]:
+    found = re.findall(r'--([a-z-]+)[= ](?:"([^"]*)"|(\S+))', line)
+    return _convert([name, quoted or bare] for name, quoted, bare in found)
 
 
 def read_system_options(machine: Machine) -> dict[str, t.Any]:
