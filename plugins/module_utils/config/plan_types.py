@@ -4,7 +4,10 @@
 
 from __future__ import annotations
 
+import ntpath
 import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts
@@ -40,7 +43,11 @@ class ManagerPlan(ServicePlan):
     arguments: list[str]
 
 
-class Software(t.TypedDict):
+class _IfInstalledByHand(t.TypedDict, total=False):
+    program_dirs: dict[str, str]  # version -> its directory, for the versions that are not below the root
+
+
+class Software(_IfInstalledByHand):
     """The versions side by side on a machine; ``home`` is that of the planned one.
 
     ``package``: what apt or dnf fetches instead of an archive.
@@ -88,6 +95,7 @@ class _Added(t.TypedDict, total=False):
     service_name: str  # eventstore_service_name, also of a machine that leaves
     advertise_host: str  # eventstore_advertise_host, only if it is set
     own_options: list[str]  # the nodes that have options in eventstore_nodes, only if there are any
+    is_manual: bool  # only if eventstore_start_at_boot is false
 
 
 class MachinePlan(_Added):
@@ -214,6 +222,17 @@ class RunningServer(t.TypedDict):
 def list_machine_servers(machine: MachinePlan) -> list[ServicePlan]:
     """Return the nodes of a machine, and its manager last."""
     return [*machine["nodes"], *([machine["manager"]] if machine["manager"] else [])]
+
+
+def locate_home(software: Software, version: str) -> str:
+    """Return the directory of a version's programs."""
+    return software.get("program_dirs", {}).get(version) or join(software["root"], version)
+
+
+def read_home_version(software: Software) -> str:
+    """Return the version whose programs are in ``home``."""
+    by_directory = {path: version for version, path in software.get("program_dirs", {}).items()}
+    return by_directory.get(software["home"]) or ntpath.basename(software["home"])
 
 
 def read_service_name(machine: MachinePlan) -> str:

@@ -12,7 +12,7 @@ from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, Problem
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, read_home_version
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software.archive import open_archive
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import network, script, services
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import (
@@ -55,16 +55,20 @@ def list_parts(machine: MachinePlan) -> list[str]:
     return [script.query_system_file(RUNTIME)] if _get_traits(machine).needs_vc_runtime else []
 
 
-def check_manager(host: WindowsHost, machine: MachinePlan, *, installed: bool) -> t.Iterator[Problem]:
-    """Report software without the vendor's manager, if the plan has one."""
+def check_manager(host: WindowsHost, machine: MachinePlan, *, installed: bool, is_new: bool) -> t.Iterator[Problem]:
+    """Report software without the vendor's manager, if the plan has one. Only a new host can do without it."""
     if machine["manager"] and _has_file(host, machine, network.MANAGER_PROGRAM, installed=installed) is False:
         software = machine["software"]
         where = software["home"] if installed else f"eventstore_archive {software['archive']}"
+        other_way = (
+            "; or set eventstore_cluster_mode: nodes and eventstore_windows_wrapper, with which NSSM runs the nodes"
+            if is_new
+            else ". Without it, this cluster cannot be upgraded in place: move its data to a new cluster"
+        )
         yield Problem(
             "no-manager",
             f"{where} has no {network.MANAGER_PROGRAM}, without which there is no manager on Windows",
-            "Use the vendor's commercial archive, which includes the manager; or set eventstore_cluster_mode: nodes "
-            "and eventstore_windows_wrapper, with which NSSM runs the nodes",
+            f"Use the vendor's commercial archive, which includes the manager{other_way}",
         )
 
 
@@ -74,7 +78,7 @@ def check_runtime(host: WindowsHost, machine: MachinePlan, *, installed: bool) -
         if host.answer(part, where=RUNTIME).kind != FILE and not _has_file(host, machine, RUNTIME, installed=installed):
             yield Problem(
                 "no-runtime",
-                f"version {ntpath.basename(machine['software']['home'])} needs the Visual C++ runtime, and the "
+                f"version {read_home_version(machine['software'])} needs the Visual C++ runtime, and the "
                 f"host has no {RUNTIME}",
                 "Install Microsoft's Visual C++ Redistributable for x64 on the host: vc_redist.x64.exe /install "
                 "/quiet /norestart. From 26.1 on, the server does not need it",
@@ -96,7 +100,7 @@ def warn_of_installer(machine: MachinePlan) -> t.Iterator[str]:
 
 
 def _get_traits(machine: MachinePlan) -> server_traits.Traits:
-    return server_traits.traits(ntpath.basename(machine["software"]["home"]))
+    return server_traits.traits(read_home_version(machine["software"]))
 
 
 def _has_file(host: WindowsHost, machine: MachinePlan, name: str, *, installed: bool) -> bool | None:

@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths im
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import split_secrets
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers, watchdog
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import OptionSet, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.find_servers import (
     ANSWER_S,
@@ -58,6 +58,8 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers
 Facts = dict[str, t.Any]
 
 SHARING_VIOLATION = 32
+_FIND_DB = "Set eventstore_data_dir, or data_dir in eventstore_nodes, to the DB that the node has printed in its log"
+_BY_HAND = "Write the inventory by hand, and check it with --check --diff"
 _PREFIXES = server_traits.traits(server_traits.SAMPLES[-1]).prefixes
 
 
@@ -79,6 +81,10 @@ class Start:
     @property
     def folder(self) -> str:
         return ntpath.dirname(self.program)
+
+    @property
+    def arguments(self) -> list[str]:
+        return command.split_words(self.process.command)[1:]
 
     def resolve(self, path: str) -> str:
         """Make a path of the node absolute. Wrappers mostly start it in the directory of its program."""
@@ -147,27 +153,29 @@ class Machine:
 
     def list_servers(self, ip: str, elsewhere: list[str] | None = None) -> list[t.Any]:
         """Do as ``find_servers.list_local_servers``."""
-        nodes, managers = [], {}
+        nodes: list[Facts] = []
+        managers: dict[foreign.Service, None] = {}
         for start in self._starts:
             readings = self._list_readings(start)
             addresses = collect_addresses(readings[0].given)
             if ip not in addresses:
                 (elsewhere if elsewhere is not None else []).append(min(filter(None, addresses), default=""))
                 continue
+            if start.service and command.is_server(start.service.line, is_node=False):
+                managers[start.service] = None
+                continue
             node = self._confirm(readings)
             service = _require_service(start)
-            is_managed = command.is_server(service.line, is_node=False)
-            if is_managed or foreign.is_deployed(service, start.process):
-                nodes.append(self._describe_deployed(node, "database", start.program, node.file))
+            if foreign.is_deployed(service, start.process):
+                nodes.append(self._describe_deployed(node))
             else:
                 nodes.append(self._describe_foreign(node, service))
-            if is_managed:
-                program, config = command.parse_program(service.line), command.parse_config(service.line)
-                if not config:
-                    hint = "Write the inventory by hand, and check it with --check --diff"
-                    raise ServiceError("its command line names no configuration file", where=service.name, hint=hint)
-                managers[service.name] = self._describe_deployed(node, "manager", program, config)
-        return [*sorted(nodes, key=lambda server: server["config"]), *managers.values()]
+        if len(managers) > 1:
+            names = " and ".join(service.name for service in managers)
+            problem = f"the managers {names} both run nodes at {ip}, and an inventory has one manager for a host"
+            raise ServiceError(problem, where=self._host.name, hint=_BY_HAND)
+        managed = [server for service in managers for server in self._describe_manager(service)]
+        return [*sorted(nodes, key=lambda server: server["config"]), *managed]
 
     def find_node(self, service: str) -> Node | None:
         """Return the node that a service runs; None if it runs none."""
@@ -189,7 +197,9 @@ class Machine:
             parameters = nssm.locate_parameters(service.name)
             is_wrapped = nssm.is_nssm(service.line) and script.is_text(parameters)
             line = nssm.read_command(self._host.read_registry(parameters)) if is_wrapped else service.line
-            if command.is_server(line, is_node=True):
+            if command.is_server(line, is_node=False) and not service.pid:
+                found.append(f"the service {service.name} does not run its manager, {command.parse_program(line)}")
+            elif command.is_server(line, is_node=True):
                 found.append(f"the service {service.name} does not run its node, {command.parse_program(line)}")
         return found
 
@@ -233,10 +243,16 @@ class Machine:
             )
         return found
 
-    def _read_node(self, start: Start, version: str) -> Node:
-        options, arguments = option_set("database", version), command.split_words(start.process.command)[1:]
+    def _read_environment(self, start: Start) -> dict[str, str]:
         variables = {**self._variables, **foreign.read_variables(start.values, start.parameters)}
-        environment = {name: text for name, text in variables.items() if name.upper().startswith(_PREFIXES)}
+        return {name: text for name, text in variables.items() if name.upper().startswith(_PREFIXES)}
+
+    def _read_node(self, start: Start, version: str) -> Node:
+        options, arguments, environment = (
+            option_set("database", version),
+            start.arguments,
+            self._read_environment(start),
+        )
         chosen = layers.find_config_file(options, arguments, environment)
         file = start.resolve(chosen) if chosen else self._find_default_file(start, version)
         text = self._read_text(file) if file else None
@@ -300,21 +316,68 @@ class Machine:
             "watchdog": [],
         }
 
-    def _describe_deployed(self, node: Node, kind: str, program: str, config: str) -> Facts:
-        """Describe a server that playbook site can go on with: a node, or the manager that has started it."""
-        options = self._read_mapping(config)
-        if kind == "database":
-            options = convert_strings(options, node.effective) | select_options(node.effective, [layers.COMMAND_LINE])
-        listed = options.get("WatchdogConfig")
-        entries = watchdog.parse(self._read_text(listed) or "", where=listed) if listed else []
-        return self._describe(node, options) | {
-            "kind": kind,
-            "name": ntpath.splitext(ntpath.basename(config))[0],
-            "config": config,
-            "command": [program, "--config", config],
-            "watchdog": [entry.config for entry in entries if entry.config],
+    def _describe_deployed(self, node: Node) -> Facts:
+        """Describe a node that has a service of this collection."""
+        return self._describe(node, convert_strings(self._read_mapping(node.file), node.effective)) | {
+            "name": ntpath.splitext(ntpath.basename(node.file))[0],
+            "config": node.file,
+            "command": [node.start.program, "--config", node.file],
             "has_nssm": bool(node.start.parameters),
         }
+
+    def _describe_manager(self, service: foreign.Service) -> list[Facts]:
+        """Describe all nodes of a manager in the order of its watchdog file, and then the manager."""
+        nodes = [self._confirm(self._list_readings(start)) for start in self._starts if start.service == service]
+        start, program = nodes[0].start, command.parse_program(service.line)
+        if not command.parse_config(service.line):
+            raise ServiceError("its command line names no configuration file", where=service.name, hint=_BY_HAND)
+        config = start.resolve(command.parse_config(service.line))
+        written, known = self._read_mapping(config), option_set("manager", nodes[0].version)
+        unknown = {name: value for name, value in written.items() if not known.find(name)}
+        text, environment = self._read_text(config), self._read_environment(start)
+        effective = layers.effective(known, file=text, file_name=config, environment=environment, checked=False)
+        options = {**unknown, **Node(start, effective, config).given}
+        listed = options.get("WatchdogConfig")
+        if listed:
+            listed = options["WatchdogConfig"] = start.resolve(listed)
+        entries = watchdog.parse(self._read_text(listed) or "", where=listed) if listed else []
+        watched = [self._describe_watched(*pair) for pair in _match_lines(nodes, entries, listed or config)]
+        manager = self._describe(nodes[0], options) | {
+            "kind": "manager",
+            "name": "manager",
+            "config": config,
+            "command": [program, "--config", config],
+            "watchdog": [node["config"] for node in watched],
+            "start_mode": service.start_mode,
+            "machine_variables": self._list_machine_variables(effective, *(node.effective for node in nodes)),
+        }
+        return [*watched, manager]
+
+    def _describe_watched(self, node: Node, line: watchdog.Entry) -> Facts:
+        """Describe a manager's node with its options from all layers; ``plan.on_windows`` explains the further keys."""
+        given, absolute = node.given, node.options
+        is_open = bool(given.get("MemDb")) or has_writer(self._host, absolute["Db"])
+        # The working directory of a manager's node is not documented. Without proof, a path stays relative.
+        is_confirmed = not ntpath.isabs(line.config or "c:\\") or (
+            is_open and not ntpath.isabs(given.get("Db", "c:\\"))
+        )
+        options = {"Db": absolute["Db"]}
+        for name, value in given.items():
+            options[name] = absolute[name] if is_confirmed or ntpath.isabs(str(value)) else value
+        sections = select_sections(self._read_mapping(node.file), node.effective.options)
+        unsure = [] if is_open else [f"no process has a database open in {absolute['Db']}. {_FIND_DB}"]
+        return self._describe(node, {**sections, **options}) | {
+            "name": ntpath.splitext(ntpath.basename(node.file))[0],
+            "config": node.file,
+            "command": [node.start.program],
+            "arguments": _list_further_arguments(line, node.effective.options),
+            "doubts": unsure,
+        }
+
+    def _list_machine_variables(self, *servers: layers.Effective) -> list[str]:
+        """Return the variables of the system that set an option of these servers."""
+        names = {option.environment_name for effective in servers for option in effective.options}
+        return [name for name in self._variables if name in names]
 
     def _describe_foreign(self, node: Node, service: foreign.Service) -> Facts:
         """Describe the node of a foreign service; ``plan.on_windows`` explains the further keys."""
@@ -365,6 +428,44 @@ class Machine:
                     pathlib.Path(copies, ntpath.basename(path).lower()).write_bytes(self._host.read(path) or b"")
             return tls.read_ca_certificates(copies)
         return ""
+
+
+def _match_lines(
+    nodes: t.Sequence[Node], lines: t.Sequence[watchdog.Entry], path: str
+) -> list[tuple[Node, watchdog.Entry]]:
+    """Pair each line of a watchdog file with its running node; raise ServiceError if either is left over."""
+    left, pairs = list(nodes), []
+    for line in lines:
+        node = next((node for node in left if _is_started_by(node, line)), None)
+        if node is None:
+            hint = "Start that node, or remove its line. The options of a stopped node cannot be checked"
+            raise ServiceError("no running node was started by this line", where=f"{path}, line {line.line}", hint=hint)
+        left.remove(node)
+        pairs.append((node, line))
+    if left:
+        problem = f"no line starts the node that runs as process {left[0].start.process.pid}"
+        raise ServiceError(problem, where=path, hint="Add its line, or the node is gone after the next restart")
+    return pairs
+
+
+def _is_started_by(node: Node, line: watchdog.Entry) -> bool:
+    if line.config:
+        return ntpath.normcase(node.start.resolve(line.config)) == ntpath.normcase(node.file)
+    return node.start.arguments == list(line.arguments)
+
+
+def _list_further_arguments(line: watchdog.Entry, options: OptionSet) -> list[str]:
+    """Return the words of a line without its configuration file and its secrets."""
+    words, kept = list(line.arguments), []
+    while words:
+        word = words.pop(0)
+        name, equals, _value = word.lstrip("-").partition("=")
+        option = options.find(name) if word.startswith("-") else None
+        if not option or not (option.secret or option.name == "Config"):
+            kept.append(word)
+        elif not equals:
+            del words[:1]
+    return kept
 
 
 def make_contact(host: WindowsHost, effective: layers.Effective) -> readiness.Contact:

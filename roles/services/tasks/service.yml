@@ -20,6 +20,7 @@
     group: "{{ __services_one.group | default(omit) }}"
     run_dir: "{{ __services_one.run_dir | default(omit) }}"
     timeout: "{{ __services_one.timeout }}"
+    enabled: "{{ __services_one.enabled | default(omit) }}"
     reset_connections: "{{ eventstore_reset_connections | default(omit) }}"
     writable: "{{ __services_writable + services_writable }}"
     redefine: "{{ __services_redefine }}"

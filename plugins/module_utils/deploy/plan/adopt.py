@@ -3,21 +3,30 @@
 """Write an inventory for a running cluster, such that playbook site finds nothing to change.
 
 The variables are read from the running servers. Then the plan that they give is compared with the files, and what is
-left over becomes a free option. What is unknown is named, and never guessed in silence.
+left over becomes a free option. The plan of the finished inventory is compared once more. What differs or is unknown
+is named, and never guessed in silence.
 """
 
 from __future__ import annotations
 
+import json
 import posixpath
 import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, RunningServer
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
-    list_machine_servers as planned_servers,
+    MachinePlan,
+    Plan,
+    RunningServer,
+    ServicePlan,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.seeds import is_same_value
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.unmanaged import LOOPBACK
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import on_windows, packaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import (
@@ -49,7 +58,8 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
     unknown = []
     for host, servers in running.items():
         if servers:
-            machines[host] = packaged.convert_servers_to_deployed(servers, name or _DEFAULTS["cluster_name"])
+            converted = packaged.convert_servers_to_deployed(servers, name or _DEFAULTS["cluster_name"])
+            machines[host] = on_windows.name_nodes(converted)
         else:
             unknown.append(f"{host}: no server was found here, and the inventory leaves the host out")
     if not machines:
@@ -58,9 +68,12 @@ def adopt(running: Found, name: str = "", own: t.Mapping[str, str] | None = None
     for host, address in (own or {}).items():
         if host in hosts and server_traits.is_supported(str(hosts[host]["eventstore_version"])):
             _advertise(hosts[host], machines[host][0]["options"], address)
-    unknown += _add_free_options(hosts, machines)
+    _agree_on_name(hosts, name)
+    _agree_on_discovery(hosts, machines)
+    _add_free_options(hosts, machines)
+    unknown += _check_inventory(hosts, machines)
     for host in machines:
-        for server in running[host]:
+        for server in on_windows.name_nodes(running[host]):
             unknown += [f"{host}: {text}" for text in packaged.list_settings_left_behind(server)]
     unknown += _list_unknown_variables(hosts, machines)
     return {"eventstore": _build_group(hosts)}, unknown
@@ -77,26 +90,71 @@ def adopt_volume(host: str, volume: Values, name: str) -> tuple[Values, list[str
     return {"eventstore": _build_group({host: values})}, unknown
 
 
-def _add_free_options(hosts: t.Mapping[str, Values], machines: Found) -> list[str]:
-    """Add to the variables of each host the options that only its files have. Return lines about what still differs."""
-    planned = plan({host: on_windows.add_platform(values, machines[host]) for host, values in hosts.items()})
+def _agree_on_name(hosts: t.Mapping[str, Values], name: str) -> None:
+    """Keep services such as es-node1 and es-node2, whose names look like those of different clusters."""
+    found = {values.get("eventstore_cluster_name") for values in hosts.values()}
+    for values in hosts.values() if len(found) > 1 else ():
+        values.setdefault("eventstore_service_name", f"es-{values.get('eventstore_cluster_name', 'cluster1')}")
+        values["eventstore_cluster_name"] = name or _DEFAULTS["cluster_name"]
+
+
+def _agree_on_discovery(hosts: t.Mapping[str, Values], machines: Found) -> None:
+    """Plan discovery by DNS if any manager or node on Windows uses it. The others get their seeds as options."""
+    watched = [
+        server["options"] for servers in machines.values() for server in servers if on_windows.is_watched(server)
+    ]
+    names = [options.get("ClusterDns") for options in watched if options.get("DiscoverViaDns", True)]
+    for values in hosts.values() if watched else ():
+        values.pop("eventstore_cluster_dns", None)
+        values["eventstore_discovery"] = "dns" if names else "seeds"
+        if any(names):
+            values["eventstore_cluster_dns"] = next(filter(None, names))
+
+
+def _make_plan(hosts: t.Mapping[str, Values], machines: Found) -> Plan:
+    return plan({host: on_windows.add_platform(values, machines[host]) for host, values in hosts.items()})
+
+
+def _add_free_options(hosts: t.Mapping[str, Values], machines: Found) -> None:
+    """Add to the variables of each host the options in which its servers differ from the plan."""
+    planned = _make_plan(hosts, machines)["hosts"]
+    for host, servers in machines.items():
+        for server in servers:
+            service = _find_planned(server, planned.get(host))
+            # Without a plan, nothing may be left out: site can run as soon as the operator has corrected a variable.
+            free = _find_differences(server, service["options"]) if service else _select_without_variable(server)
+            place, key = _locate_free_options(hosts[host], server)
+            if free:
+                place[key] = {**place.get(key, {}), **free}
+
+
+def _select_without_variable(server: RunningServer) -> Values:
+    """Return the options of a server that no variable of its host has."""
+    options = server["options"]
+    if server["kind"] == "manager":
+        has_variable = {*_MANAGER_VARIABLES, "WatchdogConfig"}
+    else:
+        has_variable = {option for option, name in map_options_to_variables(options).items() if name in NODE_VARIABLES}
+    return {name: value for name, value in {"DiscoverViaDns": True, **options}.items() if name not in has_variable}
+
+
+def _check_inventory(hosts: t.Mapping[str, Values], machines: Found) -> list[str]:
+    """Compare the plan of the finished inventory with the servers. Return a line for each problem and difference."""
+    planned = _make_plan(hosts, machines)
     unknown = []
     for problem in planned["problems"]:
-        where = f"{problem['where']}: " if problem["where"] else ""
-        unknown.append(f"the plan of this inventory: {where}{problem['text']}")
+        said = ": ".join(filter(None, [problem["where"], problem["text"]]))
+        unknown.append(f"the plan of this inventory: {'. '.join(filter(None, [said, problem['hint']]))}")
     for host, servers in machines.items():
         for server in servers:
             place, key = _locate_free_options(hosts[host], server)
+            variable = key if place is hosts[host] else f"{key} of {server['name']} in eventstore_nodes"
             if host in planned["hosts"]:
-                free, differences = _compare_with_plan(server, planned["hosts"][host])
-                if free:
-                    place[key] = {**place.get(key, {}), **free}
-                unknown += [f"{host}: {text}" for text in differences]
+                unknown += [f"{host}: {text}" for text in _compare_with_plan(server, planned["hosts"][host], variable)]
             if server["secrets"]:
-                whose = f" of {server['name']} in eventstore_nodes" if place is not hosts[host] else ""
                 unknown.append(
-                    f"{host}: {server['config']}: the value of {', '.join(server['secrets'])}. Write it into "
-                    f"{key}{whose}, encrypted by ansible-vault encrypt_string"
+                    f"{host}: {server['config'] or server['name']}: the value of {', '.join(server['secrets'])}. "
+                    f"Write it into {variable}, encrypted by ansible-vault encrypt_string"
                 )
     return unknown
 
@@ -119,7 +177,8 @@ def _list_unknown_variables(hosts: t.Mapping[str, Values], machines: Found) -> t
 def _build_group(hosts: t.Mapping[str, Values]) -> Values:
     """Return the inventory group, with the variables that all hosts share as its ``vars``."""
     shared = find_common_variables(hosts.values())
-    shared.pop("eventstore_int_ip", None)
+    for name in ("eventstore_int_ip", "eventstore_program_dirs"):  # a new host must not inherit them
+        shared.pop(name, None)
     rest = {}
     for host, values in hosts.items():
         rest[host] = {name: value for name, value in values.items() if name not in shared}
@@ -162,24 +221,58 @@ def _locate_free_options(values: Values, server: RunningServer) -> tuple[Values,
     return (own[0], "options") if own else (values, "eventstore_database_options")
 
 
-def _compare_with_plan(server: RunningServer, machine: MachinePlan) -> tuple[Values, list[str]]:
-    """Compare a server with its plan: return the options that only it has, and lines about what site would change."""
-    file, options = server["config"], server["options"]
-    services = {service["config"]: service["options"] for service in planned_servers(machine)}
-    if file not in services:
-        return {}, [f"{file} is no file of the plan, whose files are {', '.join(services)}"]
-    wanted = services[file]
-    free = {name: value for name, value in options.items() if packaged.differ(name, value, wanted.get(name), server)}
+def _find_planned(server: RunningServer, machine: MachinePlan | None) -> ServicePlan | None:
+    if machine is None:
+        return None
+    if server["kind"] == "manager":
+        return machine["manager"]
+    return next((node for node in machine["nodes"] if node["name"] == server["name"]), None)
+
+
+def _find_differences(server: RunningServer, wanted: Values) -> Values:
+    """Return the options that a server has with another value than ``wanted``; on Windows also by default."""
+    options = server["options"]
+    if not on_windows.is_watched(server):
+        return {
+            name: value for name, value in options.items() if packaged.differ(name, value, wanted.get(name), server)
+        }
+    known, found = option_set(server["kind"], packaged.get_server_version(server)), {}
+    for name in {**options, **wanted}:
+        option = known.find(name)
+        value = options.get(name, plain(option.default) if option else None)
+        if name in wanted and option and option.path:
+            is_same = on_windows.is_same_path(str(value), str(wanted[name]))
+        else:
+            is_same = name in wanted and is_same_value(name, value, wanted[name])
+        if not is_same:
+            found[name] = value
+    return found
+
+
+def _compare_with_plan(server: RunningServer, machine: MachinePlan, variable: str) -> t.Iterator[str]:
+    """Yield a line for each thing about a server that site would change. ``variable``: where its options are."""
+    file, options, service = server["config"], server["options"], _find_planned(server, machine)
+    if service is None:
+        yield f"{file}: the inventory has no such server, and site would not keep it"
+        return
+    wanted = service["options"]
+    for name, value in _find_differences(server, wanted).items():
+        yield f"{file}: site would change {name}. To keep it, add to {variable}: {name}: {json.dumps(value)}"
+    if on_windows.is_watched(server):  # its files and programs stay where they are, and defaults were compared too
+        return
     added = [name for name in wanted if name not in options and name not in server["secrets"]]
     if packaged.is_others(server):  # the plan writes defaults out
         version = packaged.get_server_version(server)
-        return free, [
-            f"{file}: site would add {name}" for name in added if not packaged.is_default(name, wanted[name], version)
-        ]
+        added = [name for name in added if not packaged.is_default(name, wanted[name], version)]
+    yield from (f"{file}: site would add {name}" for name in added)
+    if packaged.is_others(server):
+        return
+    windows = on_windows.is_windows(server)
+    if normalize_path(file, windows=windows) != normalize_path(service["config"], windows=windows):
+        yield f"{file}: site would write its options to {service['config']}, and use that file"
     home, command = machine["software"]["home"], server["command"]
-    is_there = any(word.startswith((f"{home}/", f"{home}\\")) for word in command)
-    elsewhere = f"the software is not in {home}, where the roles would have it: {' '.join(command)}"
-    return free, [*(f"{file}: site would add {name}" for name in added), *([] if is_there else [elsewhere])]
+    if not any(word.startswith((f"{home}/", f"{home}\\")) for word in command):
+        yield f"the software is not in {home}, where the roles would have it: {' '.join(command)}"
 
 
 def _has_tls(values: Values) -> bool:
@@ -203,7 +296,7 @@ def _read_variables(servers: t.Sequence[RunningServer]) -> Values:
         values |= _read_manager(first["options"])
     order = first["watchdog"]
     nodes.sort(key=lambda node: order.index(node["config"]) if node["config"] in order else len(order))
-    values |= _read_nodes(nodes)
+    values |= _read_nodes(nodes, values["config_dir"])
     if values["ext_ip"] == values["int_ip"]:
         del values["ext_ip"]
     defaults = {**_DEFAULTS, **_compute_defaults(str(values["version"]))}
@@ -244,7 +337,8 @@ def _read_addresses(options: Values) -> Values:
     """Return the variables for the machine's addresses, and from 20.6 on for TLS."""
     names = addresses.find_port_options(options)
     first, last = next(iter(names.values())), names[addresses.list_http_ports(options)[-1]]
-    values = {"int_ip": options[first.ip], "ext_ip": options.get(last.ip, options[first.ip])}
+    internal = options.get(first.ip, LOOPBACK)
+    values = {"int_ip": internal, "ext_ip": options.get(last.ip, internal)}
     if "ExtHttpPort" in names:
         return values
     advertised = {options.get(first.host_as), options.get(last.host_as)}
@@ -276,7 +370,7 @@ def _read_software(server: RunningServer) -> Values:
     return {**values, **({"cluster_name": named[1]} if named else {"service_name": service} if service else {})}
 
 
-def _read_nodes(nodes: t.Sequence[RunningServer]) -> Values:
+def _read_nodes(nodes: t.Sequence[RunningServer], config_dir: str) -> Values:
     logs = {node["options"].get("Log") for node in nodes}
     values: Values = {"log_dir": logs.pop()} if len(logs) == 1 else {}
     own = []
@@ -286,6 +380,7 @@ def _read_nodes(nodes: t.Sequence[RunningServer]) -> Values:
         role = PlannedServer("", node["name"], "database", options).role
         own.append({name: options[option] for option, name in names.items() if option in options})
         own[-1] |= {"role": role} if role != "voting" else {}
-    if [node["name"] for node in nodes] == ["database"]:
+        own[-1] |= on_windows.place_node(node, config_dir)
+    if [node["name"] for node in nodes] == ["database"] and not on_windows.place_node(nodes[0], config_dir):
         return {**values, **own[0]}
     return {**values, "nodes": [{"name": node["name"], **variables} for node, variables in zip(nodes, own)]}

@@ -15,10 +15,14 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_any, is_ip
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, WatchdogError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    ConfigError,
+    Problem,
+    WatchdogError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import is_within, join, normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, commands
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, commands, layers, values
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
     Options,
@@ -26,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     list_machine_servers,
     list_machine_units,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.seeds import is_same_value
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
     check_http_prefixes,
     suggest_wildcard_prefixes,
@@ -257,8 +262,8 @@ def _check_seeds(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
             yield Problem("foreign-seed", text, hint, server.label)
         elif not seeds and [server] != known:
             yield Problem("no-seed", "GossipSeed is empty, so the server finds no other server", hint, server.label)
-        # Where machines advertise the same, another rule says so.
-        elif seeds and set(seeds) == {own} and members[own] == 1:
+        # Where machines advertise the same, another rule says so. The only manager has nobody else to list.
+        elif seeds and set(seeds) == {own} and members[own] == 1 and (server.kind, known) != ("manager", [server]):
             yield Problem("own-seed", "GossipSeed lists only the server itself", hint, server.label)
 
 
@@ -288,6 +293,40 @@ def _check_managers(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problem
         except WatchdogError as error:
             hint = "Set eventstore_config_dir to a directory without spaces and quotes"
             yield Problem("watchdog-path", error.problem, hint, host)
+
+
+def _check_arguments(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
+    """Refuse arguments in the watchdog file that contradict the options: they would win, unknown to the plan."""
+    for host, machine in plan["hosts"].items():
+        lines = machine["manager"]["watchdog"]["nodes"] if machine["manager"] else []
+        for node, line in zip(machine["nodes"], lines):
+            arguments, where = line[2:], f"{host}/{node['name']}"
+            if not arguments:
+                continue
+            hint = "Change or remove it in the arguments of this node in eventstore_nodes"
+            try:
+                given = layers.read(option_set("database", plan["version"]), None, "", {}, arguments)
+                settings = given.effective().values()
+            except ConfigError as error:
+                yield Problem("wrong-option", f"{error.where}: {error.problem}", hint, where)
+                continue
+            for _name, place in given.unknown:
+                yield Problem("unknown-option", f"{place}: not an option of {plan['version']}", hint, where)
+            for setting in settings:
+                name = setting.option.name
+                planned = node["options"].get(name, values.plain(setting.option.default))
+                if setting.source == layers.COMMAND_LINE and not _agrees(setting, planned):
+                    shown = "another value" if setting.option.secret else f"{setting.raw} in place of {planned}"
+                    text = f"the argument {setting.option.flag} overrides {name} with {shown}"
+                    yield Problem("wrong-option", text, hint, where, subject=name)
+
+
+def _agrees(argument: layers.Setting, planned: object) -> bool:
+    """Tell whether an argument on Windows has the planned value. A relative path can only match its end."""
+    if argument.option.path:
+        given, wanted = (normalize_path(str(path), windows=True) for path in (argument.value, planned))
+        return f"/{wanted}".endswith(f"/{given}")
+    return is_same_value(argument.option.name, values.plain(argument.value), planned)
 
 
 def _check_shared_files(plan: Plan, inventory: t.Sequence[HostVariables]) -> Problems:
@@ -364,6 +403,7 @@ RULES: tuple[Rule, ...] = (
     _check_derived_options,
     _check_seeds,
     _check_managers,
+    _check_arguments,
     _check_roles,
     _check_shared_files,
     _check_shared_data,

@@ -4,24 +4,35 @@
 
 A server of a Windows host has ``platform``. One that a foreign service runs also has ``file`` (its configuration),
 ``left_behind``, ``dependent_services``, ``unconverted`` (names of its variables that set no option), ``unsure`` (why
-its options may be others than were read), and ``machine_variables``.
+its options may be others than were read), and ``machine_variables``. A manager has the last one too, and
+``start_mode``. Each of its nodes has ``arguments`` (the further words of its watchdog line) and ``doubts``.
 """
 
 from __future__ import annotations
 
+import itertools
 import ntpath
+import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy, Shell
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import is_within, normalize_path
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, NodePlan
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import (
+    explain_bad_path,
+    is_within,
+    normalize_path,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
+    MachinePlan,
+    NodePlan,
+    RunningServer,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import services
 
 Facts = t.Mapping[str, t.Any]
 
 DEFAULT_ACCOUNT = "LocalService"
+_CONFIG_DIR = "c:\\EventStore-Config"
 _MOVE = "Stop the service, move the data to another directory, set Db to that, and start the service again"
 
 
@@ -48,9 +59,71 @@ def correct_variables(values: dict[str, t.Any], server: Facts) -> dict[str, t.An
     home = ntpath.dirname(server["command"][0])
     kept = {name: value for name, value in values.items() if name not in ("executable", "root", "user", "group")}
     kept |= {"config_dir": ntpath.dirname(server["config"]), "version": ".".join(server["version"].split(".")[:3])}
-    if parse_release(ntpath.basename(home)):
+    if ntpath.basename(home) == kept["version"] and not explain_bad_path(ntpath.dirname(home), windows=True):
         kept["root"] = ntpath.dirname(home)
+    else:
+        kept["program_dirs"] = {kept["version"]: home}
+    if server["kind"] == "manager":
+        kept |= _place_manager(server)
     return kept | ({"user": server["user"]} if server["user"] == services.LOCAL_SYSTEM else {})
+
+
+def _place_manager(manager: Facts) -> dict[str, object]:
+    """Return the variables that keep the files of a manager, its log and its start type as they are."""
+    directory, options = ntpath.dirname(manager["config"]), manager["options"]
+    if explain_bad_path(directory, windows=True):  # such as a whole drive
+        directory = _CONFIG_DIR
+    values: dict[str, object] = {"config_dir": directory, "manager_log_dir": options.get("Log", "")}
+    if not is_same_path(manager["config"], ntpath.join(directory, "manager.yaml")):
+        values["manager_config"] = manager["config"]
+    if not is_same_path(options["WatchdogConfig"], ntpath.join(directory, "watchdog.esconfig")):
+        values["watchdog_config"] = options["WatchdogConfig"]
+    return {**values, "start_at_boot": manager["start_mode"] == "Auto"}
+
+
+def is_watched(server: Facts) -> bool:
+    """Tell whether the server is a manager on Windows, or one of its nodes. Their options are those of all layers."""
+    return is_windows(server) and (server["kind"] == "manager" or "arguments" in server)
+
+
+def name_nodes(servers: t.Sequence[RunningServer]) -> list[RunningServer]:
+    """Give the nodes of a manager names that an inventory accepts: those of their files, where that is possible."""
+    named: list[RunningServer] = []
+    for server in servers:
+        name = server["name"]
+        if is_watched(server) and server["kind"] == "database":
+            taken = ["manager", "watchdog", *(other["name"].lower() for other in named)]
+            own = re.sub(r"[^A-Za-z0-9._-]+", "-", name).lstrip("._-")[:30] or "database"
+            choices = itertools.chain([own], (f"{own}{number}" for number in itertools.count(2)))
+            name = next(choice for choice in choices if choice.lower() not in taken)
+        named.append({**server, "name": name})
+    return named
+
+
+def place_node(node: Facts, config_dir: str) -> dict[str, object]:
+    """Return the keys of a node's item in eventstore_nodes that keep its file and its watchdog line."""
+    if not is_watched(node):
+        return {}
+    is_usual = is_same_path(node["config"], ntpath.join(config_dir, f"{node['name']}.yaml"))
+    keys = {"config": "" if is_usual else node["config"], "arguments": node["arguments"]}
+    return {key: value for key, value in keys.items() if value}
+
+
+def list_differences(server: Facts) -> t.Iterator[str]:
+    """Yield a line for each thing about a manager or its node that needs the operator, or that site changes."""
+    yield from server.get("doubts", ())
+    if not is_watched(server):
+        return
+    if not server["config"]:
+        yield f"{server['name']} has no configuration file. site writes one with its options, and adds --config"
+    if server.get("start_mode") == "Disabled":
+        yield f"{server['unit']} is disabled, and site makes it Manual. For Automatic: eventstore_start_at_boot: true"
+    if server["kind"] == "manager" and server["user"] not in services.ACCOUNTS:
+        yield f"{server['unit']} runs as {server['user']}. The playbooks keep this account and its URL reservations"
+
+
+def is_same_path(one: str, other: str) -> bool:
+    return _normalize(one) == _normalize(other)
 
 
 def add_platform(values: Facts, servers: t.Sequence[Facts]) -> dict[str, t.Any]:
@@ -70,6 +143,7 @@ def needs_wrapper(servers: t.Sequence[Facts]) -> bool:
 def list_left_behind(server: Facts) -> t.Iterator[str]:
     """Yield a line for each thing about a foreign node that an inventory cannot express."""
     unit = server["unit"]
+    yield from list_differences(server)
     for setting in server.get("left_behind", []):
         yield f"{setting} of {unit} is not carried over"
     for name in server.get("machine_variables", []):

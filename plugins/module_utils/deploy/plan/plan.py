@@ -30,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     Wrapper,
     list_machine_servers,
     list_machine_units,
+    locate_home,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import (
     continuous_backup,
@@ -254,6 +255,8 @@ def _plan_machine(
         else {"name": variables["service_name"], "clients": variables["firewall_clients"]},
         "certificates": plan_certificates(variables, nodes, made["dns"]),
     }
+    if not variables["start_at_boot"]:
+        machine["is_manual"] = True
     if manager:
         discovery = _plan_discovery(made, manager, known)
         machine["manager"] = _plan_manager(variables, manager, discovery, environment, planned)
@@ -278,15 +281,21 @@ def _build_environment(variables: HostVariables) -> dict[str, str]:
 
 def _plan_software(variables: HostVariables) -> Software:
     package = variables["archive"] == PACKAGE and server_traits.traits(variables["version"]).package
-    return {
+    software: Software = {
         "root": variables["root"],
-        "home": join(variables["root"], variables["version"]),
+        "home": "",
         "archive": None if package else variables["archive"],
         "package": f"{package}={variables['version']}" if package else None,
         "checksum": variables["archive_checksum"],
         "executable": variables["executable"],
         "keep_versions": variables["keep_versions"],
     }
+    if variables["program_dirs"]:
+        software["program_dirs"] = {str(version): str(path) for version, path in variables["program_dirs"].items()}
+    if variables["version"] in variables["program_dirs"]:  # nothing is ever unpacked there
+        software["archive"] = software["checksum"] = None
+    software["home"] = locate_home(software, variables["version"])
+    return software
 
 
 def _plan_wrapper(variables: HostVariables) -> Wrapper | None:
@@ -294,6 +303,11 @@ def _plan_wrapper(variables: HostVariables) -> Wrapper | None:
     if not source or not variables.windows or variables["cluster_mode"] == "managers":
         return None
     return {"src": source, "checksum": checksum, "dest": join(variables["root"], nssm.name_file(checksum))}
+
+
+def _get_item(variables: HostVariables, name: str) -> t.Mapping[str, t.Any]:
+    """Return the item of eventstore_nodes with this name."""
+    return next(item for item in variables["nodes"] if item["name"] == name)
 
 
 def _plan_node(
@@ -306,7 +320,7 @@ def _plan_node(
         "name": node.name,
         "role": node.role,
         "service": f"{variables['service_name']}-{node.name}",
-        "config": join(variables["config_dir"], f"{node.name}.yaml"),
+        "config": _get_item(variables, node.name).get("config") or join(variables["config_dir"], f"{node.name}.yaml"),
         "options": options,
         "environment": environment,
         "listen": _list_listeners(options),
@@ -323,14 +337,15 @@ def _plan_manager(
     environment: dict[str, str],
     nodes: list[NodePlan],
 ) -> ManagerPlan:
-    root, home = variables["root"], join(variables["root"], variables["version"])
-    watchdog = join(variables["config_dir"], "watchdog.esconfig")
+    root, home = variables["root"], _plan_software(variables)["home"]
+    watchdog = variables["watchdog_config"] or join(variables["config_dir"], "watchdog.esconfig")
+    lines = [["--config", node["config"], *_get_item(variables, node["name"]).get("arguments", ())] for node in nodes]
     options = {
         **manager.derived,
         **discovery,
         "EnableWatchdog": True,
         "WatchdogConfig": watchdog,
-        "Log": variables["manager_log_dir"],
+        **({"Log": variables["manager_log_dir"]} if variables["manager_log_dir"] else {}),
         **manager.free,
     }
     vendors = join(home, "EventStore.WindowsManager.exe")  # in the vendor's archive for Windows
@@ -339,13 +354,13 @@ def _plan_manager(
     return {
         "service": variables["service_name"],
         "program": vendors if variables.windows else join(root, "es-manager.pyz"),
-        "config": join(variables["config_dir"], "manager.yaml"),
+        "config": variables["manager_config"] or join(variables["config_dir"], "manager.yaml"),
         "options": options,
-        "watchdog": {"path": watchdog, "nodes": [["--config", node["config"]] for node in nodes]},
+        "watchdog": {"path": watchdog, "nodes": lines},
         "arguments": [] if variables.windows else arguments,
         "environment": environment,
         "listen": _list_listeners(options),
-        "directories": _merge_unique(*(node["directories"] for node in nodes), [options["Log"]]),
+        "directories": _merge_unique(*(node["directories"] for node in nodes), [options.get("Log")]),
     }
 
 

@@ -57,6 +57,7 @@ def build_host_arguments(plan: Plan, machine: MachinePlan) -> dict[str, t.Any]:
         "group": machine["group"] or None,
         "run_dir": machine["run_dir"] or None,
         "timeout": machine["timeout"],
+        **({"enabled": False} if machine.get("is_manual") else {}),
     }
 
 

@@ -100,19 +100,24 @@ def may_local_service_write(sddl: str) -> bool:
     )
 
 
+def may_local_service_listen(sddl: str) -> bool:
+    """Tell whether this descriptor of a URL reservation lets LOCAL SERVICE listen there."""
+    return _permit(parse_entries(sddl) or (), EXECUTE | ALL)
+
+
 def protect(path: str, *, writable: bool) -> list[str]:
     """Return the command that restricts a directory to administrators, SYSTEM and LOCAL SERVICE."""
     full = [f"*{ALIASES[alias]}:(OI)(CI)F" for alias in ("BA", "SY")]
     return ["icacls.exe", path, "/inheritance:r", "/grant:r", *full, _format_permission(writable=writable)]
 
 
-def grant(path: str, *, writable: bool) -> list[str]:
-    """Return the command that adds permissions for LOCAL SERVICE to the ACL of a directory."""
-    return ["icacls.exe", path, "/grant", _format_permission(writable=writable)]
+def grant(path: str, *, writable: bool, sid: str = LOCAL_SERVICE) -> list[str]:
+    """Return the command that adds permissions for an account to the ACL of a directory."""
+    return ["icacls.exe", path, "/grant", _format_permission(writable=writable, sid=sid)]
 
 
-def _format_permission(*, writable: bool) -> str:
-    return f"*{LOCAL_SERVICE}:(OI)(CI){'M' if writable else 'RX'}"
+def _format_permission(*, writable: bool, sid: str = LOCAL_SERVICE) -> str:
+    return f"*{sid}:(OI)(CI){'M' if writable else 'RX'}"
 
 
 def _permit(found: t.Iterable[Entry], bits: int) -> bool:
