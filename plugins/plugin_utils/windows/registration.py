@@ -152,6 +152,12 @@ class Registration:
 
     # -- start mode, recovery and task ---------------------------------------------------------------------------------
 
+    def remember_mode(self) -> None:
+        """Before a stop disables the service, note an automatic start without delay, for the start that follows."""
+        found = self._server.found.settings.start_mode
+        if found in services.AUTOMATIC and self._mode == services.DELAYED:
+            self._mode = found
+
     def disable(self) -> None:
         """Keep Windows and every scheduled task from starting a service that is to stay stopped."""
         if self._server.found.settings.start_mode not in ("", services.DISABLED):

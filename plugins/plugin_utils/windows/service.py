@@ -428,6 +428,7 @@ class WindowsService:
     def _stop(self, running: servers.Running, permitted: permission.Permission) -> None:
         """Disable the service first: no scheduled task and no recovery of Windows starts it until it is enabled."""
         mode = self._server.found.settings.start_mode
+        self._registration.remember_mode()
         commands = [services.set_start_mode(self._name, services.DISABLED), services.stop(self._name)]
         rans = [permitted.send(commands)] if isinstance(permitted, guard.Claimed) else self._change(*commands)
         if not rans:
