@@ -246,6 +246,17 @@ first_passwords_marker:
   returned: on Linux
   type: str
   version_added: 2.4.0
+own_account:
+  description: Internal. The account of the installed services, missing unless the playbooks leave it as it is.
+  returned: on Windows
+  type: str
+  version_added: 2.10.0
+kept_urls:
+  description: Internal. The planned URLs whose reservations serve the installed services; missing on a new host.
+  returned: on Windows
+  type: list
+  elements: str
+  version_added: 2.10.0
 full_stop_mark:
   description: The marker file of a full stop upgrade to the planned version.
   returned: always

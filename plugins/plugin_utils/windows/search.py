@@ -358,20 +358,21 @@ class Machine:
         given, absolute = node.given, node.options
         is_open = bool(given.get("MemDb")) or has_writer(self._host, absolute["Db"])
         # The working directory of a manager's node is not documented. Without proof, a path stays relative.
-        is_confirmed = not ntpath.isabs(line.config or "c:\\") or (
-            is_open and not ntpath.isabs(given.get("Db", "c:\\"))
-        )
+        found_by_guess = [line.config, given.get("Db") if is_open else None]
+        is_confirmed = not all(map(ntpath.isabs, filter(None, found_by_guess)))
         options = {"Db": absolute["Db"]}
         for name, value in given.items():
             options[name] = absolute[name] if is_confirmed or ntpath.isabs(str(value)) else value
         sections = select_sections(self._read_mapping(node.file), node.effective.options)
-        unsure = [] if is_open else [f"no process has a database open in {absolute['Db']}. {_FIND_DB}"]
+        doubts = [] if is_open else [f"no process has a database open in {absolute['Db']}. {_FIND_DB}"]
+        if self._is_edited(node):
+            doubts.append(f"{node.file} was written after the node was started; this inventory follows the file")
         return self._describe(node, {**sections, **options}) | {
             "name": ntpath.splitext(ntpath.basename(node.file))[0],
             "config": node.file,
             "command": [node.start.program],
             "arguments": _list_further_arguments(line, node.effective.options),
-            "doubts": unsure,
+            "doubts": doubts,
         }
 
     def _list_machine_variables(self, *servers: layers.Effective) -> list[str]:
@@ -406,10 +407,13 @@ class Machine:
             "unsure": list(self._list_doubts(node)),
         }
 
+    def _is_edited(self, node: Node) -> bool:
+        file = self._host.look(node.file) if node.file else None
+        return bool(file and file.written > node.start.time)
+
     def _list_doubts(self, node: Node) -> t.Iterator[str]:
         start, given = node.start, node.given
-        file = self._host.look(node.file) if node.file else None
-        if file and file.written > start.time:
+        if self._is_edited(node):
             yield f"{node.file} was written after the node was started"
         relative = [name for name, value in given.items() if _is_path(name, value) and not ntpath.isabs(value)]
         if relative and "Db" not in relative and not start.directory:  # else the open database confirms the guess

@@ -66,6 +66,7 @@ class Hosts:
     def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.folder, self.version = folder, "3.4.0"
         self.machines: dict[str, Machine] = {}
+        self.pending: list[changes.Change] = []  # before the last deployment
         self._processes: dict[int, Process] = {}
         self._nodes: dict[Path, list[tuple[str, Process, list[str]]]] = {}
         monkeypatch.setattr(services, "process", lambda service: self._processes.get(service["pid"]))
@@ -131,7 +132,7 @@ class Hosts:
         print(inventory, *problems, sep="\n")
         if problems:
             return sorted({problem["code"] for problem in problems})
-        assert changes.find_changes(made, looks) == []  # or rolling_restart would refuse
+        self.pending = changes.find_changes(made, looks)
         for name, look in looks.items():
             assert {node["cluster_size"] for node in look["nodes"]} == {made["cluster_size"]}
             Site(self.machines[name], name, made, look).deploy()
@@ -203,6 +204,7 @@ def test_site_changes_nothing_that_takes_effect(hosts: Hosts, seed: int) -> None
     else:
         assert hosts.site(inventory) == []
     assert hosts.observe() == before
+    assert hosts.pending == []  # or rolling_restart would have refused
 
 
 def install_page(hosts: Hosts, **options: object) -> Machine:
@@ -235,6 +237,42 @@ def test_a_watchdog_file_that_does_not_match_the_nodes_is_refused(hosts: Hosts, 
     install_page(hosts).put(by_hand.WATCHDOG_FILE, lines.encode())
     with pytest.raises(ServiceError, match=said):
         hosts.adopt()
+
+
+def test_a_node_without_a_file_gets_one_with_its_options(hosts: Hosts) -> None:
+    for ip in IPS:
+        by_hand.install(machine := hosts.add([ip]), ip, IPS)
+        machine.remove(by_hand.NODE_FILE)
+        line = f"# --int-ip {ip} --ext-ip {ip} --cluster-size 3 --discover-via-dns=false --gossip-seed {ip}:30777"
+        machine.put(by_hand.WATCHDOG_FILE, line.encode())
+    hosts.start()
+    before, inventory = hosts.observe(), hosts.adopt()
+    assert "node1: database has no configuration file" in inventory
+    assert hosts.site(inventory, eventstore_data_dir="d:\\other") == ["data-left-behind"]
+    assert hosts.site(inventory) == []
+    assert [host["nodes"] for host in hosts.observe()] == [host["nodes"] for host in before]
+
+
+def test_a_relative_path_is_made_absolute_if_the_open_database_confirms_it(hosts: Hosts) -> None:
+    install_page(hosts, Db=f"{by_hand.HOME}\\db", Index=f"{by_hand.HOME}\\tables")
+    before = hosts.observe()
+    for machine in hosts.machines.values():
+        machine.put(by_hand.NODE_FILE, machine.get(by_hand.NODE_FILE).replace(by_hand.HOME.encode(), b"."))
+    assert hosts.site(hosts.adopt()) == []
+    assert hosts.observe() == before
+
+
+def test_the_section_for_ldap_is_kept_and_its_password_is_required(hosts: Hosts) -> None:
+    machine = install_page(hosts, LdapsAuth="\r\n  Host: ldap.example.test\r\n  BindPassword: hunter2")
+    inventory = hosts.adopt()
+    assert "hunter2" not in inventory
+    assert hosts.site(inventory) == ["secret-missing"]
+    section = {"Host": "ldap.example.test", "BindPassword": "hunter2"}
+    assert yaml.safe_load(inventory)["eventstore"]["vars"]["eventstore_database_options"] == {
+        "LdapsAuth": {"Host": "ldap.example.test"}
+    }
+    assert hosts.site(inventory, eventstore_database_options={"LdapsAuth": section}) == []
+    assert yaml.safe_load(machine.get(by_hand.NODE_FILE))["LdapsAuth"] == section
 
 
 def test_a_stopped_manager_is_reported(hosts: Hosts) -> None:

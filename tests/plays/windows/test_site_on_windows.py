@@ -140,7 +140,7 @@ def test_a_second_run_puts_back_a_reservation_that_somebody_took_and_changes_not
     taken = site.machines["node2"]
     url = f"http://{taken.ip}:2112/"
     before = {host: (machine.services, machine.changes()) for host, machine in site.machines.items()}
-    taken.machine.write("urlacl", {**taken.urlacl, url: "D:(A;;GX;;;WD)"})
+    taken.machine.write("urlacl", {**taken.urlacl, url: "D:(A;;GX;;;NS)"})
     done = site.play("site.yml", "--diff")
     assert done.returncode == 0
     assert changed(done.stdout) == {"node1": 0, "node2": 1, "node3": 0}

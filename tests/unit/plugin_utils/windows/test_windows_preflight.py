@@ -125,7 +125,7 @@ def controller(monkeypatch: pytest.MonkeyPatch) -> list[float]:
 
     # These have their tests in integration/windows/test_fresh_server.py.
     monkeypatch.setattr(preflight.index_directory, "check_index", lambda *_arguments: [])
-    monkeypatch.setattr(preflight.record, "read_record", lambda *_arguments: {"nodes": []})
+    monkeypatch.setattr(preflight.record, "read_record", lambda *_arguments: {"nodes": [], "managers": []})
     monkeypatch.setattr(host_module.WindowsHost, "find_file", lambda _host, path: path)
     monkeypatch.setattr(host_module, "time", types.SimpleNamespace(time=read))
     return durations
@@ -160,7 +160,12 @@ def test_a_machine_that_can_run_its_part_has_no_problem() -> None:
                 "checkpoints": {"epoch.chk": None, "writer.chk": None, "truncate.chk": None},
             }
         ],
-        **{"last_versions": {}, "full_stop_mark": MARK, "full_stop_begun": False, "deployed": {"nodes": []}},
+        **{
+            "last_versions": {},
+            "full_stop_mark": MARK,
+            "full_stop_begun": False,
+            "deployed": {"nodes": [], "managers": []},
+        },
     }
     assert look(planned(), **INSTALLED)["software_installed"]
 

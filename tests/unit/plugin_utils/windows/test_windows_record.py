@@ -34,7 +34,7 @@ def read(
     machine: t.Any = {
         "service_name": "es",
         "software": {"home": f"c:\\{version}"},
-        "nodes": [{"config": CONFIG}],
+        "nodes": [{"name": "database", "config": CONFIG}],
         "manager": {"config": MANAGER_CONFIG},
     }
     return read_record(host, machine)
