@@ -2259,10 +2259,11 @@ codes:
   secret-missing:
     severity: [refusal]
     meaning: >-
-      Playbook `take_over` found a secret option that only the running node has, or only the inventory.
+      Playbook `take_over` found a secret option that only the running node has, or only the inventory. Or a manager's
+      node on Windows has a password that the inventory lacks, as after playbook `adopt`.
     remedy: >-
       Make `eventstore_database_options` match the node, and encrypt the value with `ansible-vault encrypt_string`. To
-      accept the difference, add `-e take_over_changes=<cluster name>`.
+      accept the difference, add `-e take_over_changes=<cluster name>`. For a manager's node, set the option to `''`.
 
   seeds-ignored:
     severity: [inventory]

@@ -32,7 +32,7 @@ def list_named_keys(result: t.Mapping[str, t.Any]) -> set[str]:
 
 
 def test_the_state_of_a_host_has_the_documented_keys() -> None:
-    documented = select(PREFLIGHT, "always", "on Linux") | select(SERVERS, "with O(nodes)")
+    documented = select(PREFLIGHT, "always", "on Linux", "on Windows") | select(SERVERS, "with O(nodes)")
     from_ansible, from_restore = {"changed", "warnings", "unreachable"}, {"silent"}
     assert set(HostState.__annotations__) == documented | from_ansible | from_restore
 
