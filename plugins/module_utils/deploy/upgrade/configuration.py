@@ -80,7 +80,7 @@ def _check_translation(options: OptionSet, before: OptionSet, server: ServicePla
         yield f"new names, which the plan writes: {', '.join(names)}"
     yield from (f"{change.given} is omitted: {change.why}" for change in changes if not change.name)
     for name in written:
-        if not options.find(name) and name not in options.sections:
+        if not options.find(name) and options.section_problem(name):
             yield f"the server does not start with {name}; {renamed_options.suggest_option(options, name)}"
     if before.keyed and not _find_start_error(before.version, server):
         refusal = _find_start_error(options.version, t.cast("ServicePlan", {**server, "options": written}))

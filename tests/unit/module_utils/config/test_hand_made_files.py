@@ -3,6 +3,8 @@
 
 from __future__ import annotations
 
+import typing as t
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
@@ -11,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.suspicious_values import (
     describe_suspicious_values,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import configuration
 
 SEEDS = "GossipSeed: ['10.0.0.1:30777']\n"
 MEMBER = f"ClusterSize: 3\nDiscoverViaDns: false\n{SEEDS}"
@@ -57,3 +60,10 @@ def test_a_relative_path_gets_no_advice_for_another_platform() -> None:
     with pytest.raises(EventStoreError, match="not an absolute path") as refused:
         commands.render_checked_nodes([["--config", "database.yaml"]])
     assert "drive" not in str(refused.value)
+
+
+def test_the_section_of_the_ldap_plugin_does_not_block_an_upgrade() -> None:
+    server = {"options": {"LdapsAuth": {"Host": "a"}, "LdapAuth": {"Host": "a"}}, "environment": {}}
+    old, new = (option_set("database", version) for version in ("5.0.11", "21.10.11"))
+    (finding,) = configuration._check_translation(new, old, t.cast("t.Any", server))
+    assert "does not start with LdapAuth" in finding
