@@ -70,6 +70,7 @@ class _Node:
         self._mirror, self._name = mirror, params["name"]
         self._cluster = str((params["cluster"] or {}).get("name") or "")
         server = servers.Server(mirror.host, params)
+        server.prefetch("installed", "")
         self.found = server.again()
         self._effective = server.files(required=True).effective
         self.identity = readiness.get_tls_identity(self._effective) if self._effective and server.is_node else None
