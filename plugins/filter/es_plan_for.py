@@ -8,10 +8,15 @@ import typing as t
 from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import tolerated_problems, unmanaged
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import abandoned
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import support
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import detach_problems
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import (
+    attach_problems,
+    detach_problems,
+)
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import patches
 
 DOCUMENTATION = r"""
@@ -22,7 +27,7 @@ description:
   - Adds a problem to the plan if the play has Windows hosts, and the playbook does not run on Windows.
   - For playbook site, also adds the reasons why the cluster cannot have its continuous backup.
   - Turns the problems into a warning if all are about settings that the playbook does not deploy.
-positional: _input, playbook, hosts, lost
+positional: _input, playbook, hosts, lost, abandon
 options:
   _input:
     description: The result of P(eventstore.cluster.es_plan#filter).
@@ -44,6 +49,12 @@ options:
     elements: str
     default: []
     version_added: 2.3.0
+  abandon:
+    description: The option C(upgrade_abandon). Playbooks site and start then leave out the package of the inventory,
+      and the settings that the planned version does not have.
+    type: str
+    default: ""
+    version_added: 2.10.0
 """
 
 EXAMPLES = r"""
@@ -57,7 +68,9 @@ _value:
 """
 
 
-def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str], lost: t.Sequence[str] = ()) -> Plan:
+def es_plan_for(
+    plan: Plan, playbook: str, hosts: t.Sequence[str], lost: t.Sequence[str] = (), abandon: str = ""
+) -> Plan:
     """Return the plan, with a refusal as its only problem if the playbook does not run on one of the hosts."""
     machines = [host for host, machine in plan["hosts"].items() if host in hosts and machine["platform"] == "windows"]
     refusal = support.check_playbook_support(playbook, machines)
@@ -70,11 +83,23 @@ def es_plan_for(plan: Plan, playbook: str, hosts: t.Sequence[str], lost: t.Seque
         # A backup matters most while a host is down, and one voter fewer in the inventory leaves the quorum as it is.
         Display().warning("{text}. {hint}".format_map(plan["problems"][0]))
         plan = {**plan, "problems": []}
+    if playbook in abandoned.PLAYBOOKS and is_newer(str(abandon), plan["version"]):
+        plan = _go_back(plan)
     if plan["problems"] and tolerated_problems.can_leave_problems(plan, playbook):
         plan = _leave_problems(plan, playbook)
     if playbook == "site":
         plan = {**plan, "problems": [*plan["problems"], *plan.get("continuous_backup_problems", ())]}
     return {**plan, "problems": [refusal.facts()]} if refusal else plan
+
+
+def _go_back(plan: Plan) -> Plan:
+    usable, left_out = abandoned.leave_out_new_settings(detach_problems(plan)[0])
+    if left_out:
+        heading = (
+            f"This run leaves out settings that {plan['version']} does not have. Correct the inventory afterwards:"
+        )
+        Display().warning("\n".join([heading, *format_problem_lines(left_out)]))
+    return attach_problems(usable)
 
 
 def _leave_problems(plan: Plan, playbook: str) -> Plan:

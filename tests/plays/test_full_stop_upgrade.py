@@ -119,7 +119,9 @@ def test_a_full_stop_goes_on_where_it_was_interrupted_and_loses_nothing(site: Si
         assert "node1: es-cluster1, 3.4.0 -> 4.0.3: 4.0.3 failed:" in said, first.stdout
         assert "node1 is stopped; it last ran 4.0.3; it has failed" in said
         assert "node2 is stopped; it last ran 3.4.0" in said
-        assert "eventstore_version=3.4.0 -e release_hold=node2,node3 --limit node2,node3" in said
+        assert (
+            "eventstore_version=3.4.0 -e upgrade_abandon=4.0.3 -e release_hold=node2,node3 --limit node2,node3" in said
+        )
         assert not site.processes("eventstored")
         assert {host: text for host, text in configurations(site).items() if host != "node1"} == {
             host: old[host] for host in HOSTS if host != "node1"

@@ -14,7 +14,7 @@
   run_once: true
 
 - name: Check that the upgrade can continue
-  ansible.builtin.fail:
-    msg: "{{ __upgrade_status.problems + __upgrade_status.lines }}"
+  eventstore.cluster.es_refuse:
+    msg: "{{ (__upgrade_status.problems + __upgrade_status.lines) | join('\n') }}"
   when: __upgrade_status.problems | length > 0
   run_once: true

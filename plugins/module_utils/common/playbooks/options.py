@@ -205,7 +205,8 @@ OPTIONS = {
     "take_over_changes": Option(CLUSTER, "Accepts that server options change."),
     "upgrade_abandon": Option(
         VERSION,
-        "Rolls a partial upgrade to this version back to ``eventstore_version``.",
+        "Rolls a partial upgrade to this version back to ``eventstore_version``. After a failed full stop, ``site`` "
+        "and ``start`` then ignore the inventory's package, and the settings that the old version lacks.",
         guesses="abandon|upgrade_(abort|rollback)",
         is_critical=True,
     ),

@@ -233,13 +233,13 @@ PLAYBOOKS = {
     "site": Rules(
         "Deploys the cluster and applies inventory changes. Restarts no running node.",
         frozenset({NAME}),  # other changes have their own checks: data-left-behind, changes-together, role-changes
-        (*STARTS, "new_repository", "upgrade_accept", REPORT),
+        (*STARTS, "new_repository", "upgrade_abandon", "upgrade_accept", REPORT),
         takes_unmanaged=True,
     ),
     "start": Rules(
         "Starts stopped servers and waits for quorum. After a full stop, applies the staged changes.",
         frozenset({NAME}),
-        ("lost", *STARTS, REPORT),
+        ("lost", *STARTS, "upgrade_abandon", REPORT),
         fence_checks="deployed",
     ),
     "status": Rules(

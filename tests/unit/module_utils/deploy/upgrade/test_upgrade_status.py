@@ -71,9 +71,9 @@ def test_the_first_machine_failed_and_the_others_can_go_back():
         "node3 is stopped; it last ran 3.4.0",
     ]
     assert "It continues from here" in lines[3]
-    assert "start -e eventstore_version=3.4.0 -e release_hold=node2,node3 --limit node2,node3" in lines[4]
+    assert "start -e eventstore_version=3.4.0 -e upgrade_abandon=4.0.3 -e release_hold=node2,node3 --limit" in lines[4]
     assert "node1 may have opened its database with 4.0.3" in lines[5]
-    assert "preflight_last_version=3.4.0" in lines[5]
+    assert "preflight_last_version=3.4.0 -e release_hold=node1 --limit node1`" in lines[5]
     assert lines[6:] == ["it writes records; rollback: to 3.9.4 only"]
 
 
@@ -135,7 +135,8 @@ def test_the_stop_is_refused_only_if_a_machine_would_be_left_out() -> None:
     assert all(word in status(looks=STOPPED[:2])["left_out"] for word in ("node3", "--limit"))
 
 
-def test_a_rollback_to_a_version_with_managers_deploys_them_again() -> None:
-    hop = {**HOP, "from": "5.0.11", "to": "20.10.6"}
-    lines = status(looks=[look({"es-cluster1": "5.0.11"})] * 3, hop=hop)["lines"]
-    assert "cluster.site -e eventstore_version=5.0.11" in lines[-1]
+def test_only_a_host_that_has_lost_its_manager_is_deployed_again() -> None:
+    hop, looks = {**HOP, "from": "5.0.11", "to": "20.10.6"}, [look({"es-cluster1": "5.0.11"})] * 3
+    start, site = status(looks=looks, hop=hop, failures={"node1": "its service was refused"})["lines"][4:6]
+    assert ("cluster.start" in start, start.endswith("--limit node2,node3`")) == (True, True)
+    assert ("cluster.site" in site, site.endswith("--limit node1`")) == (True, True)
