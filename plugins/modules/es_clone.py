@@ -108,7 +108,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish, require_yaml
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import source_node, store, trial_start
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_backup import require_readable
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_backup import (
+    leave_out_misread_index,
+    require_readable,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import clone
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
@@ -141,6 +144,7 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     with store.leave_unmarked(is_dry_run=check):
         backup = source_node.require_backup(backups, params["backup"])
     require_readable(backup, params["version"])
+    leave_out_misread_index(backup, params["version"])
     warnings = clone.require_keys(backup, software)
     if check:
         return {"changed": True, **({"warnings": warnings} if warnings else {})}

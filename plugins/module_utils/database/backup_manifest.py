@@ -130,6 +130,11 @@ class Backup:
         return str(BackupName.of_node(self.time, self.node))
 
     @property
+    def is_of_import(self) -> bool:
+        """True for an imported log, also after it was cut at a point."""
+        return BackupName.parse(self.cut_of or self.name).is_imported
+
+    @property
     def size(self) -> int:
         """The bytes that the files use, without the unused rest of the active chunk."""
         return sum(file.used for file in self.files.values())

@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     StorageError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version, is_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version, is_newer, is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import keyed
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
@@ -31,6 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     contents,
     history_marker,
     move_aside,
+    old_index,
     unmanaged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
@@ -38,6 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_d
     INDEX_MAP,
     LAST_BACKUP,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import ORIGINAL_HISTORY
@@ -543,9 +545,26 @@ def require_running_without_scavenge(name: str, source: Source) -> None:
         )
 
 
+def is_upgradable(start: str, end: str) -> bool:
+    """Tell whether two versions are the same release, or one upgrade leads from the first to the second."""
+    return is_release(start, end) or find_edge(Version.parse(start), Version.parse(end)) is not None
+
+
+def leave_out_misread_index(backup: backup_manifest.Backup, version: str) -> None:
+    """Drop the index from ``files`` if a node of this version would misread it. That node then rebuilds it."""
+    if old_index.must_rebuild(backup.version, version):
+        backup.files = {key: file for key, file in backup.files.items() if not FileKey.parse(key).is_index}
+
+
 def require_readable(backup: backup_manifest.Backup, version: str) -> None:
-    """Raise ServiceError if the node would not start with data of the backup's version."""
-    if not is_release(backup.version, version) and not find_edge(Version.parse(backup.version), Version.parse(version)):
+    """Raise ServiceError if the node would not start with data of the backup's version.
+
+    An import has only a log, which later versions open (measured with the logs of 3.4.0, 4.1.4 and 5.0.11).
+    """
+    has_index = any(FileKey.parse(key).is_index for key in backup.files)
+    if backup.is_of_import and not has_index and is_newer(version, backup.version):
+        return
+    if not is_upgradable(backup.version, version):
         raise ServiceError(
             f"the backup is of version {backup.version}, and {version} may not start with its data",
             where=backup.name,

@@ -104,11 +104,14 @@ def _read_aside_history(db: Path, aside: Path) -> History:
     return history_marker.read_history(aside, if_unmarked=if_unmarked)
 
 
-def can_start_with(version: str, data_version: str) -> bool:
-    """Tell whether a server of one version may start with the data of another. True if either is unknown."""
+def can_start_with(version: str, data_version: str, source: str = "") -> bool:
+    """Tell whether a server of one version may start with the data of another. True if either is unknown.
+
+    ``source``: the name of the backup that has those data, if any.
+    """
     try:
         if version and data_version:
-            require_readable(Backup("", "", data_version, ""), version)
+            require_readable(Backup("", "", data_version, "", cut_of=source), version)
     except ServiceError:
         return False
     return True

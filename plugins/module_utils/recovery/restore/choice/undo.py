@@ -150,7 +150,8 @@ def build_restore(source: t.Mapping[str, str], cluster: str, lost: t.Sequence[st
 
 def advise_restore(purpose: str, restore: Playbook | Again, discards: str, running: str, data_version: str) -> Remedy:
     """Return the way to restore a log or a backup of ``data_version`` on nodes of the ``running`` version."""
-    if isinstance(restore, Again) or restore.name != "restore" or can_start_with(running, data_version):
+    name = restore.variables.get("backup_name", "")
+    if isinstance(restore, Again) or restore.name != "restore" or can_start_with(running, data_version, name):
         return Remedy(purpose, restore, discards=discards)
     commands = list_restore_commands(restore, running, data_version)
     return Remedy(f"{purpose}, which takes the nodes to version {data_version}", *commands, discards=discards)

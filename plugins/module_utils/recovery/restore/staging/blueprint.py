@@ -26,6 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     disk,
     history_marker,
     index_rewind,
+    old_index,
     scavenge_safety,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
@@ -87,7 +88,7 @@ class Blueprint:
     ``kept`` describes a cut or an import, so that a node can keep its own index. It is None for any other backup.
     ``indexed``: how far the index among the pieces goes.
     ``keys``: the master keys that the log needs. ``suspects``: chunks that a backup has recorded as corrupt.
-    ``stored``: set if the pieces are in the repository, and not on a host.
+    ``stored``: set if the pieces are in the repository, and not on a host. ``cut_of``: as in a backup's manifest.
 
     A clone first stages a log of the repository as a draft (``is_draft``), which no node can start with, since it has
     the original's passwords. The blueprint with the new ones names that ``draft``, and takes over its final files.
@@ -106,6 +107,7 @@ class Blueprint:
     stored: StoredParts | None = None
     is_draft: bool = False
     draft: str = ""
+    cut_of: str = ""
 
     @property
     def position(self) -> int:
@@ -182,6 +184,7 @@ def _describe_backup_files(backup: backup_manifest.Backup) -> Blueprint:
             found.checkpoints[name] = read_checkpoint(backup.path / DB, name) or 0
         elif FileKey.parse(key).is_log:
             found.pieces[key] = _describe_backup_file(backup, key, is_final=key != last_chunk)
+    found.cut_of = backup.cut_of
     _add_index(found, backup)
     # Any other backup lacks an index only if its log is short, or if the node's own index was corrupt.
     if backup_manifest.BackupName.parse(backup.name).is_imported:
@@ -210,6 +213,7 @@ def describe_cut(
         version = mark.version if mark else new.version
     checkpoints = _list_checkpoints(donor.log, cut, offer["proposal"])
     found = Blueprint(new.name, new.cluster, version, offer["kept"]["database"], checkpoints, kept=offer["kept"])
+    found.cut_of = new.cut_of
     for chunk in _choose_chunks(base, donor, cut, prefers_base=prefers_base):
         key, backup = str(FileKey(DB, chunk.name)), backups.get(chunk.path.parent)
         piece = _describe_backup_file(backup, key) if backup else sample(chunk.path)._replace(is_final=True)
@@ -217,8 +221,9 @@ def describe_cut(
         if is_active or chunk.end > cut:
             piece = _describe_last_chunk(piece, chunk, cut, is_active=is_active)
         found.pieces[key] = piece
-    if base and not node_copy.has_failed(backups[base.directory]):
-        _add_index(found, backups[base.directory])
+    earlier = backups[base.directory] if base else None
+    if earlier and not (node_copy.has_failed(earlier) or old_index.must_rebuild(earlier.version, version)):
+        _add_index(found, earlier)
     return _apply_recorded_corruption(found, backups.values())
 
 
@@ -285,7 +290,7 @@ def _get_manifest_entry(backup: backup_manifest.Backup, name: str) -> disk.File:
 
 def _add_index(found: Blueprint, backup: backup_manifest.Backup) -> None:
     """Add the index files of a backup to a blueprint, if they are complete. If one is unreadable, mark the backup."""
-    if not node_copy.has_whole_index(backup):
+    if str(FileKey(INDEX, data_directory.INDEX_MAP)) not in backup.files or not node_copy.has_whole_index(backup):
         return
     try:
         with node_copy.detect_damage(backup.path):

@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     history_marker,
     index_rewind,
     move_aside,
+    old_index,
     scavenge_safety,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
@@ -93,15 +94,18 @@ class _Range(t.NamedTuple):
     keys: list[str]
 
 
-def compare(data_dirs: DataDirectories, blueprint: Blueprint, *, verify: bool, keeps_index: bool = True) -> Delta:
+def compare(
+    data_dirs: DataDirectories, blueprint: Blueprint, *, verify: bool, keeps_index: bool = True, version: str = ""
+) -> Delta:
     """Decide which files of a node's live and set-aside data a restore keeps. Files of backups are never kept.
 
     ``verify``: keep no chunk without reading it. ``keeps_index``: False if the node's own index has proved unusable.
+    ``version``: the one with which the node will start.
     """
     databases = [_open_database(place, blueprint, is_live=place is data_dirs) for place in list_places(data_dirs)]
     databases = _mark_stale(databases)
     live, known = databases[0], _read_known_corruption(databases)
-    indexed = known.with_intact_index if keeps_index else []
+    indexed = [each for each in known.with_intact_index if keeps_index and not _is_index_misread(each, version)]
 
     pieces, matches = dict(blueprint.pieces), dict[str, Match]()
     if known.inodes and not verify and (own := _keep_own_scavenged_chunks(live, blueprint, known.inodes)):
@@ -273,6 +277,12 @@ def _choose_own_index(
             if rewind and all(path.is_file() for path in rewind.list_kept().values()):
                 return rewind
     return None
+
+
+def _is_index_misread(database: _Database, version: str) -> bool:
+    """Tell whether a node of this version would misread the index, because another version has written it."""
+    mark = history_marker.read_mark(str(database.directories[DB]))
+    return mark is not None and old_index.must_rebuild(mark.version, version)
 
 
 def _get_usable_index_end(database: _Database) -> int:

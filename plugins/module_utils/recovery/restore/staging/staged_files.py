@@ -64,8 +64,14 @@ class Staged(t.TypedDict):
 class Stager:
     """Stages a blueprint for one node. ``is_local``: its pieces are on this host. ``verify``: read all kept files."""
 
-    def __init__(self, data_dirs: DataDirectories, blueprint: Blueprint, *, is_local: bool, verify: bool) -> None:
-        """Take up the files that an earlier run has staged for this blueprint, if there are any."""
+    def __init__(
+        self, data_dirs: DataDirectories, blueprint: Blueprint, *, is_local: bool, verify: bool, version: str = ""
+    ) -> None:
+        """Take up the files that an earlier run has staged for this blueprint, if there are any.
+
+        ``version``: the one with which the node will start, if that can be another than it has run.
+        """
+        self._version = version
         self._data_dirs, self._blueprint, self._is_local, self._verify = data_dirs, blueprint, is_local, verify
         self._exchange = self._find_exchange()
 
@@ -100,7 +106,9 @@ class Stager:
     def _compare(self, *, keeps_index: bool = True) -> file_reuse.Delta:
         """Find out which files the node can keep. Without ``keeps_index``, it keeps no index of its own."""
         with meter.step("comparing the files", read_only=True):
-            return file_reuse.compare(self._data_dirs, self._blueprint, verify=self._verify, keeps_index=keeps_index)
+            return file_reuse.compare(
+                self._data_dirs, self._blueprint, verify=self._verify, keeps_index=keeps_index, version=self._version
+            )
 
     def _estimate_cost(self, delta: file_reuse.Delta, missing: t.Mapping[str, Piece]) -> Cost:
         """Add up the bytes that the node keeps, reads and transfers to stage the ``missing`` files."""

@@ -74,7 +74,7 @@ def _mark_unfit_versions(offers: list[candidates.Offer], backups: t.Iterable[sto
     for offer in offers:
         mark = None if offer["kind"] == BACKUP else history_marker.read_mark(offer["name"])
         data_version = mark.version if mark else of_backups.get(offer["name"], "")
-        if not can_start_with(version, data_version):
+        if not can_start_with(version, data_version, offer["name"]):
             offer["unfit_version"] = data_version
 
 

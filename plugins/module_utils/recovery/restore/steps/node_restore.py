@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     identity,
     index_directory,
     move_aside,
+    old_index,
     scavenge_note,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk
@@ -41,7 +42,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     source_node,
     store,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_backup import require_readable
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_backup import (
+    is_upgradable,
+    leave_out_misread_index,
+    require_readable,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import list_asides
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import (
     blueprint,
@@ -151,6 +156,7 @@ def _reach_state(target: Target, *, check: bool) -> dict[str, t.Any]:
         return _run_playbook_step(target, check=check)
     backup = source_node.require_backup(target.backups, params["backup"])
     require_readable(backup, params["version"])
+    leave_out_misread_index(backup, params["version"])
     full_copy.look(target.data_dirs, backup, disk)
     warnings = _check_backup(target, backup, keys.find_needed(backup) if (backup.path / node_copy.DB).is_dir() else {})
     return {
@@ -187,6 +193,12 @@ def _check_backup(target: Target, backup: backup_manifest.Backup, needed: keys.K
         warnings.append(
             f"When the backup was made, {gate.list_names(chunks)} was corrupt or differed from other nodes, so "
             "restored events may be wrong. Use a backup of another node if there is one"
+        )
+    if not is_upgradable(backup.version, version := target.params["version"]):
+        verify = Playbook("backup_verify", {"backup_name": backup.cut_of or backup.name})
+        warnings.append(
+            f"The imported log is of version {backup.version}, and the vendor documents no upgrade from there to "
+            f"{version}. To try it on an isolated node first, run {verify}"
         )
     if backup.cluster != target.params["cluster"]["name"]:
         warnings.append(
@@ -293,7 +305,12 @@ def _run_playbook_step(target: Target, *, check: bool) -> dict[str, t.Any]:
         return {"changed": False, "scavenged": scavenged_sources.list_replaced_chunks(wanted.pieces)}
     name = backup_manifest.BackupName.parse(wanted.name)
     backup = backup_manifest.Backup(wanted.cluster, name.node, wanted.version, name.time, corrupt=wanted.suspects)
+    backup.cut_of = wanted.cut_of
     require_readable(backup, params["version"])
+    if old_index.must_rebuild(wanted.version, params["version"]) or not is_upgradable(
+        wanted.version, params["version"]
+    ):
+        wanted = wanted.without_index()
     warnings = _check_backup(target, backup, wanted.keys)
     stager = _make_stager(target, wanted)
     if check:
@@ -318,7 +335,9 @@ def _make_stager(target: Target, wanted: blueprint.Blueprint) -> staged_files.St
     delta = target.params["delta"]
     if wanted.stored:
         return stored_files.RepositoryStager(target.data_dirs, wanted, delta["repository"])
-    return staged_files.Stager(target.data_dirs, wanted, is_local=delta["is_local"], verify=delta["verify"])
+    return staged_files.Stager(
+        target.data_dirs, wanted, is_local=delta["is_local"], verify=delta["verify"], version=target.params["version"]
+    )
 
 
 def _finish_other_restore(target: Target) -> None:
@@ -418,7 +437,9 @@ def _stage_local_backup(target: Target, backup: backup_manifest.Backup) -> excha
         return full_copy.stage_whole(target.data_dirs, backup, target.backups.disk)
     whole = blueprint.describe_backup(backup)
     for wanted in (whole, whole.without_index()):  # the node rebuilds a corrupt index
-        stager = staged_files.Stager(target.data_dirs, wanted, is_local=True, verify=True)
+        stager = staged_files.Stager(
+            target.data_dirs, wanted, is_local=True, verify=True, version=target.params["version"]
+        )
         for key in stager.stage(target.params["history"] or "")["missing"]:
             if key.startswith(node_copy.DB):
                 raise node_copy.report_damage(key, backup.path)

@@ -11,8 +11,13 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest, disk, history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import undo
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import Blueprint
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import node_restore
+from ansible_collections.eventstore.cluster.plugins.modules.es_restore import ARGUMENTS
 from tests.doubles import logs
 from tests.doubles.corruption import flip, renew_checksum
 from tests.doubles.imports import import_copy
@@ -158,3 +163,77 @@ def test_a_restore_to_a_point_after_a_scavenged_import_keeps_the_index(move: Mov
     move.new.history = "log~1@20280101T000000Z"
     move.new.restore(point)
     assert move.has_index() != is_scavenged_again
+
+
+def back_up_on_3_9(move: Move, copy: Path) -> backup_manifest.Backup:
+    write_index(copy / "index", move.at[-1])
+    backup = move.new.back_up(copy)
+    backup.version = "3.9.4"
+    (move.new.backups.path / backup.name / "backup.json").write_text(backup.to_text())
+    return backup
+
+
+def mark(db: Path, version: str) -> None:
+    history_marker.record("", str(db), history_marker.make_mark("original", version))
+
+
+@pytest.mark.parametrize("is_cut", [False, True])
+def test_an_import_keeps_its_version_and_is_restored_on_a_later_one(move: Move, is_cut: bool) -> None:
+    copy = move.copy()
+    mark(copy, "3.4.0")
+    backup, until = move.take(copy), move.at[-1] if is_cut else None
+    assert backup_manifest.load(backup).version == "3.4.0"
+    (warning,) = move.new.run("copied", check=True, blueprint=move.new.describe(until, backup.name)["blueprint"])[
+        "warnings"
+    ]
+    assert "no upgrade from there to 26.1.0" in warning
+    assert f"backup_verify -e backup_name={backup.name}" in warning
+    move.restore(backup, until)
+    assert read_records(move.new.db) == [it for it in read_records(copy) if not until or it.position < until]
+    assert (move.new.db / "log-history").read_text().endswith(" 26.1.0\n")
+    restore = undo.build_restore({"backup_name": backup.name}, "orders")
+    assert undo.advise_restore("To restore it", restore, "", "26.1.0", "3.4.0").commands == (restore,)
+
+
+def test_an_import_is_refused_by_an_earlier_version(move: Move) -> None:
+    copy = move.copy()
+    mark(copy, "26.2.0")
+    with pytest.raises(ServiceError, match="may not start"):
+        move.restore(move.take(copy))
+
+
+@pytest.mark.parametrize(("version", "is_kept"), [("3.9.4", False), ("4.1.4", True)])
+def test_a_node_does_not_keep_an_index_that_its_new_version_misreads(move: Move, version: str, is_kept: bool) -> None:
+    move.restore(move.take(move.copy()))
+    write_index(move.new.db / "index", move.at[-1])
+    mark(move.new.db, version)
+    move.restore(move.take(move.copy()))
+    assert move.has_index() == is_kept
+
+
+@pytest.mark.parametrize("is_playbook", [False, True])
+@pytest.mark.parametrize(("version", "is_kept"), [("4.0.3", False), ("3.9.4", True)])
+def test_the_index_of_a_backup_is_left_out_if_the_new_version_misreads_it(
+    move: Move, version: str, is_kept: bool, is_playbook: bool
+) -> None:
+    copy = move.copy()
+    backup = back_up_on_3_9(move, copy)
+    params = {name: option.get("default") for name, option in ARGUMENTS.items()}
+    params |= {"data": str(move.new.db), "history": move.new.history, "version": version, "cluster": {"name": "orders"}}
+    params |= {"path": move.new.params["path"], "backup": backup.name}
+    if is_playbook:
+        params["delta"] = {"is_local": True, "verify": True, "only_kept": False, "discard": False}
+        params["delta"]["blueprint"] = move.new.describe(backup=backup.name)["blueprint"]
+    for state in ("copied", "restored"):
+        node_restore.run(node_restore.open_target(params | {"state": state}), check=False)
+    assert (read_records(move.new.db), move.has_index()) == (read_records(copy), is_kept)
+
+
+@pytest.mark.parametrize(("version", "is_kept"), [("4.0.3", False), ("3.9.4", True)])
+def test_a_cut_takes_no_index_from_a_backup_before_the_upgrade_to_4_0(move: Move, version: str, is_kept: bool) -> None:
+    back_up_on_3_9(move, move.copy())
+    point = write_events(move.old, 2)[-1]
+    move.new.give(move.old.close())
+    mark(move.new.db, version)
+    move.new.params["version"] = version
+    assert ("index/indexmap" in Blueprint.unpack(move.new.describe(point)["blueprint"]).pieces) == is_kept
