@@ -61,18 +61,18 @@ def hides_gossip(view: View) -> bool:
     return view.answer.status == 404
 
 
+def _correct_target(view: View, ports_of_managers: t.Container[int]) -> Target:
+    """Return the target of a view for the next sweep, with what its answer has shown."""
+    target = view.target
+    if not view.gossip and not target.kind and target.address.port in ports_of_managers:
+        return replace(target, kind=MANAGER)
+    return replace(target, address=target.internal) if target.internal and hides_gossip(view) else target
+
+
 def add_members(cluster: ClusterView) -> list[Target]:
     """Return the targets of a sweep that began with managers, and the servers that their gossip adds."""
     ports = {manager.target.address.port for manager in cluster.managers if manager.target}
-    targets = []
-    for view in cluster.views:
-        is_silent_manager = not view.gossip and not view.target.kind and view.target.address.port in ports
-        if is_silent_manager:
-            targets.append(replace(view.target, kind=MANAGER))
-        elif view.target.internal and hides_gossip(view):
-            targets.append(replace(view.target, address=view.target.internal))
-        else:
-            targets.append(view.target)
+    targets = [_correct_target(view, ports) for view in cluster.views]
     # A host that was replaced stays listed as dead for 30 minutes.
     is_whole = cluster.size_is_given and sum(node.is_alive for node in cluster.nodes) >= cluster.cluster_size
     for server in cluster.servers:
