@@ -183,7 +183,7 @@ class WindowsService:
             readiness.make_contact(files.effective)  # which refuses a port of 0
         if occasion is StartReason.START:  # before a stop, the service itself holds the ports
             return list(filter(None, [self._explain_taken(files)]))
-        problems = []
+        problems: list[str] = []
         if occasion is StartReason.RESTART:
             self._node_files.next_folder = self._find_next_folder()
             problems += self._find_port_clashes(files)
