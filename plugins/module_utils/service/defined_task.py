@@ -82,7 +82,7 @@ def run(request: ServiceOptions, output: Output, result: Outcome) -> ServiceProc
 
 def _stops_until_same_start(request: ServiceOptions) -> bool:
     """Tell whether an operation stops the service, and will start it with the directories that it has now."""
-    return request.state == "stopped" and request.get_cluster_option("hold") in ("restore", "repair", "patch")
+    return request.state == "stopped" and request.cluster.hold in ("restore", "repair", "patch")
 
 
 def _replace(request: ServiceOptions, output: Output, result: Outcome, **given: t.Any) -> ServiceProcesses:
@@ -212,7 +212,7 @@ def _leads_to_start(request: ServiceOptions, provider: Provider) -> bool:
     """Tell whether the task starts the service, or stops it for an operation that starts it again."""
     if request.state == "started":
         return provider.pid() is None
-    return request.state == "restarted" or (request.state == "stopped" and bool(request.get_cluster_option("hold")))
+    return request.state == "restarted" or (request.state == "stopped" and bool(request.cluster.hold))
 
 
 def _make_definition(request: ServiceOptions) -> Definition:

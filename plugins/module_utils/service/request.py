@@ -7,10 +7,11 @@ from __future__ import annotations
 import os
 import socket
 import typing as t
-from dataclasses import dataclass, field, fields
+from dataclasses import dataclass, field, fields, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import REHEARSE, STOPS
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.cluster_options import ClusterOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 # The defaults of the times in the option ``cluster``, in seconds.
@@ -29,7 +30,10 @@ class Output(t.Protocol):
 
 @dataclass(frozen=True)
 class ServiceOptions:
-    """The module's documentation describes the fields. ``written``: the options that the task itself has."""
+    """The module's documentation describes the fields.
+
+    ``written``: the options that the task itself has. Without ``has_cluster``, ``cluster`` has only the defaults.
+    """
 
     name: str = ""
     kind: str = ""
@@ -52,7 +56,8 @@ class ServiceOptions:
     replaces: str = ""
     redefine: t.Sequence[str] | None = None
     start_empty: bool = False
-    cluster: t.Mapping[str, t.Any] | None = None
+    cluster: ClusterOptions = field(default_factory=lambda: ClusterOptions.parse(TIMES))
+    has_cluster: bool = False
     step: str = ""
     run_s: float = 0.0
     as_node: t.Mapping[str, t.Any] | None = None
@@ -67,6 +72,8 @@ class ServiceOptions:
         """Read the arguments of a task, which Ansible has validated."""
         given = {each.name: params[each.name] for each in fields(cls) if params.get(each.name) is not None}
         given["environment"] = {str(name): str(value) for name, value in given.get("environment", {}).items()}
+        given["has_cluster"] = "cluster" in given
+        given["cluster"] = ClusterOptions.parse({**TIMES, **given.get("cluster", {})})
         return cls(**given, check_mode=check_mode or given.get("step") == REHEARSE, written=written)
 
     @property
@@ -78,14 +85,16 @@ class ServiceOptions:
         """True if the task switches its unit off for good, as when another unit has taken its place."""
         return self.state == "absent" or (self.state == "stopped" and self.enabled is False)
 
-    def get_cluster_option(self, name: str) -> t.Any:
-        return (self.cluster or {}).get(name)
-
     def make_peers(self, *more: t.Any) -> ClusterClient | None:
-        """Read the option ``cluster`` if the task stops or starts nodes, else None. ``more`` is passed on."""
-        if self.cluster is None or self.state not in (*STOPS, "started"):
+        """Do as ``connect`` with the task's own option ``cluster``; None if it has none."""
+        return self.connect(self.cluster, *more) if self.has_cluster else None
+
+    def connect(self, cluster: ClusterOptions, *more: t.Any) -> ClusterClient | None:
+        """Make the client for a cluster if the task stops or starts nodes, else None. ``more`` is passed on."""
+        if self.state not in (*STOPS, "started"):
             return None
-        given = {**TIMES, **self.cluster, "as_node": self.as_node}
-        owner = given.get("owner") or f"{accounts.get_user_name(os.geteuid())}@{socket.gethostname()}:{os.getpid()}"
-        stall = max(given["stall"], self.timeout)
-        return ClusterClient({**given, "name": given.get("name") or self.name, "owner": owner, "stall": stall}, *more)
+        owner = cluster.owner or f"{accounts.get_user_name(os.geteuid())}@{socket.gethostname()}:{os.getpid()}"
+        completed = replace(
+            cluster, name=cluster.name or self.name, owner=owner, stall=max(cluster.stall, self.timeout)
+        )
+        return ClusterClient(completed, *more, as_node=self.as_node)

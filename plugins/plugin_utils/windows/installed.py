@@ -127,5 +127,5 @@ class InstalledManager(WindowsService):
                 self._explain_exit,
                 self._watch_work(),
                 was_started=was_started,
-                wait_s=self.request.get_cluster_option("wait"),
+                wait_s=self.request.cluster.wait,
             )

@@ -12,7 +12,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import TIMES
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import (
     Stop,
     find_stopped_nodes,
@@ -29,7 +28,7 @@ def wait_until_caught_up(
     work: t.Callable[[], float],
     *,
     was_started: bool,
-    wait_s: float | None,
+    wait_s: float,
     is_new: bool = False,
 ) -> list[str]:
     """Wait as after a restart. The first host of a stopped cluster cannot, and gets a warning after ``wait_s``.
@@ -53,8 +52,7 @@ def wait_until_caught_up(
         watch.add(cluster, time.monotonic())
         return cluster
 
-    timeout_s = TIMES["wait"] if wait_s is None else wait_s
-    elected = wait_until(lambda: look().master, bool, timeout_s=timeout_s)
+    elected = wait_until(lambda: look().master, bool, timeout_s=wait_s)
     if not elected.ok or not peers:
         return [f"{own.service} runs, but its cluster has no leader yet"]
     if not was_started and _is_surplus(look(), own):

@@ -67,6 +67,6 @@ class ManagerControl(Control):
                 self._check_exits,
                 self.measure_work,
                 was_started=was_started,
-                wait_s=self._request.get_cluster_option("wait"),
+                wait_s=self._request.cluster.wait,
                 is_new=is_younger(self._main, self._request.run_s),
             )

@@ -23,6 +23,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.request import ServiceOptions
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.cluster_options import (
+        ClusterOptions,
+    )
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 TIMEOUT_S = readiness.ANSWER_TIMEOUT_S
@@ -80,7 +83,7 @@ class ManagerCluster:
             "changed": False,
             "kind": view.MANAGER,
             "version": "",
-            "cluster": self._describe_cluster(request),
+            "cluster": self._complete_cluster(request).describe_servers(),
             "is_leader": any(node.is_alive and node.member and node.member.is_master for node in self._own),
             "is_running": is_running,
             "is_in_cluster": is_running and self._is_in_cluster(),
@@ -89,24 +92,22 @@ class ManagerCluster:
         }
 
     def make_peers(self, request: ServiceOptions, *more: t.Any) -> ClusterClient | None:
-        """Do as ``ServiceOptions.make_peers``; None if no other node is known, which refuses a stop."""
-        cluster = self._describe_cluster(request)
-        if self._is_single:  # which has no quorum to keep
-            cluster.setdefault("override", cluster["name"])
-        if not (cluster["endpoints"] or cluster.get("override")):
+        """Do as ``ServiceOptions.connect``; None if no other node is known, which refuses a stop."""
+        cluster = self._complete_cluster(request)
+        if self._is_single and not cluster.override:  # which has no quorum to keep
+            cluster = replace(cluster, override=cluster.name)
+        if not (cluster.endpoints or cluster.override):
             return None
-        return replace(request, cluster=cluster).make_peers(*more)
+        return request.connect(cluster, *more)
 
     def find_again(self) -> ManagerCluster:
         """Find the cluster of the nodes in the files, after their start."""
         return ManagerCluster(replace(self.manager, running=self.manager.planned, listening=()))
 
-    def _describe_cluster(self, request: ServiceOptions) -> dict[str, t.Any]:
-        """Return the option ``cluster``; what the task gives wins."""
-        given = {key: value for key, value in (request.cluster or {}).items() if value is not None}
+    def _complete_cluster(self, request: ServiceOptions) -> ClusterOptions:
+        """Return the option ``cluster`` with what was found."""
         endpoints = self._list_endpoints((request.as_node or {}).get("host", ""))
-        found = {"name": request.name, "endpoints": endpoints, "cluster_size": self.size or None}
-        return {**found, **given}
+        return request.cluster.complete(request.name, endpoints, self.size or None)
 
     def _list_endpoints(self, host: str) -> list[dict[str, str]]:
         if len(self._nodes) <= 1:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The option ``cluster`` of es_service: whom to ask before a stop or a start, and what the operator has typed."""
+"""Asks the servers of a cluster before a stop or a start."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.untruste
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import NodeData
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.cluster_options import ClusterOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.lease import LeaseClient
 
 SWEEP_TIMEOUT_S = 2.0
@@ -38,39 +39,37 @@ _TYPED = {
 
 
 class ClusterClient:
-    """The parsed option ``cluster``, and the queries to the nodes that it names.
+    """The queries to the nodes that the option ``cluster`` names. ``given`` is that option, parsed or not.
 
     ``alarm``: signal.alarm, in a process that may be killed if it is paused before a stop; the caller then sets it
     to 0. ``data``: what the play has seen of each node's data. ``starting``: the hosts that it starts now.
     ``as_node``: the option of that name. ``node_tls``: trusts the CAs like ``tls``, and shows the node's certificate.
     """
 
-    def __init__(self, given: t.Mapping[str, t.Any], alarm: t.Callable[[int], object] = lambda _seconds: None) -> None:
-        self.name: str = given["name"]
-        self.targets = query.read_endpoints(given["endpoints"], names=True) if given.get("endpoints") else []
-        self.size: int = given.get("cluster_size") or 0
-        self.whole = bool(given.get("whole"))
-        self.override: str = given.get("override") or ""
-        self.new: str = given.get("new") or ""
-        self.break_lease: str = given.get("break_lease") or ""
-        self.data = {name: NodeData.parse(seen) for name, seen in (given.get("data") or {}).items()}
-        self.starting: t.Sequence[str] = given.get("starting") or ()
-        self.corrupt: t.Sequence[str] = given.get("corrupt") or ()
-        self.alarm = alarm
-        self.owner: str = given.get("owner") or ""
-        self.hold: str = given.get("hold") or ""
-        self.hold_arguments = _select_given(given.get("hold_arguments") or {})
-        self.hold_limit: str = given.get("hold_limit") or ""
-        self.hold_owner: str = given.get("hold_owner") or ""
-        self.release_hold = bool(given.get("release_hold"))
-        self.as_node: t.Mapping[str, t.Any] | None = given.get("as_node")
-        self._sweeper = query.build_sweeper(given.get("tls"))
+    def __init__(
+        self,
+        given: ClusterOptions | t.Mapping[str, t.Any],
+        alarm: t.Callable[[int], object] = lambda _seconds: None,
+        *,
+        as_node: t.Mapping[str, t.Any] | None = None,
+    ) -> None:
+        options = given if isinstance(given, ClusterOptions) else ClusterOptions.parse(given)
+        self.name, self.size, self.whole = options.name, options.cluster_size or 0, options.whole
+        self.targets = query.read_endpoints(options.endpoints, names=True) if options.endpoints else []
+        self.override, self.new, self.break_lease = options.override, options.new, options.break_lease
+        self.data = {name: NodeData.parse(seen) for name, seen in options.data.items()}
+        self.starting, self.corrupt = options.starting, options.corrupt
+        self.alarm, self.as_node = alarm, as_node
+        self.owner, self.hold, self.release_hold = options.owner, options.hold, options.release_hold
+        self.hold_arguments = _select_given(options.hold_arguments)
+        self.hold_limit, self.hold_owner = options.hold_limit, options.hold_owner
+        self._sweeper = query.build_sweeper(options.tls)
         self.tls = self._sweeper.tls
-        self.node_tls = query.build_sweeper(given.get("tls")).tls
+        self.node_tls = query.build_sweeper(options.tls).tls
         self._sizes: dict[str, int | None] = {}  # with which each process runs
-        times: dict[str, float] = {option: given.get(option, 0.0) for option in ("settle", "wait", "stall", "calm")}
-        self.settle_s, self.wait_s, self.stall_s, self.calm_s = times.values()
-        _refuse_bad_values(given, times)
+        self.settle_s, self.wait_s = options.settle, options.wait
+        self.stall_s, self.calm_s = options.stall, options.calm
+        _refuse_bad_values(options)
 
     def introduce(self, identity: Identity) -> None:
         """Ask the nodes with the certificate of one, for what they tell only each other."""
@@ -131,15 +130,16 @@ def _select_given(arguments: t.Mapping[str, t.Any]) -> dict[str, str]:
     return {str(name): str(value) for name, value in arguments.items() if value not in ("", None)}
 
 
-def _refuse_bad_values(given: t.Mapping[str, t.Any], times: t.Mapping[str, float]) -> None:
+def _refuse_bad_values(options: ClusterOptions) -> None:
     """Raise ServiceError for a time that is none, and for a confirmation that is not the cluster's name."""
-    name = given["name"]
+    name = options.name
+    times = {"settle": options.settle, "wait": options.wait, "stall": options.stall, "calm": options.calm}
     for option, seconds in times.items():
         if not 0 <= seconds < float("inf"):
             raise ServiceError(f"expected a number of 0 or more, got {seconds}", where=f"cluster.{option}")
-    for option, hint in _TYPED.items():
-        typed = given.get(option) or name
-        if typed != name:
+    for option, typed in (("override", options.override), ("new", options.new)):
+        if typed and typed != name:
+            hint = _TYPED[option]
             raise ServiceError(f"{option} is {typed!r}, but the cluster is {name!r}", where="cluster", hint=hint)
 
 

@@ -17,11 +17,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
     Manager,
     ManagerCluster,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.cluster_options import ClusterOptions
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.servers import parse_options
 from tests.doubles.gossip.answers import AWAY, HEALTHY, REFUSED, Network, cluster_of, status
 
-TASK = ServiceOptions("es", as_node={"host": "one"}, timeout=0, cluster={"stall": 0, "calm": 0})
+TASK = ServiceOptions("es", as_node={"host": "one"}, timeout=0, cluster=ClusterOptions(settle=1, wait=15))
 OWN = (frozenset({Endpoint("10.0.0.1", 2112)}),)
 RUNNING, STOPPED, CHANGED = Stop("es", OWN, 3), Stop("es", ()), Stop("es", OWN, None)
 SEEDS = "DiscoverViaDns: false\nGossipSeed: ['10.0.0.2:30777']"

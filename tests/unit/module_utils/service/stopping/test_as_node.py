@@ -19,7 +19,7 @@ def test_the_own_node_is_named_and_a_dry_run_stays_one(
     given = {**dict.fromkeys(("leaving", "batch", "may_skip", "unfiltered"), ()), "host": "es1", "is_exempt": False}
     given["is_decided"] = bool(override)
     peers = ClusterClient(
-        {"name": "orders", "endpoints": ["127.0.0.1:1", "127.0.0.2:1"], "override": override, "as_node": given}
+        {"name": "orders", "endpoints": ["127.0.0.1:1", "127.0.0.2:1"], "override": override}, as_node=given
     )
     monkeypatch.setattr(peers, "sweep", MagicMock())
     monkeypatch.setattr(as_node.conditions, "find_stopped_nodes", lambda *_of: [MagicMock(target=peers.targets[1])])
