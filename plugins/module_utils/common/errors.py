@@ -8,6 +8,7 @@ A ``Problem`` is reported, an ``EventStoreError`` is raised; an error that stand
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import errno
 import json
 import re
@@ -179,9 +180,13 @@ class Remedy:
         commands = [command.facts() for command in self.commands]
         return {"purpose": self.purpose, "commands": commands, "discards": self.discards}
 
-    def __str__(self) -> str:
+    def introduce(self, action: str) -> str:
+        """Return a sentence with the purpose and the cost of this remedy, which ends with ``action``."""
         cost = f" (discards {self.discards})" if self.discards else ""
-        return f"{self.purpose}{cost}: {', then '.join(map(str, self.commands))}"
+        return f"{self.purpose}{cost}: {action}"
+
+    def __str__(self) -> str:
+        return self.introduce(", then ".join(map(str, self.commands)))
 
 
 SEE_STATUS = Remedy("To see the cluster and its problems", Playbook("status"))
@@ -209,10 +214,35 @@ def order_remedies(remedies: t.Iterable[Remedy]) -> tuple[Remedy, ...]:
 
 def append_remedies(hint: str, remedies: t.Iterable[Remedy]) -> str:
     """Add a sentence to a hint for each remedy that the hint does not name yet."""
-    for remedy in order_remedies(remedies):
-        if str(remedy) not in hint:
-            hint = f"{end_sentence(hint)} {remedy}".lstrip()
+    return _append_sentences(hint, order_remedies(remedies))
+
+
+def _append_sentences(hint: str, sentences: t.Iterable[Remedy | str]) -> str:
+    for sentence in map(str, sentences):
+        if sentence not in hint:
+            hint = f"{end_sentence(hint)} {sentence}".lstrip()
     return hint
+
+
+# Returns a remedy that works for the reader of a message, or a sentence if no command does.
+Adapt = t.Callable[[Remedy], t.Union[Remedy, str]]
+_adapt: contextvars.ContextVar[Adapt] = contextvars.ContextVar("adapt", default=lambda remedy: remedy)
+
+
+@contextlib.contextmanager
+def adapt_remedies(adapt: Adapt) -> t.Iterator[None]:
+    """Pass the remedies of all problems and errors that are made meanwhile through ``adapt``."""
+    token = _adapt.set(adapt)
+    try:
+        yield
+    finally:
+        _adapt.reset(token)
+
+
+def _advise(hint: str, remedies: t.Iterable[Remedy]) -> tuple[str, tuple[Remedy, ...]]:
+    """Return the whole hint of a problem or an error, and the remedies that it names."""
+    adapted = list(map(_adapt.get(), order_remedies(remedies)))
+    return _append_sentences(hint, adapted), tuple(each for each in adapted if isinstance(each, Remedy))
 
 
 @dataclass(frozen=True)
@@ -232,8 +262,9 @@ class Problem:
     subject: str = ""
 
     def __post_init__(self) -> None:
-        object.__setattr__(self, "remedies", order_remedies(self.remedies))
-        object.__setattr__(self, "hint", append_remedies(self.hint, self.remedies))
+        hint, remedies = _advise(self.hint, self.remedies)
+        object.__setattr__(self, "remedies", remedies)
+        object.__setattr__(self, "hint", hint)
 
     def facts(self) -> ProblemFacts:
         facts: ProblemFacts = {"code": self.code, "text": self.text, "hint": self.hint, "where": self.where}
@@ -312,8 +343,7 @@ class EventStoreError(Exception):
         super().__init__(problem)
         self.problem = problem
         self.where = where
-        self.remedies = order_remedies(remedies)
-        self.hint = append_remedies(hint, self.remedies)
+        self.hint, self.remedies = _advise(hint, remedies)
         self.codes = tuple(codes)
 
     @classmethod

@@ -33,6 +33,7 @@ class ServiceOptions:
     """The module's documentation describes the fields.
 
     ``written``: the options that the task itself has. Without ``has_cluster``, ``cluster`` has only the defaults.
+    ``is_handler``: it is an operator's own task for an installed service.
     """
 
     name: str = ""
@@ -60,6 +61,7 @@ class ServiceOptions:
     has_cluster: bool = False
     step: str = ""
     run_s: float = 0.0
+    is_handler: bool = False
     as_node: t.Mapping[str, t.Any] | None = None
     upgrade: t.Mapping[str, t.Any] | None = None
     check_mode: bool = False
@@ -72,6 +74,7 @@ class ServiceOptions:
         """Read the arguments of a task, which Ansible has validated."""
         given = {each.name: params[each.name] for each in fields(cls) if params.get(each.name) is not None}
         given["environment"] = {str(name): str(value) for name, value in given.get("environment", {}).items()}
+        given["is_handler"] = bool(params.get("reader"))
         given["has_cluster"] = "cluster" in given
         given["cluster"] = ClusterOptions.parse({**TIMES, **given.get("cluster", {})})
         return cls(**given, check_mode=check_mode or given.get("step") == REHEARSE, written=written)
@@ -97,4 +100,4 @@ class ServiceOptions:
         completed = replace(
             cluster, name=cluster.name or self.name, owner=owner, stall=max(cluster.stall, self.timeout)
         )
-        return ClusterClient(completed, *more, as_node=self.as_node)
+        return ClusterClient(completed, *more, as_node=self.as_node, is_handler=self.is_handler)

@@ -6,7 +6,7 @@ from __future__ import annotations
 import contextlib
 import typing as t
 from types import SimpleNamespace
-from unittest.mock import MagicMock
+from unittest.mock import MagicMock, patch
 
 import pytest
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
@@ -21,11 +21,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     SEE_STATUS,
     Again,
     Playbook,
+    Problem,
     Remedy,
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
+from ansible_collections.eventstore.cluster.plugins.module_utils.service import task as service_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import installed, reload, replacement, service
@@ -488,16 +489,39 @@ def test_only_a_node_that_this_run_has_started_with_its_files_can_do_without_its
     ],
 )
 def test_the_advice_for_a_handler_needs_no_plan(turn: Turn, remedy: Remedy, advice: str) -> None:
-    error = ServiceError("refused", hint=ClusterClient({"name": "es"}).advise_override(), remedies=[remedy])
     turn.variables["ansible_inventory_sources"] = ["hosts.yml"]
-    result = handle(turn, "es1", {"failed": True, "exception": str(error), **error.facts()})
-    assert advice in result["msg"]
+    result = refuse_on_host(turn, remedy)
+    assert result["msg"].count(advice) == 1
     assert not any(word in str(result) for word in ("ansible-playbook", "'playbook'", "stop_cluster", "new_cluster"))
 
 
 def test_an_inventory_with_a_plan_is_sent_to_the_playbooks(turn: Turn) -> None:
     turn.variables["eventstore_version"] = "26.0.3"
-    assert str(SEE_STATUS) in handle(turn, "es1", ServiceError("refused", remedies=[SEE_STATUS]))["msg"]
+    assert str(SEE_STATUS) in refuse_on_host(turn, SEE_STATUS)["msg"]
+
+
+def test_an_error_of_the_controller_is_made_for_the_same_reader(turn: Turn, monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(*_given: object) -> None:
+        raise ServiceError.of(Problem("held", "refused", "", remedies=[Remedy("To see why", Playbook("status"))]))
+
+    monkeypatch.setattr(ActionModule, "_stop_installed", refuse)
+    assert handle(turn, "es1", DONE)["msg"].count("eventstore.cluster.status -i adopted.yml") == 1
+    assert str(SEE_STATUS) in str(ServiceError("a later error", remedies=[SEE_STATUS]))
+
+
+def refuse_on_host(turn: Turn, remedy: Remedy) -> dict[str, t.Any]:
+    """Return the failure of a module that gets the arguments of a handler, and refuses with this remedy."""
+
+    def refuse(module: SimpleNamespace) -> None:
+        hint = service_task.make_peers(module.params).advise_override()
+        raise ServiceError.of(Problem("no-majority", "refused", hint, remedies=[remedy]))
+
+    with patch.object(ActionModule, "_stop_installed", return_value=DONE) as stop:
+        handle(turn, "es1", DONE)
+    module = SimpleNamespace(params={**stop.call_args.args[0], "cluster": {}})
+    with patch.object(service_task, "_run", refuse), pytest.raises(ServiceError) as raised:
+        service_task.run(module)
+    return raised.value.facts()
 
 
 def test_a_roll_fails_once_a_majority_has_restarted_without_finding_a_leader(turn: Turn) -> None:

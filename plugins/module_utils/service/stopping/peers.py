@@ -28,14 +28,7 @@ OPTIONS = "/info/options"
 # Certificate, key and password of the key. A PKCS #12 file has the key itself, and then that one is empty.
 Identity = tuple[str, str, str]
 
-# The controller takes this out of the messages of an operator's own handler.
-IN_PLAYBOOKS = "; in the collection's playbooks, give that name in the variable stop_cluster"
-
-_TYPED = {
-    "override": f"Nothing was stopped. Type the name of the cluster that may lose its quorum{IN_PLAYBOOKS}",
-    "new": "Nothing was started. Type the name of the cluster that may start without data; in a playbook, that is the "
-    "variable new_cluster",
-}
+_IN_PLAYBOOKS = "; in the collection's playbooks, give that name in the variable stop_cluster"
 
 
 class ClusterClient:
@@ -44,6 +37,7 @@ class ClusterClient:
     ``alarm``: signal.alarm, in a process that may be killed if it is paused before a stop; the caller then sets it
     to 0. ``data``: what the play has seen of each node's data. ``starting``: the hosts that it starts now.
     ``as_node``: the option of that name. ``node_tls``: trusts the CAs like ``tls``, and shows the node's certificate.
+    ``is_handler``: messages are for an operator's own task, and name no variable of the playbooks.
     """
 
     def __init__(
@@ -52,6 +46,7 @@ class ClusterClient:
         alarm: t.Callable[[int], object] = lambda _seconds: None,
         *,
         as_node: t.Mapping[str, t.Any] | None = None,
+        is_handler: bool = False,
     ) -> None:
         options = given if isinstance(given, ClusterOptions) else ClusterOptions.parse(given)
         self.name, self.size, self.whole = options.name, options.cluster_size or 0, options.whole
@@ -69,7 +64,8 @@ class ClusterClient:
         self._sizes: dict[str, int | None] = {}  # with which each process runs
         self.settle_s, self.wait_s = options.settle, options.wait
         self.stall_s, self.calm_s = options.stall, options.calm
-        _refuse_bad_values(options)
+        self._in_playbooks = "" if is_handler else _IN_PLAYBOOKS
+        _refuse_bad_values(options, self._in_playbooks)
 
     def introduce(self, identity: Identity) -> None:
         """Ask the nodes with the certificate of one, for what they tell only each other."""
@@ -117,7 +113,7 @@ class ClusterClient:
         """Say how to stop without the checks, as the end of a sentence."""
         return (
             f"add cluster: {{override: {self.name}}} to the task, whose hosts then all stop at the same time"
-            f"{IN_PLAYBOOKS}"
+            f"{self._in_playbooks}"
         )
 
     def make_lease_client(self, refused: str = "not stopped") -> LeaseClient | None:
@@ -130,16 +126,21 @@ def _select_given(arguments: t.Mapping[str, t.Any]) -> dict[str, str]:
     return {str(name): str(value) for name, value in arguments.items() if value not in ("", None)}
 
 
-def _refuse_bad_values(options: ClusterOptions) -> None:
+def _refuse_bad_values(options: ClusterOptions, in_playbooks: str) -> None:
     """Raise ServiceError for a time that is none, and for a confirmation that is not the cluster's name."""
     name = options.name
     times = {"settle": options.settle, "wait": options.wait, "stall": options.stall, "calm": options.calm}
     for option, seconds in times.items():
         if not 0 <= seconds < float("inf"):
             raise ServiceError(f"expected a number of 0 or more, got {seconds}", where=f"cluster.{option}")
+    hints = {
+        "override": f"Nothing was stopped. Type the name of the cluster that may lose its quorum{in_playbooks}",
+        "new": "Nothing was started. Type the name of the cluster that may start without data; in a playbook, that is "
+        "the variable new_cluster",
+    }
     for option, typed in (("override", options.override), ("new", options.new)):
         if typed and typed != name:
-            hint = _TYPED[option]
+            hint = hints[option]
             raise ServiceError(f"{option} is {typed!r}, but the cluster is {name!r}", where="cluster", hint=hint)
 
 

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Tells the module who reads its errors, so that it can suggest commands that work with that inventory."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_line import read_command_line
+
+_OF_A_PLAN = ("preflight_plan", "eventstore_version", "eventstore_cluster_name", "eventstore_int_ip")
+
+
+def describe_reader(host: str, variables: t.Mapping[str, t.Any], *, becomes: bool) -> dict[str, object]:
+    """Return the option ``reader`` of es_service. ``variables``: those of the task."""
+    access = list(read_command_line().access)
+    if "-i" not in access:
+        for source in variables.get("ansible_inventory_sources", ()):
+            access += ["-i", str(source)]
+    if becomes and "-b" not in access:
+        access.append("-b")
+    return {"command": ["ansible", host, *access], "has_plan": any(name in variables for name in _OF_A_PLAN)}
