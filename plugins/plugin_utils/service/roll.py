@@ -21,7 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.stop_lock import name_locks
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Result
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.result_types import ServiceResult
 
 _NOTE = "failed restarts"
 _OUTSIDE_NOTE = "restarts without a leader"
@@ -66,7 +66,7 @@ class Roll:
         """Tell whether a node of this batch was started, and was not seen to join, as with wrong seeds."""
         return bool(notes.load(self._alone_note))
 
-    def watch(self, restart: t.Callable[[], Result], *, is_absent: bool) -> Result:
+    def watch(self, restart: t.Callable[[], ServiceResult], *, is_absent: bool) -> ServiceResult:
         """Make the restart, and record a failure for the other hosts.
 
         ``is_absent``: the node is stopped or outside the cluster, perhaps because of the same change in an earlier run.
@@ -98,7 +98,7 @@ class Roll:
             self._record(_FAILED)
         return result
 
-    def _count_outside(self, result: Result) -> Result:
+    def _count_outside(self, result: ServiceResult) -> ServiceResult:
         """Fail once a majority has restarted without finding a leader: with sound files it would have elected one."""
         with notes.lock_note(_OUTSIDE_NOTE):
             entries = notes.load(_OUTSIDE_NOTE) or {}
@@ -113,7 +113,13 @@ class Roll:
             "They were left running. Check their seeds, their certificates and the network, and then restart them",
             self._service,
         )
-        return {**result, **ServiceError.of(problem).facts(), "failed": True, "changed": True}
+        return {
+            **result,
+            "msg": str(ServiceError.of(problem)),
+            "codes": [problem.code],
+            "failed": True,
+            "changed": True,
+        }
 
     def _forget_outside(self) -> None:
         """Begin the count again, because a node has found a leader."""

@@ -11,7 +11,8 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import types as gossip
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState, NodeState
-from ansible_collections.eventstore.cluster.plugins.modules import es_gossip_facts, es_preflight, es_servers
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.result_types import Process, ServiceResult
+from ansible_collections.eventstore.cluster.plugins.modules import es_gossip_facts, es_preflight, es_servers, es_service
 from tests.unit.plugin_utils.windows.test_windows_preflight import controller, look, planned  # noqa: F401 -- a fixture
 
 PREFLIGHT = yaml.safe_load(es_preflight.RETURN)
@@ -59,3 +60,11 @@ def test_the_gossip_facts_have_the_documented_keys() -> None:
 )
 def test_their_parts_have_the_documented_keys(name: str, declared: type) -> None:
     assert set(declared.__annotations__) <= list_named_keys(GOSSIP[name])
+
+
+def test_the_result_of_a_service_has_the_documented_keys() -> None:
+    documented = yaml.safe_load(es_service.RETURN)
+    of_any_task = {"changed", "failed", "unreachable", "msg", "warnings", "diff", "remedies"}
+    for_the_action = {"handed_over", "is_alone", "is_outside"}
+    assert set(ServiceResult.__annotations__) == set(documented) | of_any_task | for_the_action
+    assert set(Process.__annotations__) == list_named_keys(documented["processes"])
