@@ -175,7 +175,7 @@ class InstalledControl(Control):
             return
         is_in_place, found = coming.directory == used, coming.database
         other = "another database"
-        if found and is_in_place and not found.header:  # it is unreadable
+        if is_in_place and database_summary.is_unreadable(found):
             return
         if found and held.is_same(found):
             if found.writer >= held.writer or self._can_catch_up():

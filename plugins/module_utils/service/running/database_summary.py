@@ -38,6 +38,10 @@ class DatabaseSummary:
         return has_grown and self.first_chunk != later.first_chunk  # a scavenge has rewritten it
 
 
+def is_unreadable(database: DatabaseSummary | None) -> bool:
+    return database is not None and not database.header
+
+
 def read_directory(directory: str) -> DatabaseSummary | None:
     """Describe the database in a directory; None if it has none."""
     try:

@@ -109,9 +109,9 @@ def _compare_data(before: NodeAtStop, now: Opened, leader_has: t.Callable[[int],
     is_in_place = now.directory == before.directory
     left = _read_left_behind(before)
     old, new = left if left and not is_in_place else before.database, now.database
-    if not old or not old.writer or (is_in_place and new and not new.header):  # nothing is lost, or nothing is known
+    if not (old and old.writer) or (is_in_place and database_summary.is_unreadable(new)):
         return Difference()
-    is_member = (before.size or 1) > 1 and now.size != 1 and bool(now.directory)
+    is_member = _stays_a_member(before, now)
     if new and old.is_same(new):
         # A member gets the rest from the others. Its switchover has added an epoch, which no earlier copy has.
         if new.writer >= old.writer or (is_member and (before.is_restart or leader_has(old.writer))):
@@ -121,10 +121,17 @@ def _compare_data(before: NodeAtStop, now: Opened, leader_has: t.Callable[[int],
     is_emptied = not left and not (new and new.id)
     if is_emptied and is_member and not before.is_restart and leader_has(old.writer):
         return Difference(warning=f"its data are gone from {before.directory}, so it copies those of the leader")
-    if is_in_place:
-        return Difference(f"its data were in {before.directory}, but it now finds another database there, or none")
-    other = now.directory or "memory"
-    return Difference(f"its data were in {before.directory}, but it now starts with another database in {other}")
+    return Difference(fault=_describe_other(before.directory, now.directory))
+
+
+def _stays_a_member(before: NodeAtStop, now: Opened) -> bool:
+    return (before.size or 1) > 1 and now.size != 1 and bool(now.directory)
+
+
+def _describe_other(former: str, directory: str) -> str:
+    if directory == former:
+        return f"its data were in {former}, but it now finds another database there, or none"
+    return f"its data were in {former}, but it now starts with another database in {directory or 'memory'}"
 
 
 def _read_left_behind(before: NodeAtStop) -> DatabaseSummary | None:

@@ -138,8 +138,8 @@ def _refuse_bad_values(options: ClusterOptions, in_playbooks: str) -> None:
         "new": "Nothing was started. Type the name of the cluster that may start without data; in a playbook, that is "
         "the variable new_cluster",
     }
-    for option, typed in (("override", options.override), ("new", options.new)):
-        if typed and typed != name:
+    for option, typed in (("override", options.override or name), ("new", options.new or name)):
+        if typed != name:
             hint = hints[option]
             raise ServiceError(f"{option} is {typed!r}, but the cluster is {name!r}", where="cluster", hint=hint)
 
