@@ -113,7 +113,7 @@ def test_a_node_loads_a_pkcs12_file(nodes: ModernNodes, tmp_path: Path, monkeypa
     assert run_job(tmp_path).startswith("0 es1/database: nothing new")
 
     monkeypatch.setenv("PATH", str(tmp_path / "bin"))
-    assert "Install openssl" in run_job(tmp_path)
+    assert run_job(tmp_path) == f"1 {file}: cannot be read as PKCS #12"
     write_job(nodes, {"CertificateStoreName": "My"}, tmp_path, monkeypatch)
     assert run_job(tmp_path).startswith("1 es1/database: the job knows no certificate file")
 

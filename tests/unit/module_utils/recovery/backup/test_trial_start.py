@@ -204,7 +204,8 @@ def test_no_node_starts_where_only_root_could_work(
     tmp_path.chmod(0o700)
     with pytest.raises(ServiceError, match=reason):
         trial_start.verify_backup(trial.backup, trial_start.Software("node", "26.1.0", {"Db": f"{tmp_path}/live"}), 1)
-    assert not (hasattr(trial, "how") or trial.backups.read_status(trial.backup.name).failed)
+    assert not hasattr(trial, "how")
+    assert not trial.backups.read_status(trial.backup.name).failed
 
 
 def test_a_user_other_than_root_also_gets_links(trial: Trial) -> None:
