@@ -122,7 +122,7 @@ def _make(
     extensions: t.Sequence[x509.ExtensionType] = (),
 ) -> Pair:
     key = key or ec.generate_private_key(ec.SECP256R1())
-    subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
+    subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)] if common_name else [])
     now = datetime.now(timezone.utc)
     builder = (
         x509.CertificateBuilder()

@@ -357,7 +357,7 @@ class ModernNode(Node):
         return is_accepted
 
     def _accepts(self, shown: certificate.Certificate, reserved: str, named: str = "") -> bool:
-        why = tls.denial(shown, reserved, named)
+        why = tls.denial(shown, reserved, self.traits, named)
         if not why and self.traits.key_usages:  # a reload does not change this option
             why = tls.check_usages(shown, needs_client=not self.named.get("DisableClientAuthEkuValidation"))
         if why:
@@ -371,7 +371,7 @@ class ModernNode(Node):
             self.log("Skipping reload of certificates since TLS is disabled.", source="ClusterVNode")
         else:
             try:
-                self.identity = tls.load(self._reread(), self.log, self.identity)
+                self.identity = tls.load(self._reread(), self.log, self.traits, self.identity)
             except (tls.Refused, EventStoreError) as refused:
                 if isinstance(refused, tls.Refused) and refused.line:
                     self.log(refused.line, ERROR, source="OptionsCertificateProvider")

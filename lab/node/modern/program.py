@@ -200,7 +200,7 @@ def dump(effective: Effective) -> str:
 async def _serve(
     effective: Effective, named: dict[str, t.Any], log: Log, reread: t.Callable[[], dict[str, t.Any]]
 ) -> int:
-    identity = None if named["Insecure"] else tls.load(named, log)
+    identity = None if named["Insecure"] else tls.load(named, log, TRAITS)
     refusing = Path(named["Db"]) / REFUSING
     if refusing.is_file() and VERSION in refusing.read_text(encoding="utf-8").split():
         log(

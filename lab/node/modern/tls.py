@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import base64
 import binascii
+import codecs
 import contextlib
 import ctypes
 import hashlib
@@ -23,6 +24,7 @@ import typing as t
 import warnings
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import certificate
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.tls import ENDINGS
@@ -30,12 +32,15 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import mem
 from lab.node.modern.log import WARNING
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import Traits
     from lab.node.modern.log import Log
 
 WARNING_DAYS = 30
 
 _BLOCK = re.compile(rb"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", re.DOTALL)
 _TRUSTED = re.compile(rb"-----BEGIN TRUSTED CERTIFICATE-----([^-]*)")
+_LABEL = r"[a-z0-9\x80-\U0010ffff-]+"
+_DNS_NAME = re.compile(rf"(?:\*\.{_LABEL}\.)?{_LABEL}(?:\.{_LABEL})*")
 _KEYS = ("PRIVATE KEY", "RSA PRIVATE KEY", "ENCRYPTED PRIVATE KEY")
 _RSA = bytes.fromhex("2a864886f70d010101")  # the algorithm in a PKCS #8 key: 1.2.840.113549.1.1.1
 # OpenSSL refuses what the servers load; then no client gets through to them.
@@ -81,8 +86,15 @@ def common_name(subject: str) -> str:
     return next((part[3:] for part in subject.split(", ") if part.startswith("CN=")), "")
 
 
-def matches(name: str, reserved: str) -> bool:
-    """``*.es.example.org`` stands for one label, and for no name with fewer than three."""
+def matches(name: str, reserved: str, traits: Traits) -> bool:
+    """``*.es.example.org`` stands for one label, and for no name with fewer than three.
+
+    From 23.10 on, case does not count, and a name that is no DNS name does not even match itself (measured on 26.1.0).
+    """
+    if not traits.shared_name:
+        name, reserved = name.lower(), reserved.lower()
+        if not (_DNS_NAME.fullmatch(name) or is_ip(name)):
+            return False
     label, _dot, rest = name.partition(".")
     is_wildcard = reserved.startswith("*.") and reserved.count(".") > 1
     return name == reserved or (is_wildcard and label not in ("", "*") and rest == reserved[2:])
@@ -93,12 +105,12 @@ def carries(shown: certificate.Certificate, host: str) -> bool:
     return any(name == host or (name.startswith("*.") and host.partition(".")[2] == name[2:]) for name in shown.names)
 
 
-def denial(shown: certificate.Certificate, reserved: str, named: str = "") -> str:
+def denial(shown: certificate.Certificate, reserved: str, traits: Traits, named: str = "") -> str:
     """Why this is not the certificate of a node, if ``named``, of the one at this host; "" if it is."""
     name = common_name(shown.subject)
     if not shown.names:
         return "its certificate does not have any IP or DNS Subject Alternative Names (SAN)"
-    if not matches(name, reserved):
+    if not matches(name, reserved, traits):
         return f"its CN: {name} does not match with the reserved node CN: {reserved}"
     if named and not carries(shown, named):
         return f"{WRONG_NAME}: {named} is none of {', '.join(shown.names)}"
@@ -127,10 +139,10 @@ def problem(error: Exception) -> str:
     return str(error)
 
 
-def load(options: t.Mapping[str, t.Any], log: Log, previous: Identity | None = None) -> Identity:
+def load(options: t.Mapping[str, t.Any], log: Log, traits: Traits, previous: Identity | None = None) -> Identity:
     """Read all files again; ``Refused`` where the server does not take them."""
     if options["CertificatePrivateKeyFile"]:
-        key, bundle = _key(options), _certificates(options)
+        key, bundle = _key(options, traits), _certificates(options)
     else:
         key, bundle = _read_pkcs12(options)
     roots = _roots(Path(options["TrustedRootCertificatesPath"]), log)
@@ -143,12 +155,13 @@ def load(options: t.Mapping[str, t.Any], log: Log, previous: Identity | None = N
     before, now = previous.thumbprint if previous else "", _thumbprint(bundle[0])
     prints = f"Previous thumbprint: {log.quoted(before)}, New thumbprint: {log.quoted(now)}"
     log(f"Loading the node's certificate. Subject: {log.quoted(own.subject)}, {prints}")
-    reserved = options.get("CertificateReservedNodeCommonName") or common_name(own.subject)
-    if not matches(common_name(own.subject), reserved):
-        told = f"does not match with the CertificateReservedNodeCommonName configuration setting: {reserved}"
-        raise Refused(f"Certificate CN: {common_name(own.subject)} {told}")
     password = options.get("CertificatePrivateKeyPassword") or ""
     served = _context(ssl.PROTOCOL_TLS_SERVER, bundle, key, password, roots)
+    given = options.get("CertificateReservedNodeCommonName")
+    reserved = given or common_name(own.subject)
+    if given and not matches(common_name(own.subject), reserved, traits):
+        told = f"does not match with the CertificateReservedNodeCommonName configuration setting: {reserved}"
+        raise Refused(f"Certificate CN: {common_name(own.subject)} {told}")
     served.verify_mode = ssl.CERT_OPTIONAL
     # As a client a node sends its own certificate alone, and no other of its file.
     asking = _context(ssl.PROTOCOL_TLS_CLIENT, bundle[:1], key, password, [*roots, *bundle[1:]])
@@ -208,13 +221,16 @@ def _read_pkcs12(options: t.Mapping[str, t.Any]) -> tuple[bytes, list[bytes]]:
     if done.returncode:
         raise Refused("The certificate data cannot be read with the provided password, the password may be incorrect.")
     blocks = _BLOCK.findall(done.stdout)
+    if not certificate.parse(ssl.PEM_cert_to_DER_cert(blocks[0].decode("ascii"))).has_rsa_key:
+        del blocks[1:]  # the server then reads the file by other means, which find only the node's own
     return _BLOCK.sub(b"", done.stdout), [ssl.PEM_cert_to_DER_cert(block.decode("ascii")) for block in blocks]
 
 
-def _key(options: t.Mapping[str, t.Any]) -> bytes:
+def _key(options: t.Mapping[str, t.Any], traits: Traits) -> bytes:
     """The key as PEM. The server takes the first line for the header and the last one for the footer."""
     path = options["CertificatePrivateKeyFile"]
     raw = _read(path, missing=f"System.IO.FileNotFoundException: Could not find file '{path}'.")
+    raw = raw.removeprefix(codecs.BOM_UTF8)
     lines = raw.decode("ascii", "replace").splitlines()
     if not lines:
         raise Refused(exception="System.IndexOutOfRangeException: Index was outside the bounds of the array.")
@@ -225,6 +241,8 @@ def _key(options: t.Mapping[str, t.Any]) -> bytes:
         content = b""
     if not lines[0].startswith("-----BEGIN ") or not lines[-1].startswith("-----END ") or not content:
         raise Refused(exception="System.FormatException: The input is not a valid Base-64 string")
+    if kind != "RSA PRIVATE KEY" and not traits.encrypted_keys:  # it takes every key for PKCS #1
+        raise Refused(exception=_EMPTY)
     if kind not in _KEYS:
         raise Refused(exception=f"System.ArgumentException: Unsupported private key file format: BEGIN {kind}")
     if kind == "PRIVATE KEY" and _RSA not in content[:40]:

@@ -16,6 +16,8 @@ import uuid
 import zipfile
 from pathlib import Path
 
+from cryptography.hazmat.primitives.serialization import PrivateFormat
+
 from tests.doubles.certificates import Pair, authority, leaf, rsa_key
 from tests.integration.lab.nodes import EVENTS, Reply, until
 
@@ -158,7 +160,7 @@ class ModernNodes:
         certs = self.directory / str(number) / "certs"
         (certs / "ca").mkdir(parents=True, exist_ok=True)
         (certs / "node.crt").write_bytes(pair.certificate_pem)
-        (certs / "node.key").write_bytes(pair.key_pem())
+        (certs / "node.key").write_bytes(pair.key_pem(PrivateFormat.TraditionalOpenSSL))
         for old in (certs / "ca").iterdir():
             old.unlink()
         for count, each in enumerate(authorities or [authority()]):

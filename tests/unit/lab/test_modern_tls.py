@@ -10,12 +10,14 @@ import pytest
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from lab.node.modern import tls
 from lab.node.modern.log import Log
 from lab.node.modern.series import series
 from tests.doubles.certificates import Pair, authority, leaf, rsa_key
 
 NAMES = ("127.0.0.1", "node1.es.test")
+TRAITS = server_traits.traits("24.10.4")
 KEY = "CertificatePrivateKeyFile"
 
 
@@ -39,7 +41,7 @@ def lay(folder: Path, pair: Pair, **files: bytes | None) -> dict[str, t.Any]:
 
 def refusal(options: dict[str, t.Any]) -> str:
     try:
-        tls.load(options, Log(series("24.10.4")))
+        tls.load(options, Log(series("24.10.4")), TRAITS)
     except tls.Refused as refused:
         return f"{refused.line} {refused.exception}"
     return ""
