@@ -9,6 +9,7 @@ outside of the cluster (``DENIED``).
 
 from __future__ import annotations
 
+import re
 import typing as t
 from dataclasses import dataclass, replace
 
@@ -23,9 +24,10 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import Certificate
 
 REFUSED, DENIED = "certificate-refused", "certificate-denied"
-ADVICE = ENDS_SOON, USAGES, UNUSED, CLIENTS, OTHER_AUTHORITY, SHARED_AUTHORITY = (
+ADVICE = ENDS_SOON, USAGES, NAME, UNUSED, CLIENTS, OTHER_AUTHORITY, SHARED_AUTHORITY = (
     "certificate-ends-soon",
     "certificate-usages",
+    "certificate-common-name",
     "authority-unused",
     "certificate-name-for-clients",
     "authority-changes",
@@ -44,6 +46,10 @@ HINT_OF_USAGES = (
     "Use a certificate with the key usages digitalSignature and keyEncipherment, and the extended key usages "
     "serverAuth and clientAuth"
 )
+
+HINT_OF_NAME = f"Use certificates whose common name has only letters, digits, hyphens and dots, such as {COMMON_NAME}"
+_LABEL = r"[A-Za-z0-9\x80-\U0010ffff-]+"  # the server converts international names
+_NODE_NAME = re.compile(rf"(?:\*\.{_LABEL}\.)?{_LABEL}(?:\.{_LABEL})*")
 
 SERVER_ONLY = "DisableClientAuthEkuValidation"  # for public CAs, which do not issue clientAuth any more
 
@@ -103,7 +109,8 @@ class Cluster:
     """All nodes with what they trust; ``now``: seconds since 1970.
 
     ``authorities``: the certificates of each file of their folder, of which only the first counts. ``signer``:
-    thumbprint of the CA that signs for machines that are not among the nodes.
+    thumbprint of the CA that signs for machines that are not among the nodes. ``lone_name``: the common name with which
+    a single node already runs.
     """
 
     version: str
@@ -111,6 +118,7 @@ class Cluster:
     authorities: t.Mapping[str, tuple[Seen, ...]]
     nodes: tuple[Node, ...]
     signer: str = ""
+    lone_name: str = ""
 
     @property
     def roots(self) -> tuple[Seen, ...]:
@@ -200,6 +208,8 @@ def _check_start(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
             text = f"the node would not start: the {seen.certificate} is not yet valid"
             yield Problem(REFUSED, text, "Check the controller's clock, or reissue the certificate")
     is_read = node.reserved_name and not server_traits.traits(cluster.version).shared_name
+    if is_read and (fault := find_name_fault(node.leaf.certificate.subject)):
+        yield Problem(REFUSED, f"the node would not start: its certificate {fault}", HINT_OF_NAME)
     if is_read and not _is_named(cluster.version, node.leaf.common_name, node.reserved_name):
         yield Problem(
             REFUSED,
@@ -307,7 +317,39 @@ def _check_strength(_cluster: Cluster, node: Node) -> t.Iterator[Problem]:
         )
 
 
+def find_name_fault(subject: str) -> str:
+    """Say why, from 23.10 on, the name in this subject matches no name, not even itself; "" if it can match.
+
+    Measured on 26.1.0, and read in CertificateExtensions.cs. Without a common name, .NET takes another attribute.
+    """
+    if not subject:
+        return "has no subject"
+    attributes = [part.partition("=") for part in re.split(r", (?=(?:CN|C|O|OU)=)", subject)]
+    for wanted, title in (("CN", "the common name"), ("OU", "only the unit"), ("O", "only the organization")):
+        names = [value for kind, _sign, value in attributes if kind == wanted]
+        if any(_NODE_NAME.fullmatch(name) or is_ip(name) for name in names):
+            break
+        if names:
+            return f"has {title} {names[0]}, which is not a valid DNS name"
+    return ""
+
+
+def _check_own_name(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+    fault = find_name_fault(node.leaf.certificate.subject)
+    if not fault:
+        return
+    text = f"from 23.10 on, other nodes do not accept it as a node: its certificate {fault}"
+    if server_traits.traits(cluster.version).shared_name:
+        yield Problem(NAME, text, f"Replace it before an upgrade. {HINT_OF_NAME}")
+    elif cluster.lone_name and cluster.lone_name == node.leaf.common_name:
+        yield Problem(NAME, text, f"Replace it before you add nodes. {HINT_OF_NAME}")
+    else:
+        yield Problem(DENIED, text, HINT_OF_NAME)
+
+
 def _check_common_name(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
+    if find_name_fault(node.leaf.certificate.subject) and not server_traits.traits(cluster.version).shared_name:
+        return  # _check_own_name says why
     for other in cluster.nodes:
         if not other.bundle:
             continue
@@ -397,6 +439,7 @@ _RULES_AFTER_START = (
     _check_names,
     _check_client_names,
     _check_strength,
+    _check_own_name,
     _check_common_name,
     _check_usages,
     _check_expiry,

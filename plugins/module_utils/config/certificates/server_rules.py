@@ -20,10 +20,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.cer
     parse_pem_blocks,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import loading, sets
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks, loading, sets
 
-_HEADERS = ("-----BEGIN PRIVATE KEY-----", "-----BEGIN RSA PRIVATE KEY-----")
-_ENCRYPTED = "-----BEGIN ENCRYPTED PRIVATE KEY-----"
+_PKCS1 = "-----BEGIN RSA PRIVATE KEY-----"
+_PKCS8 = ("-----BEGIN PRIVATE KEY-----", "-----BEGIN ENCRYPTED PRIVATE KEY-----")  # both came with 23.6
 
 
 class Files(t.NamedTuple):
@@ -35,19 +35,23 @@ class Files(t.NamedTuple):
     authorities: str
 
 
-def find_faults(files: Files, version: str, reserved_name: str = "") -> list[str]:
-    """Return why a node would not start, each with its remedy. The rules of a future series are not known."""
+def find_faults(files: Files, version: str, reserved_name: str = "", *, has_peers: bool = False) -> list[str]:
+    """Return why a node would not start, or its peers deny its name, each with its remedy.
+
+    The rules of a future series are not known.
+    """
     if server_traits.is_known(version) is None:
         return []
     traits = server_traits.traits(version)
-    chain = loading.read_chain(files.certificate, files.key, files.password) if files.key or reserved_name else []
+    chain = loading.read_chain(files.certificate, files.key, files.password)
     rules = [_check_key(files, chain, version)] if files.key else []
-    if traits.checks_own_chain and files.key:  # of some PKCS #12 files, the server reads only the node's certificate
+    # Of a PKCS #12 file with another kind of key, the server reads only the node's certificate.
+    if traits.checks_own_chain and chain and (files.key or chain[0].has_rsa_key):
         rules.append(_check_bundle(files, chain))
     if traits.checks_own_chain and files.authorities:
         rules.append(_check_authorities(files))
-    if chain and reserved_name and not traits.shared_name:
-        rules.append(_check_common_name(files, chain[0].common_name, reserved_name))
+    if chain and (reserved_name or has_peers) and not traits.shared_name:
+        rules.append(_check_common_name(files, chain[0], reserved_name))
     faults: list[str] = []
     for rule in rules:
         with contextlib.suppress(OSError, EventStoreError):
@@ -58,9 +62,11 @@ def find_faults(files: Files, version: str, reserved_name: str = "") -> list[str
 def find_key_fault(text: str, version: str) -> str:
     """Return why a server cannot read a key file, or "". It takes the first line as header, the last as footer."""
     lines = text.splitlines()
-    headers = (*_HEADERS, *((_ENCRYPTED,) if server_traits.traits(version).encrypted_keys else ()))
+    headers = (_PKCS1, *(_PKCS8 if server_traits.traits(version).encrypted_keys else ()))
     if not lines:
         return "is empty"
+    if lines[0] in _PKCS8 and lines[0] not in headers:
+        return "has the PKCS #8 form of 23.6 and later (openssl rsa -traditional -in OLD -out NEW converts it)"
     if lines[0] not in headers:
         return f"does not begin with {' or '.join(headers)}: nothing may precede it, not even a blank line"
     if not lines[-1].startswith("-----END "):
@@ -110,9 +116,13 @@ def _check_authorities(files: Files) -> t.Iterator[str]:
         )
 
 
-def _check_common_name(files: Files, name: str, reserved: str) -> t.Iterator[str]:
+def _check_common_name(files: Files, leaf: Certificate, reserved: str) -> t.Iterator[str]:
+    name = leaf.common_name
+    if fault := checks.find_name_fault(leaf.subject):
+        hint = checks.HINT_OF_NAME
+        yield f"{files.certificate} {fault}, so no node of 23.10 or later accepts it; {hint[0].lower()}{hint[1:]}"
     # Without a common name the server takes another attribute, and it converts international names.
-    if name and (name + reserved).isascii() and not sets.is_accepted(name, reserved):
+    elif name and reserved and (name + reserved).isascii() and not sets.is_accepted(name, reserved):
         yield (
             f"the common name of {files.certificate} is {name}, but CertificateReservedNodeCommonName is "
             f"{reserved}; get a certificate with that name, or correct the option"

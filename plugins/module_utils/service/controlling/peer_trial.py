@@ -238,6 +238,9 @@ class _Trial:
         """Say what is wrong with a peer's own certificate."""
         if peer.ends < time.time():
             return "serves a certificate that has expired"
+        fault = checks.find_name_fault(peer.subject)
+        if fault and not server_traits.traits(self._coming.files["version"]).shared_name:
+            return f"serves a certificate that {fault}"
         missing = checks.find_missing_usages(peer.usages, server_only=self._coming.server_only)
         if missing and server_traits.traits(self._coming.files["version"]).key_usages:
             return f"serves a certificate without {' and '.join(missing)}, which nodes require from 24.2 on"

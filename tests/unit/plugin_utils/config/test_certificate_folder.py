@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.config import c
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certificate_folder import (
     Folder,
     find_folder,
+    has_key_for,
     make_authority,
 )
 from tests.doubles.certificates import Pair, authority, leaf, rsa_key
@@ -66,6 +67,35 @@ def test_a_certificate_has_the_name_in_the_inventory_too(root, host, names):
 def test_a_certificate_without_that_name_stays(root):
     folder, older = open_folder(root, "es1.example.test"), open_folder(root, "10.0.0.1").sign("10.0.0.1")
     assert folder.is_current("es1.example.test", folder.certificates("es1.example.test", older.certificate), 30)
+
+
+def test_the_name_of_the_cluster_comes_with_the_next_renewal(root):
+    folder = open_folder(root, "es1", eventstore_discovery="dns", eventstore_cluster_dns="orders.example.test")
+    assert list_names(folder.sign("es1").certificate) == ["10.0.0.1", "es1", "orders.example.test"]
+    older = folder.certificates("es1", open_folder(root, "es1").sign("es1").certificate)
+    assert (folder.is_current("es1", older, 30), folder.is_current("es1", older, 400)) == (True, False)
+
+
+def test_a_reserved_name_that_only_later_versions_deny_causes_no_renewal(root):
+    options = {"CertificateReservedNodeCommonName": "orders_node"}
+    folder = open_folder(root, "es1", eventstore_version="22.10.5", eventstore_database_options=options)
+    assert folder.is_current("es1", folder.certificates("es1", folder.sign("es1").certificate), 30)
+
+
+@pytest.mark.parametrize(
+    ("names", "expected"),
+    [
+        ([], False),
+        (["ca/ca.key"], True),
+        (["es1/node.crt", "ca/ca.key"], False),
+        (["es1/node.crt", "es1/node.key"], True),
+    ],
+)
+def test_whether_the_controller_can_replace_the_key_of_a_host(tmp_path, names, expected):
+    for name in names:
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).touch()
+    assert has_key_for(str(tmp_path), "es1") is expected
 
 
 def test_a_ca_with_name_constraints_signs_only_what_the_nodes_need(root):

@@ -52,11 +52,14 @@ OPEN = {**RUNS, "last_versions": {"x": "22.10.5"}, "nodes": [{"name": "database"
 LATER = planned(eventstore_version="24.10.4", eventstore_discovery="seeds")
 
 
-def serving(*usages):
+def serving(*usages, subject="CN=eventstoredb-node"):
     """Healthy nodes over TLS, of which the second one serves a certificate for these usages."""
     given = {"node1": USAGES, "node2": usages, "node3": USAGES}
-    views = [{"name": f"{host}/database", "certificate": {"usages": served}} for host, served in given.items()]
-    return {**HEALTHY, "views": [*views, {"name": "10.0.0.9:2113", "certificate": {"usages": []}}]}
+    views = [
+        {"name": f"{host}/database", "certificate": {"usages": served, "subject": subject}}
+        for host, served in given.items()
+    ]
+    return {**HEALTHY, "views": [*views, {"name": "10.0.0.9:2113", "certificate": {"usages": [], "subject": subject}}]}
 
 
 def begin(hops=(ROLL,), *, gossip=HEALTHY, problems=(), looks=RUN, asked=NOTHING, made=PLAN):
@@ -82,6 +85,10 @@ REFUSED = [
             made=planned(eventstore_version="24.10.12", eventstore_discovery="seeds"),
         ),
         ["node2/database (without clientAuth).", "or set DisableClientAuthEkuValidation: true"],
+    ),
+    (
+        begin(gossip=serving(*USAGES, subject="CN=orders_node"), made=LATER),
+        ["that of node1/database has the common name orders_node", "renew_certificates"],
     ),
     (begin(looks={**RUN, "node2": {**RUNS, "staged_files": ["a.staged"]}}), ["waits in staged files on node2"]),
     (begin(gossip=DOWN), ["cluster1 has no quorum", "eventstore.cluster.recover", "- behind: "]),
