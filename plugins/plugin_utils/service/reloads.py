@@ -8,6 +8,7 @@ Ansible does not tell which hosts a handler or a condition selects, so each host
 from __future__ import annotations
 
 import contextlib
+import shlex
 import time
 import typing as t
 
@@ -29,11 +30,27 @@ _ASKING, _WILLING, _RELOADED, _FAILED = "asking", "willing", "reloaded", "failed
 _Entries = dict[str, dict[str, t.Any]]
 
 
-class Roster:
-    """The hosts that run one task. ``size``: how many may. ``at_once``: how many of them Ansible runs in parallel."""
+class Batch(t.NamedTuple):
+    """A batch of ``serial``: its ``first`` host, and how many hosts of the play come ``later``."""
 
-    def __init__(self, task: str, host: str, size: int, at_once: int) -> None:
+    first: str = ""
+    later: int = 0
+
+    @classmethod
+    def of(cls, hosts: t.Sequence[str], of_play: t.Sequence[str], *, is_shuffled: bool) -> Batch:
+        """In a shuffled play, any host outside the batch may still come."""
+        position = of_play.index(hosts[0]) if hosts[0] in of_play and not is_shuffled else 0
+        return cls(hosts[0], len(set(of_play[position:]) - set(hosts)))
+
+
+class Roster:
+    """The hosts that run one task. ``size``: how many of a batch may. ``at_once``: how many run in parallel."""
+
+    ansible = peer_verdict.ANY_HOSTS  # the start of an ad hoc command for all hosts of the play
+
+    def __init__(self, task: str, host: str, size: int, at_once: int, batch: Batch | None = None) -> None:
         self._note, self._host, self._size, self._at_once = f"reload {task}", host, size, at_once
+        self.batch = batch or Batch()
 
     @classmethod
     def of(cls, task: t.Any, variables: t.Mapping[str, t.Any], host: str) -> Roster:
@@ -42,8 +59,12 @@ class Roster:
         if task.delegate_to and "ansible_loop_var" in variables:  # any host may be the next item
             return cls(name, host, len(variables["groups"]["all"]), 1)
         forks = int(variables.get("ansible_forks") or 1)
-        name = f"{task.get_path()} {batch[0]} {name}"
-        return cls(name, host, 1 if task.run_once else len(batch), min(forks, task.throttle or forks))
+        play, name = task.get_play(), f"{task.get_path()} {name}"
+        turn = Batch.of(batch, variables.get("ansible_play_hosts") or batch, is_shuffled=play.order == "shuffle")
+        roster = cls(name, host, 1 if task.run_once else len(batch), min(forks, task.throttle or forks), turn)
+        sources = [f"--inventory={source}" for source in variables.get("ansible_inventory_sources") or ()]
+        roster.ansible = shlex.join(["ansible", *sources, ",".join(play.hosts)])
+        return roster
 
     @contextlib.contextmanager
     def join(self) -> t.Iterator[None]:
@@ -51,7 +72,8 @@ class Roster:
             entries: _Entries = notes.load(self._note) or {}
             if self._host in entries:  # the handler runs a second time
                 entries = {host: entry for host, entry in entries.items() if entry["runs"]}
-            notes.store(self._note, {**entries, self._host: {"phase": _ASKING, "verdict": None, "runs": True}})
+            own = {"phase": _ASKING, "verdict": None, "runs": True, "batch": self.batch.first}
+            notes.store(self._note, {**entries, self._host: own})
         try:
             yield
         finally:
@@ -67,7 +89,16 @@ class Roster:
             notes.store(self._note, entries)
 
     def _read_others(self) -> _Entries:
-        return {host: entry for host, entry in notes.load(self._note, is_required=True).items() if host != self._host}
+        entries: _Entries = notes.load(self._note, is_required=True)
+        return {
+            host: each for host, each in entries.items() if host != self._host and each["batch"] == self.batch.first
+        }
+
+    def list_earlier(self) -> list[Verdict]:
+        """Return the verdicts of the hosts that earlier batches have reloaded."""
+        entries: _Entries = notes.load(self._note, is_required=True)
+        earlier = {host: entry for host, entry in entries.items() if entry["batch"] != self.batch.first}
+        return _list_verdicts(earlier, _RELOADED)
 
     def count_coming(self, others: _Entries) -> int:
         """Count the hosts that cannot have begun yet, because no fork is free."""
@@ -117,9 +148,13 @@ def reload(run: t.Callable[[Result], Result], arguments: Arguments, roster: Rost
             if verdict and not _is_forced(arguments, verdict):
                 others = roster.await_peers(verdict)
                 willing, failed = _list_verdicts(others, _WILLING, _RELOADED), _list_verdicts(others, _FAILED)
-                peer_verdict.check_reload(verdict, willing, failed, roster.count_coming(others))
+                earlier, coming = roster.list_earlier(), roster.count_coming(others) + roster.batch.later
+                peer_verdict.check_earlier(verdict, earlier)
+                # In check mode, earlier batches have not reloaded and still object.
+                peer_verdict.check_reload(verdict, [*willing, *earlier], failed, coming)
         except ServiceError as error:
             if not is_check:
+                error.hint += f". {peer_verdict.advise_to_reload(verdict['service'], roster.ansible)}"
                 raise
             return _warn_in_check_mode(run(arguments), str(error))
         result = run(arguments)
@@ -128,7 +163,7 @@ def reload(run: t.Callable[[Result], Result], arguments: Arguments, roster: Rost
         roster.update(phase=_RELOADED)
         if is_check or not verdict:
             return result
-        reloaded = _list_verdicts(roster.await_reloads(), _RELOADED)
+        reloaded = [*_list_verdicts(roster.await_reloads(), _RELOADED), *roster.list_earlier()]
         return _add_verdict(result, run(rehearsal).get("verdict"), reloaded)
 
 

@@ -67,9 +67,19 @@ class Hosts(ModernNodes):
             definition=SimpleNamespace(name="db", user=None, group=None), effective=effective, found=found
         )
 
-    def reload(self, *numbers, batch=3, forks=5, is_check=False, meanwhile=lambda _number: None, **arguments):
+    def reload_serially(self):
+        """Return the result of each host, up to the first that fails."""
+        task, results = uuid.uuid4().hex, []
+        for number in ALL:
+            turn = reloads.Batch.of([str(number)], list(map(str, ALL)), is_shuffled=False)
+            results += [] if list_failures(results) else self.reload(number, batch=1, turn=(task, turn))
+        return results
+
+    def reload(
+        self, *numbers, turn=("", None), batch=3, forks=5, is_check=False, meanwhile=lambda _number: None, **arguments
+    ):
         """Return the result of each host."""
-        task = uuid.uuid4().hex
+        task = turn[0] or uuid.uuid4().hex
 
         def work(number):
             def run(given):
@@ -82,7 +92,7 @@ class Hosts(ModernNodes):
 
             try:
                 return reloads.reload(
-                    run, arguments, reloads.Roster(task, str(number), batch, forks), is_check=is_check
+                    run, arguments, reloads.Roster(task, str(number), batch, forks, turn[1]), is_check=is_check
                 )
             except ServiceError as error:
                 return {"failed": True, **error.facts()}
@@ -160,6 +170,31 @@ def test_a_sound_change_needs_all_hosts(hosts, change, forks):
     assert set(before).isdisjoint(hosts.list_served())
 
 
+@pytest.mark.parametrize("change", ["second-ca", "new-name"])
+def test_a_sound_change_works_under_serial(hosts, change):
+    before = hosts.list_served()
+    hosts.renew(*ALL, **CHANGES[change])
+    results = hosts.reload_serially()
+    assert not list_failures(results)
+    assert ["Restart no node" in str(result) for result in results] == [True, True, False]
+    assert set(before).isdisjoint(hosts.list_served())
+
+
+def test_under_serial_a_mistake_on_all_hosts_costs_one_node(hosts):
+    before = hosts.list_served()
+    hosts.give_own_names()
+    (failure,) = list_failures(hosts.reload_serially())
+    assert "would expect the common name" in failure
+    assert hosts.list_served()[1:] == before[1:]
+
+
+def test_under_serial_the_last_host_cannot_change_alone(hosts):
+    hosts.renew(3, **CHANGES["second-ca"])
+    (failure,) = list_failures(hosts.reload_serially())
+    assert "loads these files at its next start" in failure
+    assert "--become -m eventstore.cluster.es_service -a 'name=db state=reloaded'" in failure
+
+
 def test_the_error_of_a_node_that_stays_outside_names_its_certificate(hosts):
     hosts.renew(1, **SERVER_ONLY)
     hosts.hang_up(1)
@@ -183,6 +218,8 @@ def test_mistakes_on_all_hosts_change_nothing(hosts):
         (SERVER_ONLY, "clientAuth"),
         ({"address": "db.test"}, "cover"),
         ({"ends_days": -0.5}, "expired"),
+        ({"common_name": "orders_node"}, "not a valid DNS name"),
+        ({"common_name": ""}, "has no subject"),
     ):
         hosts.renew(*ALL, **change)
         hosts.require_refusal(reason, *ALL)
@@ -211,11 +248,13 @@ def test_the_peers_are_asked_again_after_the_last_reload(hosts):
 
 
 @pytest.mark.parametrize("batches", [[ALL], [[1], [2], [3]]], ids=["together", "serial"])
-@pytest.mark.parametrize("damage", ["names", "usages", pytest.param("expiry", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("damage", ["names", "usages", "no-subject", pytest.param("expiry", marks=pytest.mark.slow)])
 def test_bad_certificates_can_be_repaired(hosts, damage, batches):
     ends = time.time() + 6
     if damage == "names":
         hosts.give_own_names()
+    elif damage == "no-subject":
+        hosts.renew(*ALL, common_name="")
     else:
         hosts.renew(*ALL, **(SERVER_ONLY if damage == "usages" else {"ends_days": 5 / 86400}))
     hosts.hang_up(*ALL)

@@ -12,10 +12,10 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks
 
-_TOGETHER = (
-    "To change the CA or the common name, or to repair the certificates, give all hosts their files, and run this task "
-    "with state: reloaded on all of them, without serial or --limit"
-)
+ANY_HOSTS = "ansible -i INVENTORY GROUP"
+_TOGETHER = "To change the CA or the common name, or to repair the certificates, give all hosts their files"
+# The files are already in place, so that a second run of the play changes nothing and notifies no handler.
+_STILL_THERE = "Nothing was changed, but the node loads these files at its next start: correct or undo them now"
 _RULES = (
     "Every node must trust the CAs of all others. All certificates need the same common name, or names that match "
     "CertificateReservedNodeCommonName"
@@ -64,6 +64,12 @@ def describe(conflicts: t.Iterable[Conflict]) -> str:
     return "; ".join(f"{each['address']} {each['reason']}" for each in conflicts)
 
 
+def advise_to_reload(service: str, ansible: str = ANY_HOSTS) -> str:
+    """Return the sentence with the command that reloads all nodes. ``ansible``: its start, which selects the hosts."""
+    command = f"{ansible} --become -m eventstore.cluster.es_service -a 'name={service} state=reloaded'"
+    return f"Then reload all nodes, because Ansible does not notify a handler again: `{command}`"
+
+
 def check_restart(verdict: Verdict | None, *, only_warns: bool) -> list[str]:
     """Raise ServiceError if a restart would take the node out of its cluster. Return warnings."""
     if not verdict or not (verdict["fault"] or verdict["conflicts"]):
@@ -74,7 +80,8 @@ def check_restart(verdict: Verdict | None, *, only_warns: bool) -> list[str]:
     would_rejoin = not verdict["fault"] and has_other_peers and all(each["is_dead"] for each in conflicts)
     if only_warns or verdict["is_outside"] or would_rejoin:
         return [f"{verdict['service']}: with the present certificate files, {cause}"]
-    hint = "Nothing was changed" if verdict["fault"] else f"Nothing was changed. {_RULES}. {_TOGETHER}"
+    hint = _STILL_THERE if verdict["fault"] else f"{_STILL_THERE}. {_RULES}. {_TOGETHER}"
+    hint += f". {advise_to_reload(verdict['service'])}"
     raise _fail(verdict, f"not restarted, because it would not rejoin its cluster: {cause}", hint)
 
 
@@ -91,25 +98,37 @@ def find_peer(conflict: Conflict, others: t.Iterable[Verdict]) -> Verdict | None
 def check_reload(verdict: Verdict, willing: t.Sequence[Verdict], failed: t.Sequence[Verdict], coming: int) -> None:
     """Raise ServiceError unless every peer that the reload would lose is reloaded too, with files that fit.
 
-    ``willing``, ``failed``: of the task's other hosts. ``coming``: how many more hosts wait for their turn.
+    ``willing``, ``failed``: of the task's other hosts. ``coming``: how many more wait for a fork or a batch.
     """
     if verdict["fault"]:
-        raise _fail(verdict, f"not reloaded: {verdict['fault']}", "Nothing was changed")
+        raise _fail(verdict, f"not reloaded: {verdict['fault']}", _STILL_THERE)
     left, unseen = [], []
     for conflict in list_new_conflicts(verdict):
         peer = find_peer(conflict, [*willing, *failed])
         if not peer:
             unseen.append(conflict)
-        elif mismatch := _compare(verdict["files"], peer["files"], conflict["address"]):
-            raise _fail(verdict, f"not reloaded: with the new files, {mismatch}", f"Nothing was changed. {_RULES}")
-        elif peer["fault"] or peer in failed:
+            continue
+        _require_fit(verdict, peer, conflict)
+        if peer["fault"] or peer in failed:
             left.append(conflict)
     if len(unseen) > coming:
         left += unseen
     if left:
         problem = f"not reloaded, because it would lose peers that this task does not reload: {describe(left)}"
         forced = f"To reload it anyway, add cluster: {{override: {verdict['service']}}} to the task"
-        raise _fail(verdict, problem, f"Nothing was changed. {_TOGETHER}. {forced}")
+        raise _fail(verdict, problem, f"{_STILL_THERE}. {forced}. {_TOGETHER}")
+
+
+def check_earlier(verdict: Verdict, earlier: t.Sequence[Verdict]) -> None:
+    """Raise ServiceError if the files do not fit those of an earlier batch, so that a mistake costs only one node."""
+    for conflict in verdict["conflicts"]:
+        if peer := find_peer(conflict, earlier):
+            _require_fit(verdict, peer, conflict)
+
+
+def _require_fit(verdict: Verdict, peer: Verdict, conflict: Conflict) -> None:
+    if mismatch := _compare(verdict["files"], peer["files"], conflict["address"]):
+        raise _fail(verdict, f"not reloaded: with the new files, {mismatch}", f"{_STILL_THERE}. {_RULES}")
 
 
 def _compare(own: Files, other: Files, address: str) -> str:
