@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Removes services, configuration and software. The data stay, unless you add -e database_remove_data=<cluster name>.
+# Removes services, configuration, secrets and software. The data stay, unless you add -e database_remove_data=<cluster name>.
 #   -e stop_cluster=<cluster name>   required if the cluster would lose its quorum
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
@@ -63,7 +63,9 @@
     - name: Show the result
       eventstore.cluster.es_report:
         outcome: "{{ preflight_plan | eventstore.cluster.es_outcome(remove_done, ansible_play_hosts_all, ansible_play_hosts, check=ansible_check_mode)
-          + ['Logs, earlier versions of the software, backups of configuration files, and the account of the services stay.'] }}"
+          + ['Logs, earlier versions of the software, copies of configuration files without secrets, and the account of the services stay.']
+          + remove_secrets }}"
       vars:
+        remove_secrets: "{{ ansible_play_hosts | map('extract', hostvars, ['__services_secrets', 'msg']) | select | list }}"
         remove_done: "{{ 'removed, with its data,' if database_remove_data | default('') else 'removed, without its data,' }}"
       run_once: true

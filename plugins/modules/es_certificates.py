@@ -35,8 +35,9 @@ options:
       - V(authority) creates your own CA on the controller if there is none. Use it with C(run_once), and encrypt
         its key V(ca/ca.key) with C(ansible-vault) afterwards.
       - V(checked) and V(authority) connect to no host.
+      - V(secrets) lists the keys and other files with secrets that are left after a removal, and changes nothing.
     type: str
-    choices: [present, checked, tried, authority]
+    choices: [present, checked, tried, authority, secrets]
     default: present
   part:
     description:
@@ -74,6 +75,10 @@ options:
   group:
     description: The group of O(owner).
     type: str
+  search:
+    description: Internal. Where O(state=secrets) looks; the action plugin takes this from the plan.
+    type: dict
+    version_added: 2.10.0
   peers:
     description: The other nodes of the cluster, on which the certificate is tried.
     type: list
@@ -124,6 +129,18 @@ keyless:
   type: list
   elements: str
   version_added: 2.1.0
+removable:
+  description: The files with secrets that the collection has written, and that the controller can replace.
+  returned: with O(state=secrets)
+  type: list
+  elements: str
+  version_added: 2.10.0
+kept:
+  description: The other files and directories with secrets.
+  returned: with O(state=secrets)
+  type: list
+  elements: str
+  version_added: 2.10.0
 refused_by:
   description: For each running node, why a connection with this certificate fails, or an empty string.
   returned: if it was tried
@@ -138,13 +155,14 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Playbook, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import CertificateFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import leftovers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, sets, trial
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import Certificates
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
-    "state": {"choices": ["present", "checked", "tried", "authority"], "default": "present"},
+    "state": {"choices": ["present", "checked", "tried", "authority", "secrets"], "default": "present"},
     "part": {"choices": list(sets.PARTS), "default": sets.ALL},
     "renew_days": {"type": "int", "default": 30},
     "directory": {"type": "path"},
@@ -154,6 +172,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "key_password": {"no_log": True},
     "owner": {},
     "group": {},
+    "search": {"type": "dict"},
     "peers": {
         "type": "list",
         "elements": "dict",
@@ -171,7 +190,9 @@ RULES: dict[str, t.Any] = {
 def run(module: AnsibleModule) -> dict[str, t.Any]:
     """Try the installed certificate on the other nodes, or replace it with the one of the task."""
     params = module.params
-    if params["state"] in ("checked", "authority"):
+    if params["state"] == "secrets" and params["search"]:
+        return {"changed": False, **leftovers.find(params["search"])}
+    if params["state"] in ("checked", "authority", "secrets"):
         raise ConfigError("this state needs a plan", where="state", hint="Run the role preflight first")
     directory = os.path.abspath(params["directory"])
     there = installed.read(directory)

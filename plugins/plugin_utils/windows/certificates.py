@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     EventStoreError,
     Problem,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import leftovers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import acl, script
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import (
@@ -85,6 +86,26 @@ def manage(
         if "fault" in result:
             result["fault"] = mirror.translate(result["fault"])
         return {**result, "changed": result["changed"] or (is_between and params["state"] == "present")}
+
+
+def find_secrets(host: WindowsHost, search: leftovers.Search) -> leftovers.Secrets:
+    """Do as ``leftovers.find``, with a copy of the files."""
+    with open_private_mirror(host) as mirror:
+        root = mirror.mount(search["directory"], where="eventstore_config_dir")
+        folders = [root]
+        for folder in folders:  # which grows
+            entries = [entry for entry in mirror.look(folder) if not entry.is_link]
+            small = [entry for entry in entries if not entry.is_directory and entry.size <= leftovers.MAX_BYTES]
+            mirror.pull(*(folder / entry.name for entry in small))
+            names = [entry.name for entry in entries if entry.is_directory]
+            folders += [folder / name for name in names if folder != root or leftovers.SEARCHED.fullmatch(name)]
+        configs = [str(root / ntpath.basename(path)) for path in search["configs"]]
+        found = leftovers.find({**search, "directory": str(root), "configs": configs, "named": []})
+        removable, kept = (
+            [mirror.spell(Path(path)) for path in paths] for paths in (found["removable"], found["kept"])
+        )
+    named = [path for path in search["named"] if ntpath.isabs(path) and host.kind_of(path) != ABSENT]
+    return {"removable": removable, "kept": list(dict.fromkeys([*kept, *named]))}
 
 
 def _read(mirror: Mirror, source: Path, directory: Path, *, is_deep: bool) -> bool:

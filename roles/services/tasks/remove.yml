@@ -45,6 +45,10 @@
     state: absent
   when: __services_host.manager is mapping
 
+- name: Remove the remaining secrets
+  ansible.builtin.import_tasks: remove_secrets.yml
+  when: services_kept | length == 0
+
 - name: Remove the built-in manager, unless another cluster on this host uses it
   vars:
     services_program: "{{ (__services_host.manager or __services_host.exporter or {}).program | default(__services_host.software.root ~ '/es-manager.pyz') }}"

@@ -125,7 +125,7 @@ def refuse_removal(directory: str, files: t.Mapping[str, str]) -> None:
     # The vendor's generator writes a CA's key next to its certificate, and that may be the only copy.
     for path in sorted(filter(Path.is_file, Path(directory, FOLDER).rglob("*"))):
         text = path.read_text("ascii", "replace")
-        if _may_have_key(path, text) and text not in files.values():
+        if may_have_key(path, text) and text not in files.values():
             others.append(f"a private key in {path.relative_to(directory)}")
     if others:
         raise ConfigError(
@@ -136,7 +136,7 @@ def refuse_removal(directory: str, files: t.Mapping[str, str]) -> None:
         )
 
 
-def _may_have_key(path: Path, text: str) -> bool:
+def may_have_key(path: Path, text: str) -> bool:
     """Tell whether a file has a key in PEM form, even as UTF-16, or may have one that is binary or encrypted."""
     is_opaque = path.suffix.lower() in _KEY_SUFFIXES or text.startswith("$ANSIBLE_VAULT;")
     return is_opaque or bool(_PRIVATE_KEY.search(text.replace("\0", "")) or _BINARY_KEY.match(path.read_bytes()))

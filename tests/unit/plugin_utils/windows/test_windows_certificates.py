@@ -25,6 +25,14 @@ def make_set(directory: str, content: bytes) -> dict[str, bytes]:
     return {f"{directory}/{name}".replace("/", "\\"): content for name in NAMES}
 
 
+def test_the_secrets_of_a_removed_node_are_found() -> None:
+    copy, own = "c:\\es\\database.yaml.20270101-120000~", "c:\\tls\\node.pfx"
+    files = {**make_set(CERTS, b""), f"{OLD}\\node.key": b"", copy: b"CertificatePassword: x\r\n", own: b""}
+    search = {"directory": "c:\\es", "configs": ["c:\\es\\database.yaml"], "named": [own], "has_spare_key": True}
+    found = certificates.find_secrets(MemoryHost(files), search)
+    assert found == {"removable": [f"{OLD}\\node.key", f"{CERTS}\\node.key", copy], "kept": [own]}
+
+
 def install_new(task: certificates.Task) -> dict[str, t.Any]:
     """Stand in for es_certificates, which is to install the set "new"."""
     directory = task.params["directory"]

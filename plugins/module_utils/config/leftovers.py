@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Finds the secrets that a host still has when its services and their configuration files are removed.
+
+It deletes nothing. A file is removable only if the collection has written it and the controller can replace it.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import FIRST_PASSWORDS_SUFFIX
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, sets
+
+MAX_BYTES = 1024 * 1024  # no key and no configuration file is larger
+# The subdirectories that are searched. Any other may belong to another cluster.
+SEARCHED = re.compile(r"config|certs|\.certs-.+")
+_OWN_DIRECTORY = re.compile(r"certs|\.certs-(?:[a-z0-9_]{8}(?:\.before)?|new|old)")
+_CONFIGURATION = re.compile(r"\.(?:ya?ml|conf)\b|^config/.*\.json")
+# After a file's name: a backup of es_config, the file of another version or of a rollback, and an unfinished write.
+_COPY = r"\d[\d.:@-]+~|\d+\.\d+\.\d+|before|staged|es-new|es-old|\d+\.new"
+
+
+class Search(t.TypedDict):
+    """Where to look. ``configs``: the services' files. ``named``: other places with secrets that their options name.
+
+    ``has_spare_key``: the controller has a key for this host's node, or can issue one.
+    """
+
+    directory: str
+    configs: list[str]
+    named: list[str]
+    has_spare_key: bool
+
+
+class Secrets(t.TypedDict):
+    """The paths of the files with secrets."""
+
+    removable: list[str]
+    kept: list[str]
+
+
+def find(search: Search) -> Secrets:
+    """Sort the files with secrets into those that may be deleted, and those of which the operator must be told."""
+    root = Path(search["directory"])
+    configs = {os.path.basename(path) for path in search["configs"]}
+    found: Secrets = {"removable": [], "kept": []}
+    for path in _list_files(root):
+        if path.parent == root and path.name.removesuffix(FIRST_PASSWORDS_SUFFIX) in configs:  # as in check mode
+            continue
+        if not _has_secret(path, str(path.relative_to(root))):
+            continue
+        if path.parent == root:
+            is_ours = _is_copy(path.name, configs)
+        else:
+            is_in_place = path.parent.parent == root and bool(_OWN_DIRECTORY.fullmatch(path.parent.name))
+            is_key = path.name == sets.KEY or _is_copy(path.name, [sets.KEY])
+            is_ours = is_in_place and is_key and search["has_spare_key"]
+        found["removable" if is_ours and not path.is_symlink() else "kept"].append(str(path))
+    linked = root / "certs" / sets.KEY  # the directory is a link, which may lead anywhere
+    settled = {os.path.realpath(path) for path in (*found["removable"], *search["configs"])}
+    for name in (str(linked), *search["named"]):
+        if os.path.exists(name) and os.path.realpath(name) not in settled and name not in found["kept"]:
+            found["kept"].append(name)
+    return found
+
+
+def _list_files(root: Path) -> t.Iterator[Path]:
+    """List the files of the directory, and of the subdirectories that are searched. Links to those are not followed."""
+    for entry in sorted(root.iterdir()) if root.is_dir() else ():
+        if entry.is_file():
+            yield entry
+        elif SEARCHED.fullmatch(entry.name) and not entry.is_symlink():
+            yield from filter(Path.is_file, sorted(entry.rglob("*")))
+
+
+def _is_copy(name: str, originals: t.Iterable[str]) -> bool:
+    return any(re.fullmatch(rf"\.?{re.escape(original)}(?:\.(?:{_COPY}))+", name) for original in originals)
+
+
+def _has_secret(path: Path, name: str) -> bool:
+    """Tell whether a file has a private key, or is configuration with a secret. One that cannot be read may have."""
+    try:
+        if path.stat().st_size > MAX_BYTES:
+            return False
+        if installed.may_have_key(path, path.read_text("ascii", "replace")):
+            return True
+        text = file_text.read(str(path)) if _CONFIGURATION.search(name) else ""
+        return document.mask(text) != file_text.replace_kept_bytes(text)
+    except (OSError, EventStoreError):
+        return True

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""After a removal, each file with a secret is deleted or named, and only our own replaceable ones are deleted."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import leftovers
+from tests.doubles.certificates import authority
+
+KEY, CERTIFICATE = authority().key_pem().decode(), authority().certificate_pem.decode()
+SECRET, PLAIN = "Licensing: {LicenseKey: abc}\n", "ClusterSize: 3\n"
+CURRENT, STALE = ".certs-abcd1234/node.key", ".certs-zyxw9876.before/node.key"
+
+
+def find(root: Path, files: t.Mapping[str, str], *named: Path, has_spare_key: bool = True) -> list[list[str]]:
+    for name, text in files.items():
+        (root / name).parent.mkdir(parents=True, exist_ok=True)
+        (root / name).write_text(text)
+    found = leftovers.find(
+        {
+            "directory": str(root),
+            "configs": [f"{root}/database.yaml"],
+            "named": list(map(str, named)),
+            "has_spare_key": has_spare_key,
+        }
+    )
+    return [[os.path.relpath(path, root) for path in paths] for paths in (found["removable"], found["kept"])]
+
+
+def test_a_key_is_removable_only_if_the_controller_has_another(tmp_path: Path) -> None:
+    files = {CURRENT: KEY, STALE: KEY, ".certs-abcd1234/node.crt": CERTIFICATE, ".certs-abcd1234/ca/ca.key": KEY}
+    (tmp_path / "certs").symlink_to(".certs-abcd1234")
+    assert find(tmp_path, files) == [[CURRENT, STALE], [".certs-abcd1234/ca/ca.key"]]
+    assert find(tmp_path, {}, has_spare_key=False) == [
+        [],
+        [".certs-abcd1234/ca/ca.key", CURRENT, STALE, "certs/node.key"],
+    ]
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "database.yaml.417.2027-01-02@19:41:05~",
+        "database.yaml.24.10.14",
+        "database.yaml.before",
+        ".database.yaml.417.new",
+        ".database.yaml.staged.417.new",
+    ],
+)
+def test_our_copies_of_the_configuration_are_removable_if_they_have_a_secret(tmp_path: Path, name: str) -> None:
+    assert find(tmp_path, {name: PLAIN, "database.yaml": SECRET}) == [[], []]
+    assert find(tmp_path, {name: SECRET}) == [[name], []]
+    assert find(tmp_path, {name: f"# CertificatePassword: abc\n{PLAIN}"}) == [[name], []]
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        ("database.yaml.bak", SECRET),
+        ("eventstore.conf", SECRET),
+        ("config/licence.json", '{"EventStore": {"Licensing": {"LicenseKey": "abc"}}}'),
+        ("node.key", KEY),
+        ("certs/old/node.key", KEY),
+        ("certs/node.p12", ""),
+    ],
+)
+def test_the_files_of_the_operator_are_only_named(tmp_path: Path, name: str, text: str) -> None:
+    assert find(tmp_path, {name: text}) == [[], [name]]
+
+
+def test_nothing_is_removed_behind_a_link_or_in_the_directory_of_another_cluster(tmp_path: Path) -> None:
+    (tmp_path / "certs").symlink_to("staging/certs")
+    assert find(tmp_path, {"staging/certs/node.key": KEY, "staging/database.yaml": SECRET}) == [[], ["certs/node.key"]]
+
+
+def test_what_the_options_name_is_kept_if_it_exists(tmp_path: Path) -> None:
+    assert find(tmp_path / "missing", {}, tmp_path, tmp_path / "gone") == [[], [".."]]
