@@ -264,6 +264,14 @@ codes:
       certificate cannot be loaded. A running service is left running.
     remedy: >-
       Correct each cause that the message names, and run the playbook again.
+  certificate-common-name:
+    severity: [certificate-warning]
+    meaning: >-
+      A certificate has no subject, or a common name that is not a valid DNS name, such as `orders_node`. It works
+      before 23.10 and on a single node, but from 23.10 on the other nodes reject it.
+    remedy: >-
+      Before you upgrade or add nodes, get certificates whose common name has only letters, digits, hyphens and dots.
+
   certificate-denied:
     severity: [preflight, refusal]
     meaning: >-

@@ -142,7 +142,8 @@ def _check_certificates(account: Account, effective: layers.Effective) -> t.Iter
         yield fault
     else:
         reserved_name = effective.value("CertificateReservedNodeCommonName") or ""
-        yield from server_rules.find_faults(files, effective.options.version, reserved_name)
+        has_peers = int(effective.value("ClusterSize") or 1) > 1
+        yield from server_rules.find_faults(files, effective.options.version, reserved_name, has_peers=has_peers)
     yield from _check_access(account, [files.certificate, files.key])
     with contextlib.suppress(GossipError):  # check_certificate has reported it
         denied = _check_access(account, [files.authorities, *tls.list_ca_files(files.authorities)])
