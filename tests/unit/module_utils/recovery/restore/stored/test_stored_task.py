@@ -106,6 +106,17 @@ def test_the_chunk_size_is_taken_from_the_intact_copy(stored: Stored, wrong_size
         stored.plan()
 
 
+def test_an_index_of_3_x_is_left_out_of_a_log_that_a_later_version_has_continued(stored: Stored) -> None:
+    add_index(stored.writer.directory)
+    name = stored.back_up_after(1)
+    with stored.edit_manifest() as manifest:
+        manifest.backup.version = "3.9.4"
+    with mock.patch.object(segment_file, "Content", functools.partial(segment_file.Content, version="4.0.3")):
+        stored.ship(2)
+    assert "index/indexmap" in stored.plan(name).pieces
+    assert list(stored.plan().pieces) == CHUNKS[:1]
+
+
 def test_a_damaged_index_is_left_out_and_a_damaged_log_is_refused(stored: Stored) -> None:
     add_index(stored.writer.directory)
     name, index = stored.back_up_after(*range(9)), [f"index/{TABLE}", "index/indexmap"]
