@@ -17,7 +17,7 @@ from tests.doubles.windows.machine import Machine
 from tests.integration.windows import by_hand
 from tests.integration.windows.direct import Direct
 
-IP = "127.0.241.21"
+IP = "127.0.242.21"
 DEFAULT = f"{by_hand.HOME}\\data"
 TASK = {**{name: spec.get("default") for name, spec in ARGUMENTS.items()}, "name": by_hand.NAME, "state": "restarted"}
 
