@@ -91,7 +91,7 @@ def test_a_key_is_replaced_only_if_it_is_unusable_due_or_given(controller: Contr
 
 def test_a_faulty_folder_installs_nothing_and_a_check_needs_no_fence(controller: Controller, monkeypatch) -> None:
     problems = [Problem(checks.ENDS_SOON, "advice", ""), Problem("certificate-missing", "fault", "")]
-    controller.folder.problems = lambda: problems
+    controller.folder.problems = lambda _lone_name: problems
     with pytest.raises(TaskFailure, match="fault") as refusal:
         controller.run()
     problems.pop()

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.command_
 es_upgrade_check = FilterModule().filters()["es_upgrade_check"]
 HOSTS = ("node1", "node2", "node3")
 PROBLEM = {"code": "behind", "text": "node2/database: is 9 bytes behind", "hint": "Wait"}
-HEALTHY = {"has_quorum": True, "healthy": True, "problems": []}
+HEALTHY = {"has_quorum": True, "healthy": True, "problems": [], "views": []}
 USAGES = ["digitalSignature", "keyEncipherment", "serverAuth", "clientAuth"]
 SICK = {"has_quorum": True, "healthy": False, "problems": [PROBLEM]}
 DOWN = {"has_quorum": False, "healthy": False, "problems": [PROBLEM]}
