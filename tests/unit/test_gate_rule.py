@@ -55,6 +55,7 @@ ALLOWED = {
     "roles/services/tasks/exporter_absent.yml": (1, "configuration files"),
     "roles/services/tasks/remove.yml": (2, "configuration files, and the built-in manager"),
     "roles/services/tasks/remove_jobs.yml": (1, "the exceptions of needrestart"),
+    "roles/services/tasks/remove_secrets.yml": (1, "keys and copies of configuration files"),
     "roles/upgrade/tasks/start.yml": (1, "the mark of a full stop"),
 }
 
