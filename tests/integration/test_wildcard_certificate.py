@@ -7,6 +7,7 @@ import typing as t
 from pathlib import Path
 
 import pytest
+from cryptography.hazmat.primitives.serialization import PrivateFormat
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
@@ -40,7 +41,8 @@ def wildcard() -> Pair:
 def problems(folder: Path, made: Plan, pairs: t.Mapping[str, Pair]) -> list[Problem]:
     files = {"ca/ca.crt": authority().certificate_pem}
     for host, pair in pairs.items():
-        files |= {f"{host}/node.crt": pair.certificate_pem, f"{host}/node.key": pair.key_pem()}
+        key = pair.key_pem(PrivateFormat.TraditionalOpenSSL)  # the only form before 23.6
+        files |= {f"{host}/node.crt": pair.certificate_pem, f"{host}/node.key": key}
     for name, content in files.items():
         (folder / name).parent.mkdir(exist_ok=True)
         (folder / name).write_bytes(content)

@@ -154,7 +154,7 @@ def reload(run: t.Callable[[Result], Result], arguments: Arguments, roster: Rost
                 peer_verdict.check_reload(verdict, [*willing, *earlier], failed, coming)
         except ServiceError as error:
             if not is_check:
-                error.hint += f". {peer_verdict.advise_to_reload(verdict['service'], roster.ansible)}"
+                error.hint += f". {peer_verdict.advise_to_reload(str(arguments.get('name')), roster.ansible)}"
                 raise
             return _warn_in_check_mode(run(arguments), str(error))
         result = run(arguments)

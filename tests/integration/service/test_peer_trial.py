@@ -92,7 +92,10 @@ class Hosts(ModernNodes):
 
             try:
                 return reloads.reload(
-                    run, arguments, reloads.Roster(task, str(number), batch, forks, turn[1]), is_check=is_check
+                    run,
+                    {"name": "db", **arguments},
+                    reloads.Roster(task, str(number), batch, forks, turn[1]),
+                    is_check=is_check,
                 )
             except ServiceError as error:
                 return {"failed": True, **error.facts()}
