@@ -129,7 +129,7 @@ class End:
 
     def read(self, parts: t.Sequence[Part]) -> t.Iterator[bytes]:
         """Yield the bytes of the parts in order. Raise Damaged for a file that is missing, unreadable or too short."""
-        for batch in _split_into_batches(parts, self.channel.read_bytes):
+        for batch in split_into_batches(parts, self.channel.read_bytes):
             for item in self.run("read", parts=batch):
                 if isinstance(item, dict):
                     raise Damaged(item["short"])
@@ -382,7 +382,7 @@ class _Transfer(abc.ABC):
         meter = Meter(self._title, missing_bytes, show)
         feed = transfer_agent.Feed(self._count_sent(_read_files(self._source, files), meter))
         parts = [Part(file.name, file.start, file.length) for file in files]
-        for batch in _split_into_batches(parts, self._receiver.channel.write_bytes):
+        for batch in split_into_batches(parts, self._receiver.channel.write_bytes):
             payload = feed.take(sum(part.length for part in batch))
             expected = {part.path: by_name[part.path].file for part in batch}
             replies = self._receiver.run("write", payload, **self._request, parts=batch, files=expected)
@@ -565,7 +565,7 @@ class _BackupTransfer(_Transfer):
         )
 
 
-def _split_into_batches(parts: t.Iterable[Part], limit: int | None) -> t.Iterator[list[Part]]:
+def split_into_batches(parts: t.Iterable[Part], limit: int | None) -> t.Iterator[list[Part]]:
     """Yield the parts in batches of at most ``limit`` bytes, cutting a part where a batch is full."""
     batch: list[Part] = []
     room = most = limit or sys.maxsize

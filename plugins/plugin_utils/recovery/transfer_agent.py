@@ -99,6 +99,16 @@ def read(request: Message, _feed: Feed) -> Output:
         return
 
 
+def hash_part(request: Message, _feed: Feed) -> Output:
+    """Yield the SHA-256 of a ``part`` of a file, or of as much as the file has of it."""
+    path, start, length = request["part"]
+    checksum = hashlib.sha256()
+    with open(path, "rb", buffering=0, opener=_open_plain) as stream:
+        for block in _read_range(stream, start, length):
+            checksum.update(block)
+    yield {"sha256": checksum.hexdigest()}
+
+
 def begin(request: Message, _feed: Feed) -> Output:
     """Prepare ``directory`` for the ``files``, and link those that the backups beside it have.
 
@@ -263,7 +273,9 @@ def call(request: Message, feed: Feed) -> Output:
         )
 
 
-OPERATIONS = {operation.__name__: operation for operation in (read, begin, reuse, write, publish, discard, note, call)}
+OPERATIONS = {
+    operation.__name__: operation for operation in (read, hash_part, begin, reuse, write, publish, discard, note, call)
+}
 
 
 def remove_file_list(directory: Path) -> None:

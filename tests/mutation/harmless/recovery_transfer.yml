@@ -12,4 +12,4 @@ It changes only the progress that is shown:
 The operations that are asked without a meter report no progress:
   - "recovery/transfer._BackupTransfer.ask: always `meter`"
 An empty batch only costs a request that reads nothing:
-  - "recovery/transfer._split_into_batches: always `batch`"
+  - "recovery/transfer.split_into_batches: always `batch`"

@@ -69,7 +69,7 @@ STOP_S = 60.0
 OUTPUT_BYTES = 1000
 # A good backup was seen not to start at the first time, on a busy machine (3.4.0 and 4.1.4).
 ATTEMPTS = 2
-_READY = ("master", "leader", "readonlyleaderless")  # only a replica has the last state
+READY = ("master", "leader", "readonlyleaderless")  # only a replica has the last state
 # Sections and options without which a node cannot open chunks that it has encrypted.
 _READS_WITH = ("transform", "encryptionatrest", "licensing")
 _INHERITED = (*_READS_WITH, *isolated.INDEX_OPTIONS)
@@ -315,11 +315,13 @@ def run_as_leader(
     *,
     adjust: t.Callable[[isolated.Options], isolated.Options] = dict,
     launcher: t.Sequence[str] = (),
+    states: t.Sequence[str] = READY,
 ) -> t.Iterator[Target]:
     """Run a node with the files in ``scratch``, and yield it once it is leader. Raise Failed if it does not start.
 
     ``tls``: it has the certificates of ``software.options``, and with them users from 20.6 on. ``adjust`` can change
     its options, also into those of a replica. ``launcher``: a command that runs it, and switches the account itself.
+    ``states``: those to wait for, if it is not to become leader.
     """
     given = software.options.items()
     access = {name: value for name, value in given if tls and name.startswith(_CERTIFICATES)} or {"Insecure": True}
@@ -357,7 +359,7 @@ def run_as_leader(
             extra_groups=[] if is_root else None,
         )
         try:
-            if not _await_leader(process, node, tls, timeout_s):
+            if not _await_leader(process, node, tls, timeout_s, states):
                 raise _build_start_error(process.returncode, _read_end(output), backup, software, timeout_s)
             yield node
         except Faulty:
@@ -394,14 +396,20 @@ def _raise_open_files_limit() -> None:
             return
 
 
-def _await_leader(process: programs.Program, node: Target, tls: ssl.SSLContext | None, timeout_s: float) -> bool:
+def _await_leader(
+    process: programs.Program,
+    node: Target,
+    tls: ssl.SSLContext | None,
+    timeout_s: float,
+    states: t.Sequence[str] = READY,
+) -> bool:
     """Wait until the node is leader, for as long as it makes progress. Return False if it never is."""
     work = activity.Work(lambda: activity.measure(procfs.list_process_group(process.pid)))
 
     def has_exited_or_leads() -> bool:
         """Tell whether the wait is over, and count the bytes that the node has read as progress."""
         step.add(max(0, activity.count_read_bytes(procfs.list_process_group(process.pid)) - step.done))
-        return process.poll() is not None or _is_leader(node, tls)
+        return process.poll() is not None or _is_leader(node, tls, states)
 
     with meter.step("starting a node with the backup", read_only=True) as step:
         waited = activity.wait_while_working(has_exited_or_leads, bool, timeout_s=timeout_s, work=work.count_steps)
@@ -468,11 +476,11 @@ def _send_request(request: Request, tls: ssl.SSLContext | None = None) -> Result
         return sweeper.sweep([request], timeout_s=ANSWER_S)[0]
 
 
-def _is_leader(node: Target, tls: ssl.SSLContext | None) -> bool:
+def _is_leader(node: Target, tls: ssl.SSLContext | None, states: t.Sequence[str] = READY) -> bool:
     """Tell whether the node answers that it is the leader, or a replica that has opened its database."""
     answer = _send_request(Request(node.address, "/info", node.server_name), tls)
     with contextlib.suppress(FormatError, KeyError, TypeError):  # a node that is starting can answer anything
-        return not answer.error and parse_json(answer.body)["state"] in _READY
+        return not answer.error and parse_json(answer.body)["state"] in states
     return False
 
 
