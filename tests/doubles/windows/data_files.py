@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import contextlib
 import fnmatch
+import hashlib
 import ntpath
 import os
 import re
@@ -16,6 +17,7 @@ import typing as t
 import zlib
 from pathlib import Path
 
+from tests.doubles.windows import sockets
 from tests.doubles.windows.machine import Machine, NotUnderstood, Refused
 
 Object = dict[str, t.Any]
@@ -155,6 +157,10 @@ STATIC: dict[tuple[str, str], t.Callable[..., t.Any]] = {
     ("system.io.directoryinfo", "new"): _open_directory,
     ("system.io.filestream", "new"): _open_stream,
     ("system.io.file", "create"): _create,
+    ("system.net.sockets.tcpclient", "new"): sockets.connect,
+    ("system.security.cryptography.sha256", "create"): lambda _machine: {
+        "computehash": lambda content: hashlib.sha256(content).digest()
+    },
     ("system.io.file", "getattributes"): _get_attributes,
     ("system.io.file", "setattributes"): _set_attributes,
     ("system.io.directory", "getfilesystementries"): lambda machine, path: [

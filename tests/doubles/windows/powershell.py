@@ -360,7 +360,8 @@ class _Run:
             return self.call(cmdlets.static, value.name, word)
         if _text_of(separator) == "." and value is None:
             return None  # PowerShell's answer without StrictMode
-        if _text_of(separator) == "." and isinstance(value, str) and word == "length" and _text_of(target)[0] == "$":
+        is_sized = isinstance(value, (str, bytes))
+        if _text_of(separator) == "." and is_sized and word == "length" and _text_of(target)[0] == "$":
             return len(value)
         if _text_of(separator) == "." and isinstance(value, list) and all(word in each for each in value):
             return [each[word] for each in value]

@@ -34,6 +34,28 @@ def client(machine: Machine, port: int) -> dict[str, t.Any]:
     return {"connect": connect, "close": link.close}
 
 
+def connect(machine: Machine, host: str, port: int) -> dict[str, t.Any]:
+    """A TcpClient that connects at once. A BinaryReader reads its stream until it has enough, or the stream ends."""
+    try:
+        link = socket.create_connection((host, port), source_address=(machine.setting("addresses")[0], 0))
+    except OSError as error:
+        raise Refused(f"No connection could be made: {error.strerror} {host}:{port}") from None
+
+    def read(count: int) -> bytes:
+        try:
+            with link.makefile("rb") as stream:
+                return stream.read(count)
+        except OSError as error:
+            raise Refused(f"Unable to read data from the transport connection: {error}") from None
+
+    stream = {"read": read, "write": lambda content, start, count: link.sendall(content[start : start + count])}
+    return {
+        "getstream": lambda: stream,
+        "set_receivetimeout": lambda milliseconds: link.settimeout(milliseconds / 1000),
+        "close": link.close,
+    }
+
+
 def connections(machine: Machine) -> list[dict[str, str]]:
     """As GetActiveTcpConnections."""
     own = machine.setting("addresses")
