@@ -31,6 +31,7 @@ action_groups:
     - es_jobs
     - es_machine
     - es_master
+    - es_migrate
     - es_move_data
     - es_patch
     - es_preflight

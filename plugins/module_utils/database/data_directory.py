@@ -48,6 +48,8 @@ FORMER, MARK = "moved-from", "log-history"
 # Directories there that only root may read: a copy on its way into its place, and the data that were there before.
 COPY, ASIDE = ".restore-", "before-restore-"
 OLD_INDEX = "before-upgrade"  # in the directory of the index, during an upgrade (database/old_index.py)
+# Those of playbook migrate: bytes on their way into the chunks, and the files of a trial node.
+INCOMING, TRIAL = ".migration-incoming", ".migration-trial"
 JOURNAL = "exchange.json"  # in COPY: which files come and go (database/exchange.py)
 
 _UUID = r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
@@ -78,6 +80,7 @@ OUR_FILE = re.compile(
 # A node copies an index that it calls corrupt to index-backup-TIME.
 _DIRECTORY = re.compile(
     rf"index|index-backup-[\d_.-]+|{OLD_INDEX}|{INDEX_DIRECTORY.pattern}|(?:{re.escape(COPY)}|{ASIDE}){_TIME}"
+    rf"|{re.escape(INCOMING)}"
 )
 
 

@@ -362,6 +362,8 @@ argument_specs:
       eventstore_clone_of:
         description: Name of the cluster that this one is cloned from, for example for staging. The C(clone) playbook requires it. In 24.6 and later, it also
           disables connectors and automatic scavenges, which would otherwise run with the source cluster's settings.
+      eventstore_migrate_from:
+        description: The inventory group of the old cluster whose data the C(migrate) playbook brings to this one.
       eventstore_scavenge_backup:
         description: Whether to take a backup before each manual or scheduled scavenge, if backups are scheduled. With V(true), nothing is scavenged if the
           backup fails. The default is the same, except that a full, unmounted or unwritable backup disk only causes a warning.

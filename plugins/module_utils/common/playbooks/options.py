@@ -25,6 +25,7 @@ class Option(t.NamedTuple):
 
 
 OPTIONS = {
+    "accept_loss": Option(LIST, "The codes of the findings whose loss of data you accept."),
     "adopt_inventory": Option(PATH, "The inventory file to write. It must not exist.", "adopted.yml"),
     "allow_skipped_events": Option(
         LIST, "Persistent subscription groups that may skip events when the leader changes."
@@ -87,6 +88,13 @@ OPTIONS = {
         HOSTS,
         "Hosts that will never return. The playbook continues without them.",
         guesses="(lost|dead)_(host|node|machine)s?",
+    ),
+    "migrate_back": Option(
+        BOOLEAN,
+        "Returns to the old cluster, and keeps the new one down.",
+        False,
+        guesses=r"back|go_back|roll_?back|migrat(e|ion)_(back|undo|abort|revert|roll_?back)",
+        is_critical=True,
     ),
     "move_leader_to": Option(
         STRING,

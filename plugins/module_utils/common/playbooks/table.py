@@ -29,7 +29,16 @@ STARTS = ("start_empty", "release_hold", "new_cluster")
 REPORT = "eventstore_report"
 _SOURCES = ("backup_name", "restore_until", "repository_as_of")
 _RESTORES = (*_SOURCES, "restore_again", "restore_discard", "backup_timeout", *STOPS, REPORT)
-_UPGRADES = ("upgrade_accept", "upgrade_from", "upgrade_ignore_projections", "upgrade_shortest", "lost", *STOPS, REPORT)
+_UPGRADES = (
+    "upgrade_accept",
+    "accept_loss",
+    "upgrade_from",
+    "upgrade_ignore_projections",
+    "upgrade_shortest",
+    "lost",
+    *STOPS,
+    REPORT,
+)
 
 
 class Rules(t.NamedTuple):
@@ -123,6 +132,12 @@ PLAYBOOKS = {
         ("since", "before", "stream", "show", "export", "backup_name", "aside", REPORT),
         is_read_only=True,
         takes_unmanaged=True,
+    ),
+    "migrate": Rules(
+        "Copies a cluster of 5.x or earlier to a new one on other hosts, switches to that, or goes back.",
+        NONE,
+        ("stop_cluster", "migrate_back", "accept_loss", "lost"),
+        requires="``eventstore_migrate_from`` in the inventory, and ``stop_cluster`` for the switch",
     ),
     "move_data": Rules(
         "Moves the data to another directory or disk, one host at a time.",
@@ -267,7 +282,7 @@ PLAYBOOKS = {
     "upgrade_plan": Rules(
         "Shows the upgrade path to another version.",
         NONE,
-        ("upgrade_to",),
+        ("upgrade_to", REPORT),
         requires="``upgrade_to``",
         is_read_only=True,
     ),

@@ -203,7 +203,7 @@ def check_hooks(value: dict[str, t.Any], _windows: bool) -> str:
 # The tables below hold the rules that argument_specs.yml cannot express, by the names without the prefix eventstore_.
 # They also apply to the items of eventstore_nodes. First the variables that have to be equal on all machines.
 _CLUSTER_WIDE = (
-    *("version", "cluster_name", "cluster_mode", "inventory_group", "clone_of", "service_provider"),
+    *("version", "cluster_name", "cluster_mode", "inventory_group", "clone_of", "migrate_from", "service_provider"),
     *("tls", "certificates", "discovery", "cluster_dns", "nameservers", "managed"),
 )
 # Only for versions that have managers, up to 5.x; or, if False, only for later ones.

@@ -22,7 +22,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
 
 # These operations replace the data or follow a disaster, so a backlog must not prevent their full stop.
-_RECOVERIES = ("restore", "clone", "promote")
+_RECOVERIES = ("restore", "clone", "promote", "migrate")
 _COST = "{} is the leader and is stopped without a switchover, so clients may be unable to write for up to 10 s: {}"
 _UNCOUNTED = "Restart any consumer that has not reconnected after the switchover. They could not be counted: {}"
 

@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+# Brings a cluster of 5.x or earlier to a new one on other hosts. Run it for the group of the new cluster. Without options it only prepares and rehearses, while
+# the old cluster runs. The old data are only read. After an interruption, run the same command again.
+#   eventstore_migrate_from          the group of the old cluster
+#   -e stop_cluster=<old name>       switches: stops the old cluster for good, copies the rest, and starts the new one
+#   -e accept_loss=<codes>           switches although these findings lose data
+#   -e migrate_back=true             returns to the old cluster; with stop_cluster=<new name> also if clients have written to the new one
+#   -e lost=<hosts>                  hosts that never return; they are left out
+- name: Check the plan
+  ansible.builtin.import_playbook: check_group.yml
+  vars:
+    check_playbook: migrate
+    check_lost: [] # they can be hosts of either cluster
+
+- name: Migrate to the new cluster
+  hosts: "{{ __migrate_hosts }}"
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  any_errors_fatal: true # no step may begin before the last one has ended on all hosts
+  vars:
+    __migrate_group: "{{ eventstore_inventory_group | default('eventstore') }}"
+    __migrate_first: "{{ (groups | default({})).get(__migrate_group, []) | first | default('') }}"
+    __migrate_hosts: "{{ [__migrate_group, (hostvars | default({}))[__migrate_first].eventstore_migrate_from | default(__migrate_group)] }}"
+  tasks:
+    - name: Check the inventory of both clusters
+      eventstore.cluster.es_migrate: {step: check}
+      run_once: true
+
+    - name: Plan the old cluster
+      ansible.builtin.set_fact:
+        migrate_old_plan: "{{ groups[__migrate_hosts[1]] | eventstore.cluster.es_plan(hostvars) }}"
+      run_once: true
+      no_log: true # the plan holds every option, secret ones too
+
+    - name: Collect the state of each host
+      eventstore.cluster.es_migrate: {step: inspect}
+
+    - name: Decide what this run has to do
+      eventstore.cluster.es_migrate: {step: decide}
+      register: __migrate_decided
+      run_once: true
+
+    - name: Include a task for each step
+      ansible.builtin.include_tasks: tasks/migrate_step.yml
+      loop: "{{ __migrate_decided.tasks }}"
+      loop_control:
+        loop_var: __migrate_task
+        label: "{{ __migrate_task.step }}"
+
+    - name: Collect the result
+      eventstore.cluster.es_migrate: {step: report}
+      register: __migrate_report
+      run_once: true
+
+    - name: Show the result
+      eventstore.cluster.es_report:
+        outcome: "{{ __migrate_report.lines }}"
+      run_once: true

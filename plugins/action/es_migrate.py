@@ -1,0 +1,198 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The controller half of es_migrate: connects ``recovery/migration/run.py``, which has the steps, to Ansible."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan
+from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, read_problem, split_list
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.clients import describe_connection
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import decision, run, survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+    Cluster,
+    Situation,
+    Wish,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD, Gossip, Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import HELD, MIGRATE
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.plan_problems import detach_problems
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import read_given
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.migration_hosts import (
+    AnsibleHosts,
+    require_success,
+)
+
+_OLD_PLAN = "migrate_old_plan"
+_OWN_STEPS = ("check", "inspect", "decide", "report")
+
+
+class ActionModule(Action):
+    """Runs one step of a migration for the host of its task."""
+
+    shows_progress = True
+
+    def act(self) -> Result:
+        spec = {"step": {"required": True, "choices": [*_OWN_STEPS, *run.STEPS]}}
+        step = self.validate_argument_spec(spec)[1]["step"]
+        self.variables.setdefault("ansible_python_interpreter", "auto_silent")
+        try:
+            return getattr(self, f"_{step}")() if step in _OWN_STEPS else self._do(step)
+        except ModuleFailed as failure:
+            return failure.result
+        except run.Refusal as refusal:
+            raise TaskFailure.of([problem.facts() for problem in refusal.problems]) from None
+
+    # -- the inventory and the options ---------------------------------------------------------------------------------
+
+    @property
+    def _group(self) -> str:
+        return str(self.resolve(self.variables.get(GROUP)) or "eventstore")
+
+    @property
+    def _source(self) -> str:
+        """The group of the old cluster."""
+        first = self.variables["groups"][self._group][0]
+        return str(self.variables["hostvars"][first].get(survey.SOURCE) or "")
+
+    def _read_wish(self) -> Wish:
+        given = read_given(self.variables, self._templar)
+        accepted = given.read("accept_loss") or []
+        return Wish(
+            given.read("stop_cluster") or "",
+            given.read(decision.BACK),
+            given.read("lost"),
+            split_list(accepted) if isinstance(accepted, str) else list(map(str, accepted)),
+            bool(self._task.check_mode),
+        )
+
+    def _check(self) -> Result:
+        """Refuse an inventory or options with which no migration is possible."""
+        groups = self.variables["groups"]
+        _refuse(survey.check_source(self._source, self._group, groups))
+        old = es_plan_for(es_plan(list(groups[self._source]), self.variables["hostvars"]), "stop", [])
+        if old["problems"]:
+            raise TaskFailure.of(old["problems"], f"The inventory of the old cluster, group {self._source}:")
+        _refuse(survey.check_plans(old, self.plan, self.variables["ansible_play_hosts"], self._read_wish().lost))
+        return {"changed": False}
+
+    def _read_plans(self, looks: t.Mapping[str, HostState]) -> dict[str, Plan]:
+        """Return the plans of both clusters as they are deployed. Other actions get that of this host's cluster."""
+        plans = {}
+        for cluster, variable in ((OLD, _OLD_PLAN), (NEW, "preflight_plan")):
+            plan = detach_problems(self.variables[variable])[0]
+            plans[cluster] = follow_record(
+                plan, {host: looks[host] for host in looks if host in plan["hosts"]}, MIGRATE
+            )
+        self.plan = plans[OLD if self.host in plans[OLD]["hosts"] else NEW]
+        return plans
+
+    # -- the state of both clusters ------------------------------------------------------------------------------------
+
+    def _inspect(self) -> Result:
+        """Find out what this host has, or why it does not answer."""
+        plans, wish = self._read_plans({}), self._read_wish()
+        plan, is_new = self.plan, self.plan is plans[NEW]
+        machine = plan["hosts"][self.host]
+        probed = {"config": machine["config_dir"], "directory": machine["config_dir"]}
+        if machine["nodes"]:
+            probed["config"] = machine["nodes"][0]["config"]
+        found: Result = {"silent": self.run_step("es_probe", probed)["silent"]}
+        if not found["silent"]:
+            shared = {
+                "dns": plan["dns"],
+                "provider": plan["provider"],
+                "version": plan["version"],
+                "start_empty": False,
+            }
+            result = require_success(
+                self.run_step("es_preflight", {"plan": {**machine, **shared}, "certificates": False})
+            )
+            look = t.cast(
+                "HostState",
+                {key: result[key] for key in HostState.__annotations__.keys() - {"warnings"} if key in result},
+            )
+            nodes, found["problems"] = survey.describe_host(
+                self.host, plan, self._group if is_new else self._source, look
+            )
+            hosts = AnsibleHosts(self, plans, self._group)
+            inspected = nodes if is_new else []
+            usage = {node.name: hosts.call(node, "inspect", {"counts": wish.is_back}) for node in inspected}
+            found |= {"look": look, "nodes": nodes, "usage": usage}
+        notes.store(f"migrate host {self.host}", found)
+        return {"changed": False}
+
+    def _recall_situation(self) -> tuple[Situation, AnsibleHosts]:
+        """Return what this run has found on all hosts at its beginning, and the way to them."""
+        names = [*self.variables["groups"][self._source], *self.variables["groups"][self._group]]
+        found = {host: notes.load(f"migrate host {host}", is_required=True) for host in names}
+        plans = self._read_plans({host: each["look"] for host, each in found.items() if not each["silent"]})
+        hosts = AnsibleHosts(self, plans, self._group)
+        gossip = notes.load("migrate gossip") or {cluster: hosts.read_gossip(cluster) for cluster in plans}
+        notes.store("migrate gossip", gossip)
+
+        def describe(cluster: str, group: str) -> Cluster:
+            plan = plans[cluster]
+            own = [found[host] for host in plan["hosts"]]
+            return Cluster(
+                plan["cluster_name"],
+                group,
+                plan["version"],
+                nodes=[Node(*node) for each in own for node in each.get("nodes", ())],
+                silent={host: found[host]["silent"] for host in plan["hosts"] if found[host]["silent"]},
+                gossip=Gossip(*gossip[cluster]),
+                problems=[read_problem(problem) for each in own for problem in each.get("problems", ())],
+            )
+
+        usage = {
+            name: Usage.decode(fields) for each in found.values() for name, fields in each.get("usage", {}).items()
+        }
+        return Situation(describe(OLD, self._source), describe(NEW, self._group), usage), hosts
+
+    # -- the steps -----------------------------------------------------------------------------------------------------
+
+    def _decide(self) -> Result:
+        """Return the tasks of this run, or refuse it."""
+        now, wish = self._recall_situation()[0], self._read_wish()
+        for node in (*now.old.held, *now.new.held):
+            if runs.is_other_run_here(node.holder):
+                text = f"it is held by playbook migrate of {node.holder}, which still runs"
+                _refuse([Problem(HELD, text, "Wait for that run to finish", node.name)])
+        steps, problems, lines = decision.decide(now, wish)
+        _refuse(problems)
+        if wish.is_dry_run and steps:
+            planned = [f"- {run.STEPS[step].title}" for step in steps if step not in run.DRY_STEPS]
+            lines = [*lines, "Nothing was changed. A real run would do this:", *planned]
+            steps = [step for step in steps if step in run.DRY_STEPS]
+        notes.store("migrate steps", list(steps))
+        notes.store("migrate report", list(lines))
+        tasks = [{"step": step, "name": run.STEPS[step].title, "hosts": run.list_hosts(step, now)} for step in steps]
+        return {"changed": False, "tasks": tasks}
+
+    def _do(self, step: str) -> Result:
+        now, hosts = self._recall_situation()
+        steps = notes.load("migrate steps", is_required=True)
+        return {"changed": run.Run(now, self._read_wish(), steps, self.host, hosts, notes.open_run_state()).do(step)}
+
+    def _report(self) -> Result:
+        """Return the lines that end the playbook."""
+        plans, steps = self._read_plans({}), notes.load("migrate steps", is_required=True)
+        lines = notes.load("migrate report", is_required=True)
+        if "conclude" in steps or "resume" in steps:
+            lines += describe_connection(plans[NEW if "conclude" in steps else OLD])
+        return {"changed": False, "lines": lines}
+
+
+def _refuse(problems: t.Iterable[Problem]) -> None:
+    if found := [problem.facts() for problem in problems]:
+        raise TaskFailure.of(found)

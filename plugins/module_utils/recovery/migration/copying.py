@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Brings the copy of a new node up to a log on another host, and proves that they are equal. Runs on the controller."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.differences import (
+    Changes,
+    Transfer,
+    find_changes,
+    locate_records,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
+    Hosts,
+    Node,
+    Source,
+    SourceChanged,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import ChunkFile, Listing
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Survey
+
+# So much arrives before it is verified and put in place, and is sent again after an interruption.
+BATCH_BYTES = 1024**3
+# Enough to find where a copy continues. The proof afterwards compares the whole active chunk.
+WINDOW_BYTES = 64 * 1024
+ROUNDS = 6
+
+
+class Copier:
+    """Copies the log of ``origin`` to ``node``. ``sent``: the bytes that it has transferred.
+
+    ``is_outage``: the old cluster is stopped, so the chunks that this run has verified are not read or replaced.
+    """
+
+    def __init__(self, hosts: Hosts, node: Node, origin: Node, source: Source, *, is_outage: bool) -> None:
+        self._hosts, self._node, self._origin, self._source = hosts, node, origin, source
+        self._is_outage = is_outage
+        self._corrupt: list[str] = []
+        self.sent, self.has_changed = 0, False
+
+    def run(self, log: Listing, *, verifies_all: bool) -> Listing:
+        """Copy ``log``, and return it. If its node runs and changes the files, a later state is copied and returned."""
+        window: int | None = WINDOW_BYTES
+        survey = Survey.decode(self._call("survey", verifies_all=verifies_all, window=window))
+        reason = ""
+        for _round in range(ROUNDS):
+            try:
+                changes = self._compare(survey, log, window)
+                is_done = not changes.transfers and set(survey.files) <= set(changes.kept)
+                if is_done and (survey.log.end, survey.log.epoch) == (log.end, log.epoch):
+                    if window is None:
+                        return log
+                    survey = self._survey()
+                else:
+                    if window is None and not reason:  # the source may have cut its log since it was listed
+                        raise SourceChanged("the copy differs from it")
+                    reason, survey = "", self._apply(survey, changes, log)
+            except SourceChanged as error:
+                reason = error.problem
+                self._hosts.show(f"{self._node.name}: reading the log of {self._origin.name} again, because {reason}")
+                log, survey = log if self._is_outage else self._source.list_log(), self._survey()
+            window = None
+        raise ServiceError(
+            f"the copy of {self._origin.name} is not equal to its log after {ROUNDS} attempts",
+            where=self._node.name,
+            hint="Run the playbook again when no scavenge and no election runs. It keeps what has arrived",
+        )
+
+    def _call(self, operation: str, **arguments: object) -> t.Any:
+        return self._hosts.call(self._node, operation, arguments)
+
+    def _survey(self) -> Survey:
+        return Survey.decode(self._call("survey", verifies_all=False, window=None))
+
+    def _compare(self, survey: Survey, log: Listing, window: int | None) -> Changes:
+        def have_same_records(ours: ChunkFile, theirs: ChunkFile, used: int) -> bool:
+            part = locate_records(ours, used, window)
+            digest = survey.digest if part == survey.last else self._call("hash", part=part)
+            return bool(digest == self._source.hash_part(locate_records(theirs, used, window)))
+
+        return find_changes(survey.log, log, have_same_records, follows_scavenges=not self._is_outage)
+
+    def _apply(self, survey: Survey, changes: Changes, log: Listing) -> Survey:
+        """Make the changes, and return the survey of the copy afterwards."""
+        self.has_changed = True
+        is_cut = changes.intact_end < survey.log.end
+        if is_cut:
+            self._hosts.show(
+                f"{self._node.name}: the copy differs from position {changes.intact_end} on, as after an election or a "
+                "scavenge. That part is copied again, and the index is rebuilt"
+            )
+        if is_cut or not survey.log.end or set(survey.files) - set(changes.kept):
+            self._call("cut", kept=changes.kept, intact_end=changes.intact_end)
+        title = f"copying the log of {self._origin.name}"
+        with meter.step(title, sum(transfer.length for transfer in changes.transfers)):
+            *earlier, last = _split(changes.transfers)
+            for batch in earlier:
+                self._send(batch, None)
+            is_scavenged = any(chunk.is_scavenged for chunk in log.chunks)
+            return Survey.decode(self._send(last, [log.end, log.epoch, self._origin.name, is_scavenged]))
+
+    def _send(self, batch: t.Sequence[Transfer], end: t.Sequence[object] | None) -> t.Any:
+        """Transfer chunks. ``end``: where the log ends after them, if they are the last ones."""
+        self._hosts.send(self._source, self._node, {transfer.chunk.name: transfer.parts for transfer in batch})
+        self.sent += sum(transfer.length for transfer in batch)
+        corrupt, survey = self._call("absorb", transfers=batch, end=end)
+        # A chunk that was continued can have been damaged here, so only whole ones count against the source.
+        self._corrupt += (each.chunk.name for each in batch if each.chunk.name in corrupt and not each.offset)
+        for name in corrupt:
+            if self._corrupt.count(name) > 1:
+                raise CorruptionError(f"{name} fails its checksum", where=self._origin.name)
+        if corrupt:
+            raise SourceChanged(f"{corrupt[0]} has arrived with a wrong checksum")
+        return survey
+
+
+def _split(transfers: t.Iterable[Transfer]) -> list[list[Transfer]]:
+    """Divide the transfers into batches, of which there is at least one."""
+    batches: list[list[Transfer]] = [[]]
+    size = 0
+    for transfer in transfers:
+        if size >= BATCH_BYTES:
+            batches.append([])
+            size = 0
+        batches[-1].append(transfer)
+        size += transfer.length
+    return batches

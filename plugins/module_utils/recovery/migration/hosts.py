@@ -1,0 +1,122 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What a migration needs of the hosts of both clusters. The action es_migrate and the simulation implement it."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import LogScan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
+        NodeAnswers,
+    )
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing, Part
+
+OLD, NEW = "old", "new"
+
+
+class SourceChanged(ServiceError):
+    """A file of the source has vanished or changed, or the connection was lost. Another attempt may succeed."""
+
+
+class Node(t.NamedTuple):
+    """A database node as it is deployed. ``name``: HOST/NAME. ``size``: its ClusterSize.
+
+    ``hold``: the operation that holds it, with the ``holder`` that ran it and the ``group`` of the new cluster.
+    """
+
+    name: str
+    config: str
+    db: str
+    index: str
+    address: str = ""
+    size: int = 1
+    is_voter: bool = True
+    is_running: bool = False
+    runs_projections: bool = False
+    hold: str = ""
+    holder: str = ""
+    group: str = ""
+
+    @property
+    def host(self) -> str:
+        return self.name.rpartition("/")[0]
+
+
+class Gossip(t.NamedTuple):
+    """The running nodes of a cluster, by name. ``strangers``: living members that are not in the inventory."""
+
+    leader: str = ""
+    followers: t.Sequence[str] = ()
+    strangers: t.Sequence[str] = ()
+
+
+class Request(t.NamedTuple):
+    """An HTTP request without a body."""
+
+    method: str
+    path: str
+
+    @property
+    def accept(self) -> str:
+        return "application/vnd.eventstore.atom+json" if self.path.startswith("/streams/") else "application/json"
+
+
+class Answer(t.NamedTuple):
+    """The answer to a request. Without one, ``status`` is 0 and ``body`` says why."""
+
+    status: int
+    body: str
+
+
+class Source(t.Protocol):
+    """A node on any host. Its files are only read, and a missing or short one raises SourceChanged."""
+
+    def list_log(self, *, is_stopped: bool = False) -> Listing:
+        """List its log. With ``is_stopped``, raise an error if a process has the log open."""
+
+    def hash_part(self, part: Part) -> str:
+        """Return the SHA-256 of these bytes, as its host computes it."""
+
+    def read(self, parts: t.Sequence[Part]) -> t.Iterator[bytes]:
+        """Yield the bytes of the parts in order."""
+
+    def ask(self, requests: t.Sequence[Request]) -> list[Answer]:
+        """Send requests to an old node as its administrator. They come from its own host, as it has no TLS."""
+
+
+class Hosts(t.Protocol):
+    """The hosts as the task of one of them sees them."""
+
+    def show(self, line: str) -> None:
+        """Print a line at once."""
+
+    def call(self, node: Node, operation: str, arguments: t.Mapping[str, object]) -> t.Any:
+        """Do an operation of ``task.py`` for a new node on the task's host, and return its result as JSON has it."""
+
+    def open_source(self, node: Node) -> t.ContextManager[Source]:
+        """Connect to the host of a node."""
+
+    def send(self, source: Source, node: Node, files: t.Mapping[str, t.Sequence[Part]]) -> None:
+        """Write files with these parts of the source into the directory in which a new node receives them."""
+
+    def stop_services(self, *, is_trial: bool = False) -> bool:
+        """Stop and hold the nodes of the task's host, for this run. Tell whether that has changed anything."""
+
+    def start_services(self) -> bool:
+        """Release and start the nodes of the task's host. Tell whether that has changed anything."""
+
+    def read_gossip(self, cluster: str, *, awaits_leader: bool = False) -> Gossip:
+        """Ask the nodes of the OLD or the NEW cluster. With ``awaits_leader``, raise an error if none is elected."""
+
+    def check_old_nodes(self, scan: LogScan) -> list[NodeAnswers]:
+        """Return what the checks of playbook upgrade_plan find on the running old nodes."""
+
+    def enable_projections(self, names: t.Sequence[str]) -> list[str]:
+        """Enable projections on the new cluster, and return a warning for each that does not run then."""
+
+    def set_users(self) -> list[str]:
+        """Give the new cluster the passwords and users of the inventory, and return warnings."""

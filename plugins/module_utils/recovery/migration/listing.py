@@ -1,0 +1,148 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Lists the files of a log that is to be copied, and ranks the logs of stopped nodes. It only reads."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, contents
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import EPOCH, WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
+
+_EPOCH_BYTES = 4096  # far more than the record of an epoch takes
+
+
+class Part(t.NamedTuple):
+    """Some bytes of a file in a data directory."""
+
+    name: str
+    start: int
+    length: int
+
+
+class ChunkFile(t.NamedTuple):
+    """The file for the positions ``start`` to ``end``. ``used``: the bytes of its records. ``md5``: if complete."""
+
+    name: str
+    start: int
+    end: int
+    size: int
+    used: int
+    md5: str = ""
+    is_scavenged: bool = False
+
+    @classmethod
+    def of_complete(cls, chunk: Chunk) -> ChunkFile:
+        return cls(chunk.name, chunk.start, chunk.end, chunk.size, chunk.used, chunk.md5, chunk.is_scavenged)
+
+    @property
+    def stored_bytes(self) -> int:
+        """How much of the file has to be copied. The rest of the active chunk is only reserved."""
+        return self.size if self.md5 else HEADER_BYTES + self.used
+
+
+class Listing(t.NamedTuple):
+    """A log that ends at ``end``. ``epoch``: where its last epoch begins, whose number may be unknown."""
+
+    end: int
+    epoch: int
+    chunks: t.Sequence[ChunkFile]
+    epoch_number: int | None = None
+
+    @classmethod
+    def decode(cls, fields: t.Sequence[t.Any]) -> Listing:
+        """Make a listing from the list that JSON has made of it."""
+        end, epoch, chunks, epoch_number = fields
+        return cls(end, epoch, [ChunkFile(*chunk) for chunk in chunks], epoch_number)
+
+    @property
+    def stored_bytes(self) -> int:
+        return sum(chunk.stored_bytes for chunk in self.chunks)
+
+
+class Files(t.Protocol):
+    """A data directory. That of a Windows host is a mirror, which has only what was fetched."""
+
+    @property
+    def path(self) -> Path:
+        """Where ordinary calls find the files."""
+
+    def fetch(self, pattern: str, /) -> None:
+        """Bring the ends of the files that match a wildcard up to date."""
+
+    def read(self, part: Part, /) -> bytes:
+        """Return as many of these bytes as the file has."""
+
+
+class LocalFiles(t.NamedTuple):
+    """A data directory of this host."""
+
+    path: Path
+
+    def fetch(self, _pattern: str) -> None:
+        """Do nothing: the files are here."""
+
+    def read(self, part: Part) -> bytes:
+        with contents.open_without_links(self.path / part.name) as stream:
+            return os.pread(stream.fileno(), part.length, part.start)
+
+
+def read_listing(files: Files) -> Listing:
+    """List a log, also while its node writes. Raise FormatError if a node would not start with it as it is."""
+    files.fetch("*.chk")  # first, so that the chunks have all that the checkpoints name
+    found = checkpoints.read_all(files.path)
+    if found.faults:
+        raise FormatError(f"{', '.join(found.faults)} cannot be read")
+    contents.require_positions(found.positions)
+    end, epoch = found.positions[WRITER], found.positions[EPOCH]
+    files.fetch("chunk-??????.??????")
+    listed = DataDirectory(files.path).list_chunks()
+    chunks = [_describe(each, end) for each in listed if each.start < end or (each.start == end and not each.fault)]
+    if not chunks or chunks[-1].end < end:
+        raise FormatError(f"the log ends at {end}, but no chunk reaches so far")
+    return Listing(end, epoch, chunks, _read_epoch_number(files, chunks, epoch))
+
+
+def _describe(chunk: Chunk, end: int) -> ChunkFile:
+    """Describe a chunk as it was when the log ended at ``end``. Its node may have completed it since."""
+    if chunk.fault:
+        raise FormatError(f"{chunk.name} {chunk.fault.text}")
+    if chunk.is_complete and chunk.end <= end:
+        return ChunkFile.of_complete(chunk)
+    if chunk.is_scavenged or chunk.end < end:
+        raise FormatError(f"{chunk.name} does not fit a log that ends at {end}")
+    used = end - chunk.start
+    size = chunk.active_bytes if chunk.is_complete else chunk.size
+    if size < HEADER_BYTES + used:
+        raise FormatError(f"{chunk.name} is too short for a log that ends at {end}")
+    return ChunkFile(chunk.name, chunk.start, chunk.end, size, used)
+
+
+def _read_epoch_number(files: Files, chunks: t.Sequence[ChunkFile], position: int) -> int | None:
+    """Return the number of the epoch at a position; None if a scavenge has moved its record."""
+    chunk = next((chunk for chunk in chunks if chunk.start <= position < chunk.end), None)
+    if chunk is None or chunk.is_scavenged:
+        return None
+    block = files.read(Part(chunk.name, HEADER_BYTES + position - chunk.start, _EPOCH_BYTES))
+    return records.parse_epoch(records.parse_record(block, 0, records.read_length(block, 0))).number
+
+
+def rank(logs: t.Mapping[str, Listing], preferred: str) -> list[str]:
+    """Sort the nodes as an election does: by their last epoch, and then by the length of the log.
+
+    ``preferred`` wins a tie. An epoch in a scavenged chunk is so old that positions order the epochs too.
+    """
+    has_numbers = all(log.epoch_number is not None for log in logs.values())
+
+    def rate(node: str) -> tuple[int, int, bool]:
+        log = logs[node]
+        return (log.epoch_number or 0) if has_numbers else log.epoch, log.end, node == preferred
+
+    return sorted(sorted(logs), key=rate, reverse=True)

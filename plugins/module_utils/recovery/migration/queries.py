@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Sends HTTP requests to a node from its own host. Nodes up to 5.x have no TLS, so a password must not leave it."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Access
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Answer, Request
+
+TIMEOUT_S = 30.0  # a projection writes a checkpoint before it answers that it has stopped
+
+
+class Login(t.NamedTuple):
+    """The administrator of the old cluster."""
+
+    user: str
+    password: str
+
+    def __repr__(self) -> str:
+        return self.user
+
+
+def build_headers(login: Login | None, request: Request) -> dict[str, str]:
+    return {"Accept": request.accept, **(Access(None, *login).headers if login else {})}
+
+
+def ask(address: str, login: Login | None, requests: t.Sequence[Request]) -> list[Answer]:
+    """Return an answer for each request. After one that gets none, the others are not sent."""
+    answers, node = [], Endpoint.parse(address, names=True)
+    try:
+        for request in requests:
+            headers = build_headers(login, request)
+            answer = client.send(request.method, node, request.path, headers=headers, timeout_s=TIMEOUT_S)
+            answers.append(Answer(answer.status, answer.body.decode(errors="replace")))
+    except GossipError as error:
+        answers += [Answer(0, error.problem)] * (len(requests) - len(answers))
+    return answers

@@ -1,0 +1,297 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The work on the files of a new node: it receives the old log in its own data directory, while it is held.
+
+``writer.chk`` says how far the copy is valid. It is lowered before a file below it changes, and raised only when the
+files are verified and on the disk. The index never reaches beyond it. So any later run can continue the copy.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import os
+import shutil
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import (
+    checkpoints,
+    chunk_files,
+    data_directory,
+    emptiness,
+    gate,
+    history_marker,
+    identity,
+    move_aside,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import (
+    CHASER,
+    EPOCH,
+    TRUNCATE,
+    WRITER,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import CHUNK, MD5_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, state_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.differences import (
+    Transfer,
+    locate_records,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import (
+    ChunkFile,
+    Listing,
+    LocalFiles,
+    Part,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.record import Record
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+
+SCAN_SUFFIX = ".migration-scan"
+_BLOCK_BYTES = 1024 * 1024
+_UNKNOWN_EPOCH = -2
+
+
+class Usage(t.NamedTuple):
+    """``events``: those that clients have written to the node itself; None if there may be some.
+
+    ``room``: the bytes that a copy may take on its disk.
+    """
+
+    record: Record | None
+    events: int | None
+    room: int
+
+    @classmethod
+    def decode(cls, fields: t.Sequence[t.Any]) -> Usage:
+        stored, events, room = fields
+        return cls(stored and Record(*stored), events, room)
+
+
+class Survey(t.NamedTuple):
+    """``log``: the usable chunks of a copy. ``files``: all its chunk files. ``digest``: that of the bytes ``last``."""
+
+    log: Listing
+    files: list[str]
+    last: Part | None
+    digest: str
+
+    @classmethod
+    def decode(cls, fields: t.Sequence[t.Any]) -> Survey:
+        log, files, last, digest = fields
+        return cls(Listing.decode(log), files, last and Part(*last), digest)
+
+
+class Receiver:
+    """The files of one new node. ``owner``: the run that must hold it for every change."""
+
+    def __init__(self, config: str, db: str, index: str, owner: str = "") -> None:
+        self.config, self.db, self.index, self._owner = config, Path(db), Path(db, index), owner
+        self.incoming = self.db / data_directory.INCOMING
+
+    # -- what the node has ---------------------------------------------------------------------------------------------
+
+    def inspect(self, *, counts: bool) -> Usage:
+        """Say what the node has. Without ``counts``, the events of a cluster that is in use are not counted."""
+        hold = holds.read_hold(self.config)
+        is_held = bool(hold and hold.operation == holds.MIGRATE)
+        found = self._read_valid_record(is_held=is_held)
+        room = shutil.disk_usage(self.db).free + sum(path.stat().st_blocks * 512 for path in self._list_chunk_files())
+        if found is None:
+            names = os.listdir(self.db)
+            is_cleared = WRITER not in names and (is_held or not data_directory.is_database(names))
+            return Usage(None, 0 if is_cleared or emptiness.is_empty(self.db) else None, room)
+        if found.fork is None:
+            return Usage(found, 0, room)
+        return Usage(found, self._count_events(found) if counts or found.phase == record.ABANDONED else None, room)
+
+    def _read_valid_record(self, *, is_held: bool) -> Record | None:
+        """Return the record, unless it vouches for a copy that has been released or replaced by other means."""
+        found, mark = record.read(self.config), history_marker.read_mark(str(self.db))
+        if found is None or (found.fork is not None and found.phase != record.ABANDONED):
+            return found
+        is_same = mark is not None and mark.token == found.token
+        return found if is_same and (is_held or found.fork is not None) else None
+
+    def _count_events(self, found: Record) -> int | None:
+        try:
+            data, log = data_directory.find(str(self.db)), Log(self.db)
+            start = (found.fork or 0) if data and data.identity == found.database else 0
+            return sum(map(emptiness.is_of_client, log.read_events(start)))
+        except (FormatError, OSError):  # as for an encrypted log
+            return None
+
+    def survey(self, *, verifies_all: bool, window: int | None) -> Survey:
+        """List the chunks that a copy can keep. Those beyond writer.chk are always verified."""
+        self._require_held()
+        self.incoming.mkdir(0o700, exist_ok=True)
+        positions = checkpoints.read_all(self.db).positions
+        end, paths = positions.get(WRITER, 0), self._list_chunk_files()
+        with meter.step("verifying the copy", sum(path.stat().st_size for path in paths), read_only=True):
+            found = [_describe(path, end, verifies=verifies_all) for path in paths]
+        chunks = list(filter(None, found))
+        is_ready = positions.get(CHASER) == end and positions.get(TRUNCATE) == -1
+        log = Listing(end, positions.get(EPOCH, _UNKNOWN_EPOCH) if is_ready else _UNKNOWN_EPOCH, chunks)
+        active = next((chunk for chunk in chunks if chunk.used and not chunk.md5), None)
+        last = locate_records(active, active.used, window) if active else None
+        return Survey(log, [path.name for path in paths], last, self.hash_part(last) if last else "")
+
+    def hash_part(self, part: Part) -> str:
+        """Return the SHA-256 of some bytes as they are on this host."""
+        return _hash(hashlib.sha256(), self.db, part).hex()
+
+    def _list_chunk_files(self) -> list[Path]:
+        return [self.db / name for name in sorted(os.listdir(self.db)) if CHUNK.fullmatch(name)]
+
+    # -- changes -------------------------------------------------------------------------------------------------------
+
+    def _require_held(self) -> None:
+        """Raise an error unless this run holds the node, and no process uses its files."""
+        if not self._owner:
+            raise ServiceError("this run has not stopped and held the node", where=self.config)
+        holds.require_own(self.config, self._owner)
+        gate.require_unused(self.db)
+
+    def require_copy(self) -> Record:
+        """Return the record of a node whose files may be changed, or raise ServiceError."""
+        self._require_held()
+        found = self._read_valid_record(is_held=True)
+        if found is None or found.phase not in (record.COPYING, record.SWITCHING):
+            problem = "the node has no copy that may be changed, as it may have taken writes"
+            raise ServiceError(problem, where=str(self.db), hint="Nothing was changed. Run the playbook again")
+        return found
+
+    def clear(self, version: str) -> bool:
+        """Make the node ready for a copy, and tell whether it was not. The database of playbook site is set aside."""
+        self._require_held()
+        found, events, _room = self.inspect(counts=True)
+        if found and found.phase in (record.COPYING, record.SWITCHING):
+            return False
+        if events != 0 or (found and found.phase != record.ABANDONED):
+            raise ServiceError("the node may have events of clients", where=str(self.db), hint="Nothing was changed")
+        if found is None:
+            move_aside.put_aside(str(self.db), str(self.index))
+            mark = history_marker.make_mark(identity.ORIGINAL, version)
+            history_marker.record(self.config, str(self.db), mark)
+            found = Record(record.COPYING, mark.token)
+        elif found.fork is not None:  # else it has never run, and is still a copy
+            self._discard_server_state()
+            found = found._replace(indexed=0)
+        record.write(self.config, found._replace(phase=record.COPYING, stopped_at=0.0, fork=None, database=""))
+        return True
+
+    def _discard_server_state(self) -> None:
+        """Remove all but the log of an abandoned node that no client has written to. The next copy cuts its end."""
+        gate.remove_database(self.index, keep_directory=True)
+        for name in os.listdir(self.db):
+            if data_directory.LOG_DIRECTORY.fullmatch(name):
+                gate.remove_scratch(self.db / name)
+            elif data_directory.LOG_FILE.fullmatch(name) and not (
+                CHUNK.fullmatch(name) or name in (WRITER, CHASER, EPOCH, TRUNCATE)
+            ):
+                gate.remove_file(self.db / name)
+        atomic.sync(self.db)
+
+    def cut(self, kept: t.Container[str], intact_end: int) -> None:
+        """Delete the chunks that are not ``kept``. The index goes too, if the copy changes before its end."""
+        found = self.require_copy()
+        if intact_end < checkpoints.read_all(self.db).positions.get(WRITER, intact_end + 1):
+            record.write(self.config, found._replace(indexed=0))
+            gate.remove_database(self.index, keep_directory=True)
+            self._write_checkpoint(WRITER, intact_end)
+        for path in self._list_chunk_files():
+            if path.name not in kept:
+                gate.remove_file(path)
+        atomic.sync(self.db)
+
+    def absorb(self, transfers: t.Iterable[Transfer]) -> list[str]:
+        """Put the received bytes into their chunks. Delete those that fail their checksum, and name them."""
+        self.require_copy()
+        corrupt = []
+        for chunk, offset in transfers:
+            received, target = self.incoming / chunk.name, self.db / chunk.name
+            if offset:
+                _append(received, target, offset)
+            path = target if offset else received
+            os.truncate(path, chunk.size)
+            os.chown(path, *state_files.read_owner(self.db))
+            path.chmod(0o640)
+            atomic.sync_file(path)
+            if chunk.md5 and _read_md5(path) != chunk.md5:
+                corrupt.append(chunk.name)
+                gate.remove_file(path)
+            elif not offset:
+                gate.move(received, target)
+            gate.remove_file(received)
+        atomic.sync(self.db)
+        return corrupt
+
+    def advance(self, end: int, epoch: int, source: str, is_scavenged: bool) -> None:
+        """Make the copy end at ``end``. With chaser.chk there, a node indexes all of it before it joins a cluster."""
+        record.write(self.config, self.require_copy()._replace(source=source, is_scavenged=is_scavenged))
+        for name, position in ((TRUNCATE, -1), (EPOCH, epoch), (CHASER, end), (WRITER, end)):
+            self._write_checkpoint(name, position)
+
+    def _write_checkpoint(self, name: str, position: int) -> None:
+        state_files.write(
+            self.db / name, checkpoints.encode(position), mode=0o640, like=self.db, removes_leftovers=True
+        )
+
+    def seal(self, end: int, stopped_at: float) -> None:
+        """Record that the copy is final. From now on the node may take writes, so no run changes its files."""
+        found, data = self.require_copy(), data_directory.find(str(self.db))
+        if data is None or data.writer != end or found.phase != record.SWITCHING:
+            problem = f"expected the copy of a switch that ends at {end}, found {data.amount if data else 'none'}"
+            raise ServiceError(problem, where=str(self.db), hint="The node was not started. Run the playbook again")
+        for name in (data_directory.INCOMING, data_directory.TRIAL):
+            gate.remove_scratch(self.db / name)
+        atomic.remove(self.config + SCAN_SUFFIX)
+        sealed = found._replace(phase=record.STARTED, fork=end, database=data.identity, stopped_at=stopped_at)
+        record.write(self.config, sealed)
+
+
+def _describe(path: Path, end: int, *, verifies: bool) -> ChunkFile | None:
+    """Describe a file of a copy that is valid up to ``end``; None if nothing in it can be trusted."""
+    chunk = chunk_files.describe(path)
+    if chunk.fault:
+        return None
+    is_trusted = chunk.end <= end and not verifies
+    if chunk.is_complete and (is_trusted or _read_md5(path) == chunk.md5):
+        return ChunkFile.of_complete(chunk)
+    is_active = chunk.start <= end < chunk.end or (end == chunk.end and not chunk.is_complete)
+    if is_active and not chunk.is_scavenged and HEADER_BYTES + end - chunk.start <= chunk.size:
+        return ChunkFile(chunk.name, chunk.start, chunk.end, chunk.size, end - chunk.start)
+    return None
+
+
+def _read_md5(path: Path) -> str:
+    """Return the checksum of a complete chunk; empty unless its footer states the same."""
+    size = path.stat().st_size - MD5_BYTES
+    digest = _hash(hashlib.md5(usedforsecurity=False), path.parent, Part(path.name, 0, size))
+    return digest.hex() if digest == LocalFiles(path.parent).read(Part(path.name, size, MD5_BYTES)) else ""
+
+
+def _hash(digest: hashlib._Hash, directory: Path, part: Part) -> bytes:
+    files, end = LocalFiles(directory), part.start + part.length
+    for start in range(part.start, end, _BLOCK_BYTES):
+        block = files.read(Part(part.name, start, min(_BLOCK_BYTES, end - start)))
+        digest.update(block)
+        meter.advance(len(block))
+    return digest.digest()
+
+
+def _append(received: Path, target: Path, offset: int) -> None:
+    """Give a chunk the received header, and the other received bytes after its first ``offset`` bytes of records."""
+    if not os.access(target, os.W_OK):  # a server makes complete chunks read-only, also through a link
+        target.chmod(0o640)
+    with contextlib.ExitStack() as stack:
+        source = stack.enter_context(open(received, "rb"))
+        stream = stack.enter_context(open(os.open(target, os.O_WRONLY | os.O_NOFOLLOW), "wb"))
+        stream.truncate(HEADER_BYTES + offset)
+        stream.write(source.read(HEADER_BYTES))
+        stream.seek(HEADER_BYTES + offset)
+        shutil.copyfileobj(source, stream, _BLOCK_BYTES)

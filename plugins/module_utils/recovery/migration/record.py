@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Records how far a migration has come, in ``CONFIG.migration`` next to the configuration of each new node."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
+
+SUFFIX, FORMAT = ".migration", 1
+COPYING = "copying"  # the node is held, and has a copy that the next run may change
+SWITCHING = "switching"  # the same, and the old cluster may be stopped
+STARTED = "started"  # all copies were proved, and the node may have taken writes. Nothing is copied any more
+FINISHED = "finished"
+ABANDONED = "abandoned"  # the node is held, and the old cluster has returned
+RETURNING = "returning"  # the node is held, and the old cluster is about to return
+# The nodes change their phase one by one. If they differ, the cluster is in the last of their phases in this order.
+PHASES = (COPYING, SWITCHING, STARTED, FINISHED, ABANDONED, RETURNING)
+
+
+class Record(t.NamedTuple):
+    """``token``: of the history marker of the copy. ``source``: the node, as HOST/NAME, that was copied last.
+
+    ``is_scavenged``: that log has scavenged chunks. ``indexed``: where it ended when its index was built.
+    ``projections``: those that the switch stops, and that have to be enabled on the cluster that runs next.
+    ``stopped_at``: the Unix time at which the outage began.
+    ``fork``: where the old log ended, once the node may have run. ``database``: the ID of that log.
+    """
+
+    phase: str
+    token: str = ""
+    source: str = ""
+    is_scavenged: bool = False
+    indexed: int = 0
+    projections: t.Sequence[str] = ()
+    stopped_at: float = 0.0
+    fork: int | None = None
+    database: str = ""
+
+
+def read(config: str) -> Record | None:
+    """Read the record of a node; None if it has none. Raise ServiceError if it is corrupt, or of a later release."""
+    text = notes.read_if_exists(Path(config + SUFFIX))
+    if text is None:
+        return None
+    try:
+        fields = dict(parse_json(text))
+        record = Record(**fields) if fields.pop("format") == FORMAT else None
+    except (FormatError, KeyError, TypeError, ValueError):
+        record = None
+    if record is None or record.phase not in PHASES:
+        raise ServiceError(
+            f"expected the record of a migration in format {FORMAT}, so the node may have taken writes",
+            where=config + SUFFIX,
+            hint="Nothing was changed. Use the release that wrote it, or copy the file from another new host",
+        )
+    return record
+
+
+def write(config: str, record: Record) -> None:
+    notes.write(Path(config + SUFFIX), json.dumps({"format": FORMAT, **record._asdict()}) + "\n", 0o644)
+
+
+def find_phase(records: t.Iterable[Record]) -> str:
+    """Return the phase of a cluster whose nodes have these records; empty if no migration has begun."""
+    return max((record.phase for record in records), key=PHASES.index, default="")

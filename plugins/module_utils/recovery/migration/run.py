@@ -1,0 +1,551 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Does the steps of playbook migrate. Each step is one task, which ends on all its hosts before the next begins.
+
+``decision.py`` chooses the steps. They share their results through the state of the run, and each refuses to begin
+unless the one before it has ended on all its hosts, so safety does not depend on the playbook.
+"""
+
+from __future__ import annotations
+
+import time
+import typing as t
+import urllib.parse
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    CorruptionError,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+    join_list,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.gate import list_names
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
+    ACCEPT,
+    Assessment,
+    assess,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
+    comparison,
+    decision,
+    listing,
+    record,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.comparison import Catalog
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.copying import Copier
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+    BACK,
+    UNCHANGED,
+    Situation,
+    Wish,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
+    NEW,
+    OLD,
+    Answer,
+    Hosts,
+    Node,
+    Request,
+    Source,
+    SourceChanged,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+
+DIFFERS = "migration-differs"
+# With more left to copy after the rehearsal, a switch copies and indexes once more before the outage.
+CATCH_UP_BYTES = 16 * 1024 * 1024
+PROJECTIONS_S = 120.0
+# For the estimate of the outage: the playbook's own tasks with the election, and the indexing of what is left.
+_TASKS_S, _INDEXED_BYTES_PER_S = 15.0, 10 * 1024 * 1024
+FIRST_OLD, FIRST_NEW = "first old", "first new"
+
+
+class Step(t.NamedTuple):
+    """The name of a task, and the hosts that do it."""
+
+    title: str
+    where: str
+
+
+STEPS = {
+    "greet": Step("Check the password of the old cluster, and the disk space", FIRST_NEW),
+    "try_stop": Step("Check that the old nodes could be stopped", OLD),
+    "hold": Step("Stop the new nodes, and keep them down", NEW),
+    "clear": Step("Make the new nodes ready for the copy", NEW),
+    "copy": Step("Copy what is new in the old log", FIRST_NEW),
+    "spread": Step("Pass the copy on to the other new nodes", NEW),
+    "index": Step("Build the index", NEW),
+    "rehearse": Step("Check the copy, and compare a trial node with the old cluster", FIRST_NEW),
+    "copy_again": Step("Copy what was written meanwhile, if that is much", FIRST_NEW),
+    "spread_again": Step("Pass that on to the other new nodes", NEW),
+    "index_again": Step("Add that to the index", NEW),
+    "announce": Step("Record that the switch begins", NEW),
+    "pause": Step("Stop the projections of the old cluster", FIRST_NEW),
+    "stop": Step("Stop the old nodes, and keep them down", OLD),
+    "complete": Step("Copy the rest of the best log, and prove that each copy equals it", NEW),
+    "claim_new": Step("Take over the new nodes that an earlier run has left stopped", NEW),
+    "start": Step("Start the new nodes", NEW),
+    "conclude": Step("Wait for a leader, enable the projections, and set the users", FIRST_NEW),
+    "finish": Step("Record that the switch has finished", NEW),
+    "release": Step("Start the new nodes again", NEW),
+    "claim": Step("Take over the old nodes that a switch has stopped", OLD),
+    "abandon": Step("Record that the new cluster is given up", NEW),
+    "resume": Step("Start the old nodes", OLD),
+    "conclude_return": Step("Wait for a leader, and enable the projections", FIRST_OLD),
+    "finish_return": Step("Record that the old cluster has returned", NEW),
+}
+DRY_STEPS = ("greet", "try_stop")
+
+
+class Refusal(Exception):
+    """A step must not be done, for these ``problems``."""
+
+    def __init__(self, problems: t.Sequence[Problem]) -> None:
+        super().__init__(problems)
+        self.problems = problems
+
+
+def list_hosts(step: str, now: Situation) -> list[str]:
+    where = STEPS[step].where
+    hosts = (now.old if where in (OLD, FIRST_OLD) else now.new).hosts
+    return hosts if where in (OLD, NEW) else hosts[:1]
+
+
+class Run:
+    """One run, as the task of ``host`` sees it. Each step is a method that tells whether it has changed anything."""
+
+    def __init__(
+        self, now: Situation, wish: Wish, steps: t.Sequence[str], host: str, hosts: Hosts, state: RunState
+    ) -> None:
+        self._now, self._wish, self._steps, self._host = now, wish, steps, host
+        self._hosts, self._state = hosts, state
+        self._old = {node.name: node for node in now.old.nodes}
+        self._own = [node for node in (*now.old.nodes, *now.new.nodes) if node.host == host]
+
+    def do(self, step: str) -> bool:
+        """Do this host's part of a step. Raise Refusal or an error if that is not possible."""
+        if self._host not in list_hosts(step, self._now):
+            return False
+        for earlier in self._steps[: self._steps.index(step)]:
+            late = [host for host in list_hosts(earlier, self._now) if not self._recall(f"done {earlier} {host}")]
+            if late:
+                problem = f"the task '{STEPS[earlier].title}' has not succeeded on {', '.join(late)}"
+                raise ServiceError(problem, hint="Fix the error above, and run the same command again")
+        has_changed = bool(getattr(self, step)())
+        self._remember(f"done {step} {self._host}", True)
+        return has_changed
+
+    def _remember(self, name: str, value: object) -> None:
+        self._state.store(f"migrate {name}", value)
+
+    def _recall(self, name: str) -> t.Any:
+        return self._state.load(f"migrate {name}")
+
+    def _report(self, *lines: str) -> None:
+        """Add lines to those that the playbook prints at its end. Only one host of a step may call this."""
+        self._remember("report", [*(self._recall("report") or ()), *lines])
+
+    def _call(self, node: Node, operation: str, **arguments: object) -> t.Any:
+        return self._hosts.call(node, operation, arguments)
+
+    # -- the old cluster's answers -------------------------------------------------------------------------------------
+
+    def _open_old_leader(self) -> t.ContextManager[Source]:
+        leader = self._hosts.read_gossip(OLD, awaits_leader=True).leader
+        if leader not in self._old:
+            hint = "Switch that host off, so that another node is elected, and run the same command again"
+            raise ServiceError("the host of the old leader does not answer", where=leader, hint=hint)
+        return self._hosts.open_source(self._old[leader])
+
+    def _read(self, leader: Source, paths: t.Sequence[str]) -> dict[str, Answer]:
+        """Return the old leader's answers, by path. Raise an error unless each says what it has."""
+        answers = dict(zip(paths, leader.ask([Request("GET", path) for path in paths])))
+        for path, answer in answers.items():
+            if answer.status == 401:
+                hint = f"Set eventstore_admin_password for the group {self._now.old.group}, and eventstore_admin_user"
+                problem = f"{self._now.old.name} refuses the password of its administrator for {path}"
+                raise ServiceError(problem, hint=f"{hint} if that is not admin", codes=[decision.INVALID])
+            if not comparison.are_decided({path: answer}):
+                said = f"HTTP status {answer.status}" if answer.status else answer.body
+                raise ServiceError(f"GET {path}: {said}", where=self._now.old.name, hint="Run the same command again")
+        return answers
+
+    def _read_catalog(self, leader: Source) -> Catalog:
+        runs_projections = any(node.runs_projections for node in self._old.values())  # else 3.4.0 never answers
+        paths = [comparison.USERS, comparison.GROUPS, *([comparison.PROJECTIONS] if runs_projections else [])]
+        return comparison.read_catalog(self._read(leader, paths))
+
+    def _send_to_projections(self, leader: Source, command: str, names: t.Sequence[str]) -> list[str]:
+        """Enable or disable projections until they have that state. Return those that do not reach it."""
+
+        def send() -> list[str]:
+            answer = leader.ask([Request("GET", comparison.PROJECTIONS)])[0]
+            found = {each.name: each for each in comparison.read_projections(answer)}
+            if command == "enable":
+                late = [
+                    name
+                    for name in names
+                    if name not in found or not (found[name].is_running or found[name].is_faulted)
+                ]
+            else:
+                late = [
+                    name for name in names if name in found and not (found[name].has_ended or found[name].is_faulted)
+                ]
+            paths = (
+                f"/projection/{urllib.parse.quote(name, safe='')}/command/{command}" for name in late if name in found
+            )
+            if requests := [Request("POST", path) for path in paths]:
+                leader.ask(requests)  # a busy server carries out a command after its timeout, so only the state counts
+            return late if answer.status == 200 else list(names)
+
+        return wait_until(send, lambda late: not late, timeout_s=PROJECTIONS_S, longest_pause_s=1.0).last
+
+    # -- the preparation -----------------------------------------------------------------------------------------------
+
+    def greet(self) -> bool:
+        with self._open_old_leader() as leader:
+            self._remember("catalog", self._read_catalog(leader))
+        origin = self._list_origins()[0]
+        with self._hosts.open_source(origin) as source:
+            log = _list_running_log(source)
+        # A trial node gets its own file for the active chunk.
+        needed = log.stored_bytes + log.chunks[-1].size + RESERVE_BYTES
+        for name, usage in self._now.usage.items():
+            if usage.room < needed:
+                text = f"the copy needs {format_byte_size(needed)}, and has room for {format_byte_size(usage.room)}"
+                hint = f"{UNCHANGED}. Add space for the log, and for its index"
+                raise Refusal([Problem(decision.INVALID, text, hint, name)])
+        if self._wish.is_dry_run:
+            self._report(f"The log of {origin.name} has {format_byte_size(log.stored_bytes)}. It was not checked.")
+        return False
+
+    def _list_origins(self) -> list[Node]:
+        """List the old nodes to copy from, the followers first.
+
+        Each node scavenges its chunks in its own way. So the last source stays first, even if it has become leader,
+        unless none of its chunks would have to be copied again.
+        """
+        gossip = self._hosts.read_gossip(OLD, awaits_leader=True)
+        names = [name for name in (*gossip.followers, gossip.leader) if name in self._old]
+        last = self._now.usage[self._now.new.nodes[0].name].record
+        if last and last.source in names and (last.source != gossip.leader or last.is_scavenged):
+            names.sort(key=last.source.__ne__)
+        if not names:
+            raise ServiceError("no old node is in sync on a host that answers", hint="Run the same command again")
+        return [self._old[name] for name in names]
+
+    def try_stop(self) -> bool:
+        self._hosts.stop_services(is_trial=True)
+        return False
+
+    def hold(self) -> bool:
+        """Stop the new nodes, and look at their logs again: a client may have written since the run began."""
+        has_changed = self._hosts.stop_services()
+        for node in self._own:
+            was_held = node.hold == MIGRATE and not node.is_running
+            usage = self._now.usage[node.name] if was_held else self._call(node, "inspect", counts=True)
+            self._remember(f"usage {node.name}", usage)
+        return has_changed
+
+    def _recall_usage(self) -> dict[str, Usage]:
+        return {node.name: Usage.decode(self._recall(f"usage {node.name}")) for node in self._now.new.nodes}
+
+    def _refuse_after_hold(self, problems: t.Sequence[Problem]) -> None:
+        """Start the nodes again that this run has stopped, and refuse."""
+        if problems:
+            if all(node.is_running and not node.hold for node in self._own):
+                self._hosts.start_services()
+            raise Refusal(problems)
+
+    def clear(self) -> bool:
+        self._refuse_after_hold(list(decision.check_unused(self._now, self._recall_usage())))
+        has_changed = False
+        for node in self._own:
+            known = self._now.usage[node.name].record
+            if not known or known.phase not in (record.COPYING, record.SWITCHING):
+                has_changed |= self._call(node, "clear", version=self._now.new.version)
+        return has_changed
+
+    def copy(self, *, verifies_all: bool = True) -> bool:
+        node, origins = self._now.new.nodes[0], self._list_origins()
+        for origin in origins:
+            with self._hosts.open_source(origin) as source:
+                copier, began = Copier(self._hosts, node, origin, source, is_outage=False), time.monotonic()
+                try:
+                    log = copier.run(_list_running_log(source), verifies_all=verifies_all)
+                    break
+                except CorruptionError as error:
+                    if origin is origins[-1]:
+                        raise
+                    self._report(f"{error}. Another node was copied. Repair this one, or it may fail the switch.")
+        self._remember("copied", [origin.name, log])
+        self._remember("rate", copier.sent / max(time.monotonic() - began, 1.0))
+        sizes = f"{format_byte_size(copier.sent)} of {format_byte_size(log.stored_bytes)}"
+        self._report(f"Copied {sizes} from {origin.name}, up to position {log.end}.")
+        return copier.has_changed
+
+    def _recall_copy(self) -> tuple[Node, Listing]:
+        """Return the old node that this run has copied, and its log at that time."""
+        name, log = self._recall("copied")
+        return self._old[name], Listing.decode(log)
+
+    def spread(self, *, verifies_all: bool = True) -> bool:
+        """Copy from the first new node, so that the old cluster is read only once."""
+        first, has_changed = self._now.new.nodes[0], False
+        for node in self._own:
+            if node != first:
+                with self._hosts.open_source(first) as source:
+                    copier = Copier(self._hosts, node, first, source, is_outage=False)
+                    copier.run(source.list_log(), verifies_all=verifies_all)
+                    has_changed |= copier.has_changed
+        return has_changed
+
+    def index(self) -> bool:
+        return any([self._call(node, "index") for node in self._own])  # noqa: C419 -- each node needs its index
+
+    def rehearse(self) -> bool:
+        """Say whether it is safe to switch, and refuse a switch that is not."""
+        now, node, before = self._now, self._now.new.nodes[0], Catalog(*self._recall("catalog"))
+        scan = self._call(node, "scan")
+        found = assess(now.old.version, now.new.version, scan, self._hosts.check_old_nodes(scan), new_index=True)
+        answers, start_s = self._call(node, "rehearse", before=before, deleted=scan["deleted_sample"])
+        trial = {path: Answer(*answer) for path, answer in answers.items()}
+        with self._open_old_leader() as leader:
+            reads = self._read(leader, [path for path in trial if path.startswith("/streams/")])
+            self._remember("running", self._read_catalog(leader).projections)
+        verdict = comparison.compare(before, trial, reads)
+        problems = self._list_losses(found, verdict)
+        result = f"{len(verdict.missing)} are missing" if verdict.missing else "nothing is missing"
+        compared = f"A trial node of {now.new.version} was compared with {now.old.name} in {verdict.summary}: {result}."
+        self._report(compared, *(f"{text}." for text in verdict.notices), *found.format_lines(), "")
+        self._report(*self._describe_outage(start_s))
+        if problems and self._wish.stop_cluster:
+            for line in self._recall("report"):
+                self._hosts.show(line)
+            raise Refusal(problems)
+        if not self._wish.stop_cluster:
+            self._report(*self._advise_on_switch(problems))
+        return False
+
+    def _list_losses(self, found: Assessment, verdict: comparison.Verdict) -> list[Problem]:
+        accepted = self._wish.accepted
+        problems = found.refuse(accepted)
+        if verdict.missing and DIFFERS not in accepted:
+            text = f"the trial node lacks what the old cluster has: {list_names(verdict.missing)}"
+            again = Again({ACCEPT: join_list([*accepted, *(problem.code for problem in problems), DIFFERS])})
+            remedy = Remedy("To go on nevertheless", again, discards="these events or groups")
+            problems.append(Problem(DIFFERS, text, "Fix that on the old cluster, and prepare again", remedies=[remedy]))
+        return problems
+
+    def _describe_outage(self, start_s: float) -> list[str]:
+        origin, log = self._recall_copy()
+        with self._hosts.open_source(origin) as source:
+            left = max(0, _list_running_log(source).end - log.end)
+        self._remember("is behind", left > CATCH_UP_BYTES)
+        in_outage = min(left, CATCH_UP_BYTES)
+        rate = max(self._recall("rate"), CATCH_UP_BYTES / _TASKS_S)
+        outage_s = _TASKS_S + start_s + in_outage / rate + in_outage / _INDEXED_BYTES_PER_S
+        return [
+            f"Left to copy: {format_byte_size(left)}. Expected outage: about {format_duration(outage_s)}, of which the "
+            f"server's start took {format_duration(start_s)} in the trial."
+        ]
+
+    def _advise_on_switch(self, problems: t.Sequence[Problem]) -> list[str]:
+        addresses = "All clients need the new addresses after the switch."
+        if problems:
+            lines = [f"- {problem.text} [{problem.code}]" for problem in problems]
+            accepted = join_list([*self._wish.accepted, *(problem.code for problem in problems)])
+            switch = Playbook(MIGRATE, {**self._now.switch.variables, ACCEPT: accepted})
+            return [
+                "It is NOT safe to switch:",
+                *lines,
+                addresses,
+                f"Fix that, or switch and accept the loss: {switch}",
+            ]
+        accepted_before = {ACCEPT: join_list(self._wish.accepted)} if self._wish.accepted else {}
+        switch = Playbook(MIGRATE, {**self._now.switch.variables, **accepted_before})
+        return [addresses, f"No finding prevents the switch. To switch: {switch}"]
+
+    def copy_again(self) -> bool:
+        return bool(self._recall("is behind")) and self.copy(verifies_all=False)
+
+    def spread_again(self) -> bool:
+        return bool(self._recall("is behind")) and self.spread(verifies_all=False)
+
+    def index_again(self) -> bool:
+        return bool(self._recall("is behind")) and self.index()
+
+    # -- the switch ----------------------------------------------------------------------------------------------------
+
+    @property
+    def _projections(self) -> list[str]:
+        """The projections that ran before this switch or an interrupted one."""
+        return sorted({*self._now.projections, *(self._recall("running") or ())})
+
+    def announce(self) -> bool:
+        for node in self._own:
+            self._call(node, "announce", projections=self._projections, stopped_at=self._find_outage_start())
+        return True
+
+    def pause(self) -> bool:
+        """Disable the projections, which makes each write a checkpoint. Otherwise they would replay old events."""
+        if not self._projections:
+            return False
+        with self._open_old_leader() as leader:
+            late = self._send_to_projections(leader, "disable", self._projections)
+        if late:
+            remedies = [
+                Remedy("To try again", Again()),
+                Remedy("To enable the others", Playbook(MIGRATE, {BACK: "true"})),
+            ]
+            problem = f"these projections have not stopped within {PROJECTIONS_S:g} s: {list_names(late)}"
+            raise ServiceError(problem, hint="The old cluster still takes writes", remedies=remedies)
+        return True
+
+    def stop(self) -> bool:
+        self._remember(f"stopped at {self._host}", time.time())
+        has_changed = self._hosts.stop_services()
+        for node in self._own:
+            with self._hosts.open_source(node) as source:
+                try:
+                    self._remember(f"log {node.name}", source.list_log(is_stopped=True))
+                except SourceChanged as error:
+                    self._hosts.show(f"{node.name}: its log is left out, because {error.problem}")
+        return has_changed
+
+    def _find_outage_start(self) -> float:
+        """Return when the old cluster was stopped, by this run or by an interrupted one; now if it still runs."""
+        earlier = [each.stopped_at for each in self._now.records if each.stopped_at]
+        if earlier and not self._now.old.gossip.leader:
+            return min(earlier)
+        stops = (self._recall(f"stopped at {host}") for host in self._now.old.hosts)
+        return float(min(filter(None, stops), default=time.time()))
+
+    def _choose_log(self) -> tuple[Node, Listing]:
+        """Return the log that an election would choose. Any majority has one with every acknowledged event."""
+        stored = {name: self._recall(f"log {name}") for name in self._old}
+        logs = {name: Listing.decode(log) for name, log in stored.items() if log}
+        if len(logs) < self._now.old.needed:
+            raise ServiceError(
+                f"only {len(logs)} old logs can be read, and {self._now.old.needed} are needed to have every event",
+                hint="No new node was started",
+                remedies=[Remedy("To start the old cluster again", Playbook(MIGRATE, {BACK: "true"}))],
+            )
+        copied = self._recall("copied")
+        best = listing.rank(logs, preferred=copied[0] if copied else "")[0]
+        return self._old[best], logs[best]
+
+    def complete(self) -> bool:
+        origin, log = self._choose_log()
+        with self._hosts.open_source(origin) as source:
+            for node in self._own:
+                Copier(self._hosts, node, origin, source, is_outage=True).run(log, verifies_all=False)
+        now = self._now
+        if self._host == now.new.hosts[0]:
+            self._report(f"Each new log was proved equal to that of {origin.name}, which ends at position {log.end}.")
+            found = assess(now.old.version, now.new.version, self._call(self._own[0], "scan"), new_index=True)
+            for finding in found.findings:
+                is_news = finding.needs_confirmation and finding.code not in self._wish.accepted
+                if is_news or finding.obstacle is catalog.SUBSCRIPTION_SKIPS:
+                    self._report(f"At the switch: {finding.problem().text} [{finding.code}]")
+        return True
+
+    def claim_new(self) -> bool:
+        """Hold the nodes that this run will start. Another run that holds them later then keeps it from doing so."""
+        return self._is_down() and self._hosts.stop_services()
+
+    def _is_down(self) -> bool:
+        return any(node.hold or not node.is_running for node in self._own)
+
+    def start(self) -> bool:
+        if "complete" in self._steps:
+            end, unsealed = self._choose_log()[1].end, self._own
+        elif self._is_down():  # all copies were proved before the first one was sealed
+            end = max(each.fork or 0 for each in self._now.records)
+            phases = {name: usage.record and usage.record.phase for name, usage in self._now.usage.items()}
+            unsealed = [node for node in self._own if phases[node.name] == record.SWITCHING]
+        else:
+            return False
+        for node in unsealed:
+            self._call(node, "seal", end=end, stopped_at=self._find_outage_start())
+        return self._hosts.start_services()
+
+    def conclude(self) -> bool:
+        now = self._now
+        self._hosts.read_gossip(NEW, awaits_leader=True)
+        outage = format_duration(time.time() - self._find_outage_start())
+        self._report(f"{now.new.name} takes writes, and {now.old.name} stays down. The outage took {outage}.")
+        if now.phase != record.FINISHED:  # else the operator may have changed them since
+            self._report(*self._hosts.enable_projections(self._projections), *self._hosts.set_users())
+        if now.old.silent:
+            silent = ", ".join(now.old.silent)
+            self._report(
+                f"Nothing keeps {silent} down. Alone it takes no writes. If it returns, run this command again."
+            )
+        self._report(f"To go back: {Playbook(MIGRATE, {BACK: 'true'})}")
+        return True
+
+    def finish(self) -> bool:
+        return self._enter(record.FINISHED, [])
+
+    def _enter(self, phase: str, projections: t.Sequence[str]) -> bool:
+        for node in self._own:
+            self._call(node, "enter", phase=phase, projections=projections)
+        return True
+
+    # -- the way back --------------------------------------------------------------------------------------------------
+
+    def release(self) -> bool:
+        return self._is_down() and self._hosts.start_services()
+
+    claim = claim_new
+
+    def abandon(self) -> bool:
+        if self._now.phase not in (record.RETURNING, record.ABANDONED):
+            self._refuse_after_hold(list(decision.check_abandoned(self._now, self._recall_usage(), self._wish)))
+        return self._enter(record.RETURNING, self._now.projections)
+
+    resume = release
+
+    def conclude_return(self) -> bool:
+        now, usage = self._now, self._recall_usage()
+        with self._open_old_leader() as leader:
+            late = self._send_to_projections(leader, "enable", now.projections) if now.projections else []
+        self._report(f"{now.old.name} takes writes, and {now.new.name} stays down with its data.")
+        if late or not now.records:
+            names = list_names(late) or "those that the switch has stopped"
+            self._report(f"Enable these projections in the web UI of {now.old.name}: {names}.")
+        if usage and (count := decision.count_new_events(usage)) != 0:
+            events = decision.describe_new_events(now, count)
+            self._report(f"Before that, {events}. {decision.advise_to_export(now, usage)}")
+        return False
+
+    def finish_return(self) -> bool:
+        return self._enter(record.ABANDONED, [])
+
+
+def _list_running_log(source: Source) -> Listing:
+    """List the log of a running node. A scavenge or a truncation can make one attempt fail."""
+
+    def attempt() -> Listing | SourceChanged:
+        try:
+            return source.list_log()
+        except SourceChanged as error:
+            return error
+
+    found = wait_until(attempt, lambda it: isinstance(it, Listing), timeout_s=10.0, longest_pause_s=2.0).last
+    if isinstance(found, SourceChanged):
+        raise found
+    return found

@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Checks the inventory of a migration, and describes the nodes of a host from what es_preflight has found there."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    Playbook,
+    Problem,
+    ProblemFacts,
+    Remedy,
+    read_problem,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import INVALID, UNCHANGED
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Node
+
+SOURCE = "eventstore_migrate_from"
+# With these, a node runs that a stop of the planned services would not end, or that would lose its events by it.
+_OUT_OF_CONTROL = ("port-taken", "other-cluster", "log-deleted", "not-root", "python-old", "no-yaml")
+
+
+def check_source(source: str, group: str, groups: t.Mapping[str, t.Sequence[str]]) -> t.Iterator[Problem]:
+    """Refuse a value of eventstore_migrate_from that names no other cluster."""
+    if not source:
+        hint = (
+            f"{UNCHANGED}. Set it for the new cluster, to the group of the old one, and select the new one with {GROUP}"
+        )
+        yield Problem(INVALID, f"the group {group} has no {SOURCE}", hint)
+    elif not groups.get(source):
+        known = ", ".join(sorted(set(groups) - {"all", "ungrouped"}))
+        hint = f"{UNCHANGED}. Give the inventories of both clusters, each with -i"
+        yield Problem(INVALID, f"{SOURCE} is {source}, but the groups with hosts are {known}", hint)
+    elif shared := sorted(set(groups[source]) & set(groups[group])):
+        text = f"the groups {source} and {group} have these hosts in common: {', '.join(shared)}"
+        yield Problem(INVALID, text, f"{UNCHANGED}. The new cluster needs its own hosts, with other names")
+
+
+def check_plans(old: Plan, new: Plan, in_play: t.Collection[str], lost: t.Sequence[str]) -> t.Iterator[Problem]:
+    """Refuse two clusters between which no migration is possible, and a run that lacks some of their hosts."""
+    hosts = [*old["hosts"], *new["hosts"]]
+    if not server_traits.traits(old["version"]).managers:
+        see = Remedy("To see its upgrade path", Playbook("upgrade_plan"))
+        yield Problem(INVALID, f"the old cluster has {old['version']}, expected 3.4 to 5.0", UNCHANGED, remedies=[see])
+    if is_newer(old["version"], new["version"]):
+        text = f"the new cluster has {new['version']}, which cannot open the log of {old['version']}"
+        yield Problem(INVALID, text, f"{UNCHANGED}. Deploy a later version")
+    if windows := [host for host, machine in new["hosts"].items() if machine["platform"] != "linux"]:
+        yield Problem(INVALID, "the new cluster must run on Linux", UNCHANGED, ", ".join(windows))
+    if old.get("is_unmanaged"):
+        yield Problem(INVALID, "the old node is unmanaged, so it cannot be stopped", UNCHANGED)
+    if shared := {each["address"] for each in old["endpoints"]} & {each["address"] for each in new["endpoints"]}:
+        yield Problem(INVALID, f"both clusters have the address {', '.join(sorted(shared))}", UNCHANGED)
+    if missing := [host for host in hosts if host not in in_play]:
+        remedies = [Remedy("To use all hosts", Again(without_limit=True))]
+        yield Problem(INVALID, f"this run leaves out {', '.join(missing)}", UNCHANGED, remedies=remedies)
+    if unknown := [host for host in lost if host not in hosts]:
+        text = f"lost names {', '.join(unknown)}, but the hosts are {', '.join(hosts)}"
+        yield Problem("lost-unknown", text, f"{UNCHANGED}. Use the names of the inventory, with commas")
+
+
+def describe_host(host: str, plan: Plan, group: str, look: HostState) -> tuple[list[Node], list[ProblemFacts]]:
+    """Return the deployed nodes of a host, and the reasons why they cannot take part in a migration."""
+    problems = [read_problem(each) for each in look.get("problems", ()) if each["code"] in _OUT_OF_CONTROL]
+    if look.get("has_other_node") is False:  # another program has a port, which only keeps a node from starting
+        problems = [problem for problem in problems if problem.code != "port-taken"]
+    deployed = {each["name"]: each for each in look.get("deployed", {}).get("nodes", ()) if each["is_ours"]}
+    states = {each["name"]: each for each in look.get("nodes", ())}
+    nodes = []
+    for planned in plan["hosts"][host]["nodes"]:
+        name, found = f"{host}/{planned['name']}", deployed.pop(planned["name"], None)
+        if not found or not found["db"] or not found["service"]:
+            problems.append(_report_unmanaged(name, group, found["unknown"] if found else "", look))
+            continue
+        if found["version"] not in (None, plan["version"]):
+            text = f"it has {found['version']}, and the inventory has {plan['version']}"
+            problems.append(Problem(INVALID, text, f"{UNCHANGED}. Correct eventstore_version", name))
+        options, hold = found["options"] or {}, states.get(planned["name"], {}).get("hold") or {}
+        node = Node(
+            name,
+            found["config"],
+            found["db"],
+            str(found["index"]),
+            str(found["address"]),
+            size=int(options.get("ClusterSize", 1)),
+            is_voter=found["role"] == "voting",
+            is_running=found["running"],
+            runs_projections=str(options.get("RunProjections", "None")).lower() != "none",
+            hold=hold.get("operation", ""),
+            holder=hold.get("owner", ""),
+            group=hold.get("arguments", {}).get(GROUP, ""),
+        )
+        nodes.append(node)
+    for name in deployed:
+        problems.append(Problem(INVALID, "this node is not in the inventory", f"{UNCHANGED}. Add it", f"{host}/{name}"))
+    return nodes, [problem.facts() for problem in problems]
+
+
+def _report_unmanaged(name: str, group: str, reason: str, look: HostState) -> Problem:
+    if look.get("others") or look.get("has_other_node"):
+        remedy = Remedy("To move it to a service of this collection", Playbook("take_over", {GROUP: group}))
+        text = "another service runs this node, and would start it again after a reboot"
+        return Problem(INVALID, text, UNCHANGED, name, [remedy])
+    remedy = Remedy("If it is new, to deploy it", Playbook("site", {GROUP: group}))
+    return Problem(INVALID, reason or "this node is not deployed", UNCHANGED, name, [remedy])

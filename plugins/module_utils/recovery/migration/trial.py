@@ -1,0 +1,183 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Runs the new server on links to a copy: to build the copy's index, and to compare its answers with the old cluster's.
+
+A server rewrites the header of the active chunk when it opens it, so it gets its own file for that one. It listens
+only on loopback, in a network of its own if the host can make one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import os
+import re
+import time
+import typing as t
+import urllib.parse
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, isolated
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, data_directory, gate
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import deletions
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import confinement
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import state_files
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import node_copy, trial_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.exporting import drill_node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import comparison, record
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Answer, Request
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import (
+    LocalFiles,
+    read_listing,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.queries import Login, ask
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Receiver
+
+TIMEOUT_S = 900.0  # without any progress
+LOADING_S = 30.0  # for a new leader to load its projections and subscription groups
+# With small tables, little of the index is only in memory when the node stops, and so has to be built in the outage.
+_FOR_INDEX = {"ClusterSize": 3, "MaxMemTableSize": 100_000, "SkipDbVerify": True}
+_FOR_REHEARSAL = {"StreamExistenceFilterSize": 0, "SkipDbVerify": True}
+_OF_INDEX, _OF_REHEARSAL = ("streamexistencefiltersize", "indexcachedepth"), ("runprojections", "projectionthreads")
+_OPENED = ("unknown", "discoverleader")  # the states of a voter that has built its index, and finds no other node
+_DELETED_STREAMS, _SEARCHED_BYTES = 50, 64 * 1024 * 1024
+_PLAIN_NAME = re.compile(r"\w[\w$.:-]*", re.ASCII)  # servers read other names in a URL in different ways
+
+
+class Rehearsal(t.NamedTuple):
+    """The ``answers`` of a trial node by their paths, and the seconds that it took to become leader."""
+
+    answers: dict[str, Answer]
+    start_s: float
+
+
+def build_index(node: Receiver, software: trial_start.Software) -> bool:
+    """Let a node index what is new in the copy, and tell whether there was any.
+
+    One of three voters is never elected. It writes no record, so the index has only events of the old log.
+    """
+    found, end = node.require_copy(), read_listing(LocalFiles(node.db)).end
+    if found.indexed == end:
+        return False
+
+    def adjust(options: isolated.Options) -> isolated.Options:
+        own = f"{isolated.LOOPBACK}:{options[addresses.list_http_ports(options)[0]]}"
+        return {**_add_options(software, _FOR_INDEX, _OF_INDEX, options), "GossipSeed": own}
+
+    with _open_scratch(node, with_index=False) as scratch:
+        node.index.mkdir(0o750, exist_ok=True)
+        os.chown(node.index, *state_files.read_owner(node.db))
+        (scratch / node_copy.INDEX).rmdir()
+        (scratch / node_copy.INDEX).symlink_to(node.index)
+        with _run(scratch, end, software, adjust, _OPENED):
+            pass
+        if (reached := contents.read_positions(scratch / node_copy.DB)[data_directory.WRITER]) != end:
+            gate.remove_database(node.index, keep_directory=True)
+            raise ServiceError(
+                f"the node that builds the index has written to its log: it ends at {reached}, not {end}"
+            )
+    record.write(node.config, found._replace(indexed=end))
+    return True
+
+
+def rehearse(
+    node: Receiver, software: trial_start.Software, login: Login, before: comparison.Catalog, deleted: t.Sequence[str]
+) -> Rehearsal:
+    """Start a single node on the copy. Ask it for samples of the log, and for what the old cluster had ``before``."""
+    node.require_copy()
+    log = Log(node.db)
+    paths = [*_choose_reads(log, deleted), *(_locate_event(f"$user-{name}", 0) for name in before.users)]
+    adjust = functools.partial(_add_options, software, _FOR_REHEARSAL, _OF_REHEARSAL)
+    user = login if server_traits.traits(software.version).managers else None  # later ones run with Insecure
+    with _open_scratch(node, with_index=True) as scratch:
+        began = time.monotonic()
+        with _run(scratch, log.end, software, adjust, trial_start.READY) as address:
+            start_s = time.monotonic() - began
+            lists = [comparison.GROUPS] if before.groups else []
+            runs_projections = str(adjust({}).get("RunProjections", "None")).lower() != "none"
+            lists += [comparison.PROJECTIONS] if before.projections and runs_projections else []
+
+            def read(wanted: t.Sequence[str]) -> dict[str, Answer]:
+                return dict(zip(wanted, ask(address, user, [Request("GET", path) for path in wanted])))
+
+            def are_loaded(answers: dict[str, Answer]) -> bool:
+                return comparison.is_loaded(before, answers)
+
+            # A new leader refuses a password until it has read its users.
+            wait_until(lambda: read(paths[:1]), comparison.are_decided, timeout_s=LOADING_S)
+            listed = wait_until(lambda: read(lists), are_loaded, timeout_s=LOADING_S, longest_pause_s=1.0).last
+            return Rehearsal({**listed, **read(paths)}, start_s)
+
+
+def _add_options(
+    software: trial_start.Software, fixed: isolated.Options, inherited: t.Container[str], options: isolated.Options
+) -> isolated.Options:
+    known = option_set("database", software.version)
+    added = {name: value for name, value in fixed.items() if known.find(name)}
+    return {
+        **options,
+        **added,
+        **{name: value for name, value in software.options.items() if name.lower() in inherited},
+    }
+
+
+def _choose_reads(log: Log, hard_deleted: t.Sequence[str]) -> list[str]:
+    """Return the paths of events from all over the log, and of the first events of deleted and truncated streams."""
+    events = [(event.stream.decode(), event.number) for event in drill_node.choose_indexed(log, log.end)]
+    recent = log.select_events(log.find_streams(deletions.METADATA, max(0, log.end - _SEARCHED_BYTES), log.end))
+    hidden = [found.stream.decode(errors="replace") for found in filter(None, map(deletions.describe_deletion, recent))]
+    names = [*hard_deleted[:_DELETED_STREAMS], *list(dict.fromkeys(hidden))[-_DELETED_STREAMS:]]
+    events += ((name, 0) for name in names if _PLAIN_NAME.fullmatch(name))
+    return list(dict.fromkeys(_locate_event(stream, number) for stream, number in events))
+
+
+def _locate_event(stream: str, number: int) -> str:
+    return f"/streams/{urllib.parse.quote(stream, safe='')}/{number}/forward/1?embed=rich"
+
+
+@contextlib.contextmanager
+def _open_scratch(node: Receiver, *, with_index: bool) -> t.Iterator[Path]:
+    """Yield a directory with links to the copy, and delete it afterwards."""
+    scratch, log = node.db / data_directory.TRIAL, read_listing(LocalFiles(node.db))
+    names = (data_directory.CHASER, data_directory.EPOCH, data_directory.TRUNCATE, data_directory.WRITER)
+    sizes = {f"{node_copy.DB}/{name}": (node.db / name).stat().st_size for name in names}
+    sizes |= {f"{node_copy.DB}/{chunk.name}": chunk.stored_bytes for chunk in log.chunks}
+    if with_index and (tables := contents.read_index_tables(node.index)):
+        for path in node.index.iterdir():
+            if path.name == data_directory.INDEX_MAP or path.name.removesuffix(".bloomfilter") in tables:
+                sizes[f"{node_copy.INDEX}/{path.name}"] = path.stat().st_size
+    status = node.db.stat()
+    with trial_start.reserve_scratch(scratch):
+        trial_start.clear(scratch)
+        parts = {node_copy.DB: node.db, node_copy.INDEX: node.index}
+        trial_start.fill_from(scratch, parts, sizes, log.end, (status.st_uid, status.st_gid))
+        yield scratch
+
+
+@contextlib.contextmanager
+def _run(
+    scratch: Path,
+    end: int,
+    software: trial_start.Software,
+    adjust: t.Callable[[isolated.Options], isolated.Options],
+    states: t.Sequence[str],
+) -> t.Iterator[str]:
+    """Run a node in the scratch directory, and yield its address once it has one of these states."""
+    copy = Backup("", "", software.version, "copy", position=end)
+    with contextlib.ExitStack() as stack:
+        if not server_traits.traits(software.version).licensed_clusters:  # which ask the vendor for their licence
+            with contextlib.suppress(ServiceError):  # it knows no other node, and its connectors are turned off
+                stack.enter_context(confinement.enter_private_network())
+        try:
+            started = trial_start.run_as_leader(scratch, copy, software, TIMEOUT_S, adjust=adjust, states=states)
+            node = stack.enter_context(started)
+        except ServiceError as error:
+            hint = "The old cluster was not changed. Run the playbook again when that is fixed"
+            raise ServiceError(error.problem, where="the trial start on the copy", hint=hint) from None
+        yield str(node.address)

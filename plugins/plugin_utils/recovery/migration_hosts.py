@@ -1,0 +1,317 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Gives a migration the hosts of both clusters, through the connection of a task and logins to other hosts."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import typing as t
+
+from ansible.errors import AnsibleConnectionFailure
+from ansible.utils.display import Display
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projections
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.nodes import find_living_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import default_password
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    GossipError,
+    Playbook,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import join
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INCOMING
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_service_arguments
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
+    NEW,
+    OLD,
+    Answer,
+    Gossip,
+    Node,
+    Request,
+    Source,
+    SourceChanged,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing, Part
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.queries import Login
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.pieces import NO_CRC
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs, terminal
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import logins
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import first_passwords, upgrade_scan
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import transfer, transfer_agent
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.channels import Interrupted
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import LogScan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
+        NodeAnswers,
+    )
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
+
+USER, PASSWORD = "eventstore_admin_user", "eventstore_admin_password"
+ELECTION_S = 300.0  # after the services have answered
+LOADING_S = 60.0  # for a new leader to read its users and projections
+
+
+def call_module(
+    action: Action, node: Node, operation: str, arguments: t.Mapping[str, object], **context: object
+) -> t.Any:
+    """Do an operation of the module es_migrate on the host of an action, and return its result."""
+    request = json.dumps({"node": node, "arguments": arguments, "context": context})
+    return json.loads(require_success(action.run_module({"step": operation, "request": request}))["answer"])
+
+
+def require_success(result: Result) -> Result:
+    result.pop("invocation", None)
+    if result.get("failed") or result.get("unreachable"):
+        raise ModuleFailed(result)
+    return result
+
+
+class LinuxSource:
+    """A node on the Linux host to which ``action`` is connected."""
+
+    def __init__(self, action: Action, node: Node, login: t.Callable[[], Login]) -> None:
+        self._action, self._node, self._login = action, node, login
+        self._files = transfer.Machine(action)
+        self._files.name = node.host
+
+    def list_log(self, *, is_stopped: bool = False) -> Listing:
+        found = call_module(self._action, self._node, "list_log", {"is_stopped": is_stopped})
+        if isinstance(found, str):
+            raise SourceChanged(found, where=self._node.name)
+        return Listing.decode(found)
+
+    def _locate(self, part: Part) -> transfer.Part:
+        return transfer.Part(f"{self._node.db}/{part.name}", part.start, part.length)
+
+    def hash_part(self, part: Part) -> str:
+        try:
+            (answer,) = self._files.run("hash_part", part=self._locate(part))
+        except ServiceError as error:
+            raise SourceChanged(f"{part.name} cannot be read: {error.problem}", where=self._node.name) from None
+        return str(t.cast("Result", answer)["sha256"])
+
+    def read(self, parts: t.Sequence[Part]) -> t.Iterator[bytes]:
+        try:
+            yield from self._files.read([self._locate(part) for part in parts if part.length])
+        except transfer.Damaged as error:
+            raise SourceChanged(f"{error.path} is gone, or has become shorter", where=self._node.name) from None
+
+    def ask(self, requests: t.Sequence[Request]) -> list[Answer]:
+        answers = call_module(self._action, self._node, "ask", {"requests": requests}, login=self._login())
+        return [Answer(*answer) for answer in answers]
+
+
+class AnsibleHosts:
+    """Implements ``Hosts`` for a task. ``plans``: of the OLD and the NEW cluster. ``group``: that of the new one."""
+
+    def __init__(self, action: Action, plans: t.Mapping[str, Plan], group: str) -> None:
+        self._action, self._plans, self._group = action, plans, group
+        self._receiver = transfer.Machine(action)
+
+    def show(self, line: str) -> None:
+        terminal.show(line)
+
+    def _read_login(self) -> Login:
+        """Return the administrator of the old cluster, from the variables of its first host."""
+        host = logins.Login(next(iter(self._plans[OLD]["hosts"])), self._action.variables["hostvars"])
+        return Login(str(host.variable(USER) or "admin"), str(host.variable(PASSWORD) or default_password.PASSWORD))
+
+    # -- files ---------------------------------------------------------------------------------------------------------
+
+    def call(self, node: Node, operation: str, arguments: t.Mapping[str, object]) -> t.Any:
+        context: dict[str, object] = {"owner": runs.find_hold_owner(node.host)}
+        if operation in ("index", "rehearse"):
+            plan = self._plans[NEW]
+            machine = plan["hosts"][node.host]
+            planned = next(each for each in machine["nodes"] if node.name == f"{node.host}/{each['name']}")
+            program = join(machine["software"]["home"], machine["software"]["executable"])
+            context["software"] = [program, plan["version"], planned["options"], planned["environment"]]
+        if operation == "rehearse":
+            context["login"] = self._read_login()
+        return call_module(self._action, node, operation, arguments, **context)
+
+    @contextlib.contextmanager
+    def open_source(self, node: Node) -> t.Iterator[Source]:
+        with contextlib.ExitStack() as stack:
+            action = self._action
+            if node.host != action.host:
+                action = stack.enter_context(logins.visit_host(action, node.host))
+            try:
+                if action.is_on_windows:
+                    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.migration import (
+                        open_source,
+                    )
+
+                    yield stack.enter_context(open_source(action, node, self._read_login))
+                else:
+                    yield LinuxSource(action, node, self._read_login)
+            except AnsibleConnectionFailure as error:
+                problem = f"a connection has failed while this node was read: {' '.join(error.message.split())}"
+                raise ServiceError(problem, where=node.name, hint="Run the same command again") from None
+
+    def send(self, source: Source, node: Node, files: t.Mapping[str, t.Sequence[Part]]) -> None:
+        if not files:
+            return
+        sizes = {f"{node.db}/{INCOMING}/{name}": sum(part.length for part in parts) for name, parts in files.items()}
+        feed = transfer_agent.Feed(_count(source.read([part for parts in files.values() for part in parts])))
+        whole = [transfer.Part(path, 0, size) for path, size in sizes.items()]
+        try:
+            for batch in transfer.split_into_batches(whole, self._receiver.channel.write_bytes):
+                expected = {part.path: (sizes[part.path], sizes[part.path], NO_CRC) for part in batch}
+                payload = feed.take(sum(part.length for part in batch))
+                list(self._receiver.run("write", payload, parts=batch, files=expected))
+        except (Interrupted, EOFError) as error:
+            raise SourceChanged(f"the transfer was interrupted: {error}") from None
+
+    # -- services ------------------------------------------------------------------------------------------------------
+
+    def stop_services(self, *, is_trial: bool = False) -> bool:
+        return self._bring_services_to("stopped", is_trial=is_trial)
+
+    def start_services(self) -> bool:
+        return self._bring_services_to("started", is_trial=False)
+
+    def _bring_services_to(self, state: str, *, is_trial: bool) -> bool:
+        """Run es_service for each service of this host, as a task of a play on its own cluster would."""
+        action, old = self._action, self._plans[OLD]
+        plan = old if action.host in old["hosts"] else self._plans[NEW]
+        switch = {GROUP: self._group, "stop_cluster": old["cluster_name"]}
+        cluster = {**plan["cluster"], "hold": MIGRATE, "hold_arguments": switch}
+        if state == "stopped":
+            cluster["override"] = plan["cluster_name"]
+        arguments: dict[str, object] = {"state": state, "redefine": [], "cluster": cluster}
+        if plan is old and plan["provider"] != "process" and plan["hosts"][action.host]["platform"] == "linux":
+            arguments["enabled"] = state == "started"  # the unit of an early release does not look for a hold
+        has_changed = False
+        with self._as_cluster(plan, password=None if plan is old else action.variables.get(PASSWORD)):
+            for service in build_service_arguments(plan, plan["hosts"][action.host], **arguments):
+                result = require_success(action.run_step("es_service", service, check=is_trial))
+                has_changed |= bool(result.get("changed"))
+                for warning in result.get("warnings", ()):
+                    Display().warning(str(warning))
+        return has_changed
+
+    @contextlib.contextmanager
+    def _as_cluster(self, plan: Plan, *, password: object = None, user: object = None) -> t.Iterator[None]:
+        """Let other actions see only the hosts of one cluster, and only this password."""
+        action = self._action
+        before, hosts = action.variables, list(plan["hosts"])
+        others = {name: value for name, value in before.items() if name != PASSWORD}
+        added = {name: value for name, value in ((PASSWORD, password), (USER, user)) if value}
+        action.variables = {**others, **added, "ansible_play_batch": hosts, "ansible_play_hosts": hosts}
+        try:
+            yield
+        finally:
+            action.variables = before
+
+    # -- the running nodes ---------------------------------------------------------------------------------------------
+
+    def _read_facts(self, cluster: str, *, awaits_leader: bool) -> ClusterFacts:
+        wait = {"until": "quorum", "wait_timeout": ELECTION_S} if awaits_leader else {}
+        with self._as_cluster(self._plans[cluster]):
+            result = self._action.run_step("es_gossip_facts", {"cluster": self._plans[cluster]["cluster"], **wait})
+        return t.cast("ClusterFacts", require_success(result)["ansible_facts"]["es_gossip"])
+
+    def read_gossip(self, cluster: str, *, awaits_leader: bool = False) -> Gossip:
+        facts = self._read_facts(cluster, awaits_leader=awaits_leader)
+        leader = facts["master"]["name"] if facts["master"] and facts["has_quorum"] else ""
+        known = {endpoint["name"] for endpoint in self._plans[cluster]["endpoints"]}
+        alive = [member for member in facts["members"] if member["is_alive"] and member["name"] != leader]
+        followers = [member["name"] for member in alive if member["in_sync"]]
+        strangers = [
+            member["name"] for member in facts["members"] if member["is_alive"] and member["name"] not in known
+        ]
+        return Gossip(leader, followers, strangers)
+
+    def check_old_nodes(self, scan: LogScan) -> list[NodeAnswers]:
+        facts, login = self._read_facts(OLD, awaits_leader=True), self._read_login()
+        with self._as_cluster(self._plans[OLD], password=login.password, user=login.user):
+            return upgrade_scan.ask_nodes(self._action, self._plans[OLD], facts, scan)
+
+    def _read_new_password(self) -> str:
+        return str(self._read_own_variable(PASSWORD) or "")
+
+    def _read_own_variable(self, name: str) -> t.Any:
+        return logins.Login(self._action.host, self._action.variables["hostvars"]).variable(name)
+
+    def _list_wanted_users(self, login: Login) -> list[Result]:
+        """Return the users of the inventory with its administrator, who comes last."""
+        name, password = str(self._read_own_variable(USER) or "admin"), self._read_new_password()
+        users = list(self._read_own_variable("eventstore_users") or ())
+        admin = next((user for user in users if user.get("name") == name), {"name": name})
+        if name != login.user:
+            admin = {"groups": ["$admins"], **admin}
+        admin = {**admin, "password": admin.get("password") or password or None}
+        return [*(user for user in users if user.get("name") != name), *([admin] if admin["password"] else [])]
+
+    def _log_in_to_new(self) -> tuple[t.Any, Admin]:
+        """Return the new leader and its administrator. The old log has brought the old password."""
+        plan, login = self._plans[NEW], self._read_login()
+        trust = self._action.load_trust(plan["tls"])
+        nodes = find_living_nodes(plan["endpoints"], trust)
+        if not first_passwords.has_own_users(plan):
+            return nodes[0], Admin(trust, str(self._read_own_variable(USER) or "admin"), self._read_new_password())
+        wanted = [user for user in self._list_wanted_users(login) if user.get("name") == login.user]
+        passwords = [login.password, *(str(user["password"]) for user in wanted)]  # an earlier run may have set it
+        admins = [Admin(trust, login.user, password) for password in passwords]
+
+        def find_accepted() -> Admin | None:
+            return next(
+                (each for each in admins if each.get(nodes[:1], default_password.CURRENT)[0].status == 200), None
+            )
+
+        return nodes[0], wait_until(find_accepted, bool, timeout_s=LOADING_S).last or admins[0]
+
+    def enable_projections(self, names: t.Sequence[str]) -> list[str]:
+        if not names:
+            return []
+        there = projections.Projections(*self._log_in_to_new())
+
+        def enable() -> dict[str, str]:
+            found = {each.name: each for each in there.read() or ()}
+            late = {name: found.get(name) for name in names if name not in found or not found[name].is_running}
+            for name, projection in late.items():
+                with contextlib.suppress(GossipError):  # only the state counts
+                    if projection and not projection.is_faulted:
+                        there.send_command(name, "enable")
+            return {name: f"{each.status} {each.reason}".strip() if each else "missing" for name, each in late.items()}
+
+        def are_settled(late: dict[str, str]) -> bool:
+            return all(state.startswith("Faulted") for state in late.values())
+
+        if there.are_off():
+            return [f"The new cluster runs no projections. These are disabled: {', '.join(names)}."]
+        late = wait_until(enable, are_settled, timeout_s=LOADING_S, longest_pause_s=1.0).last
+        failures = [f"The projection {name} does not run: it is {state}." for name, state in late.items()]
+        return [f"{len(names) - len(late)} of {len(names)} projections run again.", *failures]
+
+    def set_users(self) -> list[str]:
+        plan, login = self._plans[NEW], self._read_login()
+        if not first_passwords.has_own_users(plan):
+            return []
+        self._log_in_to_new()  # which waits until the leader knows its users
+        arguments = {"user": login.user, "password": login.password, "users": self._list_wanted_users(login)}
+        result = require_success(self._action.run_step("es_user", {"cluster": plan["cluster"], **arguments}))
+        lines = [f"User {change}." for change in result["changes"]]
+        if names := " and ".join(result["default_passwords"]):
+            lines.append(
+                f"The password of {names} is {default_password.PASSWORD}, as on the old cluster. Set another one in "
+                f"eventstore_users, and run {Playbook('users')}"
+            )
+        return lines
+
+
+def _count(blocks: t.Iterable[bytes]) -> t.Iterator[bytes]:
+    for block in blocks:
+        meter.advance(len(block))
+        yield block

@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""An old node on a Windows host as the source of a migration. Its data directory is only read."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import http.client
+import io
+import ntpath
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    FormatError,
+    HostError,
+    ServiceError,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.client import MAX_BODY_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import WRITER
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import acl, answers, script
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import queries
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
+    Answer,
+    Node,
+    Request,
+    SourceChanged,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import (
+    Listing,
+    Part,
+    read_listing,
+)
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.logs import PART_BYTES
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.mirror import Mirror, open_mirror
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.ansible_internals import Base
+
+
+@contextlib.contextmanager
+def open_source(action: Base, node: Node, login: t.Callable[[], queries.Login]) -> t.Iterator[WindowsSource]:
+    """Yield the node on the host to which the action is connected."""
+    with open_mirror(WindowsHost(action, node.host, check_mode=False)) as mirror:
+        yield WindowsSource(mirror, node, login)
+
+
+class _MirroredFiles(t.NamedTuple):
+    """Implements ``listing.Files``."""
+
+    mirror: Mirror
+    path: Path
+
+    def fetch(self, pattern: str) -> None:
+        self.mirror.look(self.path, [pattern])
+
+    def read(self, part: Part) -> bytes:
+        path = self.mirror.locate(self.path / part.name)
+        said = self.mirror.host.ask(script.read_part(path, part.start, part.length), expected="PART", where=path)
+        return answers.decode_content(said) if said else b""
+
+
+class WindowsSource:
+    """Implements ``Source``."""
+
+    def __init__(self, mirror: Mirror, node: Node, login: t.Callable[[], queries.Login]) -> None:
+        self._mirror, self._host, self._node, self._login = mirror, mirror.host, node, login
+        self._files = _MirroredFiles(mirror, mirror.mount(node.db))
+
+    def list_log(self, *, is_stopped: bool = False) -> Listing:
+        if is_stopped and self._mirror.is_written(self._files.path / WRITER):
+            hint = "Its service has stopped. End that process on the host, and run the same command again"
+            raise ServiceError(f"a process still writes to {self._node.db}", where=self._node.name, hint=hint)
+        try:
+            return read_listing(self._files)
+        except (FormatError, FileNotFoundError) as error:
+            raise SourceChanged(self._mirror.translate(str(error)), where=self._node.name) from None
+
+    def hash_part(self, part: Part) -> str:
+        path = self._mirror.locate(self._files.path / part.name)
+        with self._reading(part):
+            call = f"EsHashPart {script.literal(path)} {part.start} {part.length}"
+            return answers.decode_content(self._host.ask(call, expected="HASH", where=path)).hex()
+
+    def read(self, parts: t.Sequence[Part]) -> t.Iterator[bytes]:
+        for name, first, length in parts:
+            for start in range(first, first + length, PART_BYTES):
+                part = Part(name, start, min(PART_BYTES, first + length - start))
+                with self._reading(part):
+                    content = self._files.read(part)
+                if len(content) < part.length:
+                    raise SourceChanged(f"{name} has become shorter", where=self._node.name)
+                yield content
+
+    @contextlib.contextmanager
+    def _reading(self, part: Part) -> t.Iterator[None]:
+        try:
+            yield
+        except HostError as error:
+            raise SourceChanged(f"{part.name} cannot be read: {error.problem}", where=self._node.name) from None
+
+    def ask(self, requests: t.Sequence[Request]) -> list[Answer]:
+        """Let the host send the requests. They come as a file, in a directory that only administrators can open."""
+        if not requests:
+            return []
+        node, folder = Endpoint.parse(self._node.address, names=True), f"{self._node.config}.es-requests"
+        path, login = ntpath.join(folder, "requests"), self._login()
+        lines = [base64.b64encode(_encode(request, node, login)) + b"\r\n" for request in requests]
+        limits = f"{int(queries.TIMEOUT_S * 1000)} {MAX_BODY_BYTES}"
+        try:
+            self._host.make_directories(folder)
+            self._host.change_in_order([acl.protect(folder, writable=False)])
+            self._host.put(path, b"".join(lines))
+            call = f"EsAsk {script.literal(path)} {script.literal(node.host)} {node.port} {limits}"
+            said = self._host.say(call, where=self._node.address)
+        finally:
+            self._host.forget(folder)
+        if said.kind != "ANSWERS":
+            return [Answer(0, said.value)] * len(requests)
+        return [_decode(answers.decode_content(text) if text else b"") for text in said.value.split("|")]
+
+
+def _encode(request: Request, node: Endpoint, login: queries.Login) -> bytes:
+    headers = {"Host": str(node), "Connection": "close", "Content-Length": "0", **queries.build_headers(login, request)}
+    lines = [f"{request.method} {request.path} HTTP/1.1", *(f"{name}: {value}" for name, value in headers.items())]
+    return "\r\n".join([*lines, "", ""]).encode()
+
+
+class _Received(io.BytesIO):
+    """The bytes of an answer, in place of the socket from which they came."""
+
+    def makefile(self, _mode: str) -> _Received:
+        return self
+
+
+def _decode(content: bytes) -> Answer:
+    response = http.client.HTTPResponse(t.cast("t.Any", _Received(content)))
+    try:
+        response.begin()
+        return Answer(response.status, response.read().decode(errors="replace"))
+    except http.client.HTTPException as error:
+        return Answer(0, f"no valid answer: {type(error).__name__}")
