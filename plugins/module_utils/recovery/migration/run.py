@@ -498,7 +498,7 @@ class Run:
         return True
 
     def finish(self) -> bool:
-        return self._enter(record.FINISHED, [])
+        return self._enter(record.FINISHED, self._projections)  # they stay disabled on the old cluster
 
     def _enter(self, phase: str, projections: t.Sequence[str]) -> bool:
         for node in self._own:
