@@ -4,11 +4,13 @@
 from __future__ import annotations
 
 import functools
+import os
 import time
 import typing as t
 from datetime import datetime
 
 from ansible.errors import AnsibleError
+from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
@@ -16,12 +18,18 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     FormatError,
     Playbook,
     Remedy,
+    read_remedy,
     split_list,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import REPORT
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import configuration, way_back
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import (
+    configuration,
+    encryption,
+    way_back,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import (
     SUFFIX,
@@ -29,6 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     format_note,
     parse_note,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import assessment
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import REGISTERED
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import locate_data
 from ansible_collections.eventstore.cluster.plugins.modules.es_upgrade import ARGUMENTS
@@ -42,11 +51,14 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.own_grou
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import read_given
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_checks import Rollback, Upgrade
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_nodes import Nodes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import page_parts, page_upgrade
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Operator
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 
 # The variables in which the role registers the steps, and the check of the repository.
@@ -64,6 +76,7 @@ class ActionModule(HostAction):
         self._params = self.read_arguments(ARGUMENTS)
         steps: dict[str, t.Callable[[], Result]] = {
             "inspect": self._inspect,
+            "plan": self._plan,
             "review": self._review,
             "note": self._write_note,
             "turn": self._check_turn,
@@ -124,12 +137,48 @@ class ActionModule(HostAction):
         remaining = [machine for host, machine in self.plan["hosts"].items() if host not in list_lost(self.plan)]
         has_begun = len(self._hop["nodes"]) < sum(len(each["nodes"]) for each in remaining)
         note = upgrade.review(has_begun=has_begun)
+        if assessment.is_checked(note.old):
+            warnings += self._review_obstacles(note, has_begun=has_begun)
         if not has_begun and get_gossip(self.variables)["master"]:
             last = [result.get("noted", {}).get("last", {}) for result in self._collect(INSPECTED).values()]
             note = way_back.add_restore_point(note, last, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))
         if self._hop["one_way"]:
             warnings += self._review_backups(note, has_begun=has_begun)
         return {"note": format_note(note), "warnings": [*warnings, *upgrade.warnings]}
+
+    def _plan(self) -> Result:
+        hops = self.variables["upgrade_plan"]["hops"]
+        if hops and assessment.is_checked(hops[0]["from"]):
+            self._report_obstacles(self.plan, hops[0]["from"], hops[-1]["to"], self._read_option(REPORT))
+        return {}
+
+    def _review_obstacles(self, note: Note, *, has_begun: bool) -> list[str]:
+        """Show what the hop will meet, and refuse an unconfirmed loss of data. Return warnings."""
+        warnings = encryption.warn_of_lost_users(self.plan, note.old)
+        if (
+            has_begun or not get_gossip(self.variables)["master"]
+        ):  # a refusal would leave the cluster half upgraded, or stopped
+            show("The log and the clients are not checked, because the upgrade has begun or no node is leader")
+            return warnings
+        # The report of the cluster's state follows, under the name that the operator has given.
+        given = self._read_option(REPORT)
+        report = f"{os.path.splitext(given)[0]}-findings.html" if given else None
+        found = self._report_obstacles(self.variables["upgrade_previous"], note.old, note.new, report)
+        problems = [problem.facts() for problem in found.refuse(self._read_list(assessment.ACCEPT))]
+        if problems and not self._task.check_mode:
+            raise TaskFailure.of(problems, "Not upgraded, because events would be lost. Nothing was changed.")
+        if problems:
+            codes = ", ".join(problem["code"] for problem in problems)
+            remedy = Remedy("To accept the loss", *read_remedy(problems[0]["remedies"][0]).commands)
+            warnings.append(f"The real run will refuse this upgrade, because events would be lost: {codes}. {remedy}")
+        return warnings
+
+    def _report_obstacles(self, plan: Plan, start: str, target: str, report: str | None) -> assessment.Assessment:
+        found = upgrade_scan.inspect_cluster(self, plan, get_gossip(self.variables), start, target)
+        show("\n".join(found.format_lines()))
+        if report:
+            page_parts.write_report(report, page_upgrade.render(plan["cluster_name"], found))
+        return found
 
     def _find_note(self, warnings: list[str]) -> Note | None:
         """Return the hosts' note of this upgrade, or an empty one. Without a hop, only a failed check has left one."""
@@ -215,6 +264,10 @@ class ActionModule(HostAction):
         if self._task.check_mode:
             upgrade.describe_dry_run()
             return {}
+        if assessment.skips_checkpoint(note.old, note.new):  # shown at once, as the next check can fail
+            gossip = get_gossip(self.variables)
+            for warning in upgrade_scan.describe_skipped_events(self, self.plan, gossip, note.position):
+                Display().warning(warning)
         was_checked = any(result.get("checked") for result in self._collect(TURN).values())
         upgrade.check_at_end(self._list_old_hosts() if upgrade.pause else [], was_checked=was_checked)
         return {"changed": upgrade.changed, "warnings": upgrade.warnings}
@@ -225,9 +278,9 @@ class ActionModule(HostAction):
         if machine["platform"] == "windows":
             return Search(unknown="the log of a Windows host cannot be searched")
         data = [locate_data(node).db for node in machine["nodes"] if node["name"] == node_name]
-        self.shows_progress = True
         try:
             with visit_host(self, host) as visitor:
+                visitor.shows_progress = True
                 result = visitor.run_module({"step": "search", "data": data, "position": position})
         except AnsibleError as error:
             result = {"msg": error.message}
@@ -244,9 +297,12 @@ class ActionModule(HostAction):
     def _read_option(self, name: str) -> t.Any:
         return read_given(self.variables, self._templar).read(name)
 
+    def _read_list(self, name: str) -> list[str]:
+        given = self._read_option(name) or []
+        return list(map(str, given)) if isinstance(given, list) else split_list(str(given))
+
     def _make_upgrade(self, note: Note) -> Upgrade:
-        given = self._read_option(way_back.IGNORE) or []
-        ignored = list(map(str, given)) if isinstance(given, list) else split_list(str(given))
+        ignored = self._read_list(way_back.IGNORE)
         states = {host: get_host_state(self.variables["hostvars"][host]) for host in self.plan["hosts"]}
         stopped = [host for host, state in states.items() if state and not state.get("running")]
         pause = bool(self._hop and self._read_option(way_back.PAUSE))

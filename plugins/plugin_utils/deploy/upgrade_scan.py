@@ -121,7 +121,7 @@ def _list_nodes(plan: Plan, gossip: ClusterFacts) -> list[_Node]:
 
 def _scan_one_log(action: Action, nodes: t.Sequence[_Node]) -> tuple[LogScan | None, list[str]]:
     """Return the scan of the first log that can be read, and why those before it could not."""
-    reasons = []
+    reasons: list[str] = []
     for node in nodes:
         if node.is_on_windows or not node.member["in_sync"]:  # it may lack the latest metadata
             continue

@@ -208,7 +208,9 @@ class _Reader:
         if checkpoint := _read_checkpoint(event):
             group, number = checkpoint
             source = (survey.groups or {}).get(group) or group.rpartition("::")[0]
-            survey.checkpoints[group] = Checkpoint(source, number, event.version == 0)
+            # After a restart, 3.4.0 writes 0 for a group without consumers, but goes on from the former checkpoint.
+            if number or event.version or group not in survey.checkpoints:
+                survey.checkpoints[group] = Checkpoint(source, number, event.version == 0)
             self._watch(source, event.position)
         elif stream == b"$persistentSubscriptionConfig":
             self._add_groups(event)
@@ -230,6 +232,8 @@ class _Reader:
                 if isinstance(entry, dict):
                     groups[f"{entry.get('stream')}::{entry.get('group')}"] = str(entry.get("stream"))
                     self._watch(str(entry.get("stream")), event.position)
+            for removed in self._survey.checkpoints.keys() - groups.keys():
+                del self._survey.checkpoints[removed]
 
     def _watch(self, stream: str, position: int) -> None:
         if stream.encode() not in self._survey.last_numbers:

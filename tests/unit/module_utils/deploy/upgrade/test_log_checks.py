@@ -103,6 +103,7 @@ def test_groups_behind_their_stream(log: Old, others: int) -> None:
     log.write(b"quiet", 9)  # before any group is known
     log.write(b"quiet-too", 30)
     groups = [("quiet", "slow"), ("quiet", "done"), ("a::b", "c"), ("gone", "g"), ("idle", "g")]
+    groups += [(f"other{number}", "g") for number in range(others)]
     log.list_groups(*groups, ("quiet", "removed"))
     log.write(b"a::b", 4)
     log.write(b"gone", 4)
@@ -112,6 +113,7 @@ def test_groups_behind_their_stream(log: Old, others: int) -> None:
         log.checkpoint(group, 1)
     log.list_groups(*groups)
     log.delete(b"gone")
+    log.checkpoint(b"quiet::done", 0)  # as 3.4.0 does after a restart
     scan = scan_log(log.close())
     assert scan["found"] == {"subscription-skips-event": ["a::b::c (event 0)", "quiet::slow (event 7)"]}
     assert scan["caught_up"] == [("quiet", "done", 9)]

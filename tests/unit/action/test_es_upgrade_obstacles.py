@@ -1,0 +1,245 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The checks before an upgrade from 5.x or earlier, from the action to a log and to scripted nodes."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import socket
+import typing as t
+from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import Mock
+
+import pytest
+from ansible.errors import AnsibleConnectionFailure
+
+from ansible_collections.eventstore.cluster.plugins.action import es_upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note, format_note
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients
+from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade as module
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
+from tests.doubles import logs
+from tests.doubles.gossip.server import Act, ScriptedCluster
+
+ADDRESSES = {"es1": "127.0.93.1", "es2": "127.0.93.2"}
+LEADER, FOLLOWER = (f"{address}:2113" for address in ADDRESSES.values())
+NOT_JSON = 0x27
+KNOWN, UNKNOWN = "secret", "another"
+
+
+class Cluster:
+    """A leader on es1 and a follower on es2, whose modules run in this process. Both have the same log."""
+
+    def __init__(self, folder: Path, nodes: ScriptedCluster) -> None:
+        self.folder, self.nodes, self.log = folder, nodes, logs.Writer(folder / "db")
+        self.log.version = 0
+        self.log.elect()
+        self.shown: list[str] = []
+        self.calls: list[tuple[str, str]] = []
+        self.unreachable: list[str] = []
+        self.platform, self.pending = "linux", list(ADDRESSES)
+        for address in (LEADER, FOLLOWER):
+            self.answer(address, "/info", {})
+
+    def answer(self, address: str, path: str, body: object, **how: t.Any) -> None:
+        self.nodes.answer(address, path, Act(json.dumps(body).encode(), **how))
+
+    @contextlib.contextmanager
+    def visit(self, _action: object, host: str) -> t.Iterator[SimpleNamespace]:
+        def run_module(arguments: dict[str, t.Any], module_name: str) -> dict[str, t.Any]:
+            assert module_name.endswith(".es_upgrade")
+            self.calls.append((arguments["step"], host))
+            defaults = {name: option.get("default") for name, option in module.ARGUMENTS.items()}
+            try:
+                return dict(json.loads(json.dumps(module.run({**defaults, **arguments}, check=False))))
+            except EventStoreError as error:
+                return {"failed": True, "msg": str(error)}
+
+        if host in self.unreachable:
+            raise AnsibleConnectionFailure("no route")
+        yield SimpleNamespace(run_module=run_module)
+
+    def make_plan(self, version: str) -> t.Any:
+        given = {
+            "eventstore_version": version,
+            "eventstore_discovery": "seeds",
+            "eventstore_data_dir": str(self.log.close()),
+        }
+        given |= {"eventstore_log_dir": str(self.folder / "log")}
+        given |= {"eventstore_tls": "insecure"} if version.startswith("2") else {}
+        made: t.Any = plan({host: {**given, "eventstore_int_ip": address} for host, address in ADDRESSES.items()})
+        for machine in made["hosts"].values():
+            machine["platform"] = self.platform
+        return made
+
+    def run(self, step: str, old: str, new: str, *, check: bool = False, **given: object) -> dict[str, t.Any]:
+        members = [
+            {"name": f"{host}/database", "host": host, "address": address, "state": state, "es_version": old}
+            | {"in_sync": True, "writer_checkpoint": 100}
+            for host, address, state in (("es1", LEADER, "Master"), ("es2", FOLLOWER, "Slave"))
+        ]
+        hop = {"from": old, "to": new, "nodes": [f"{host}/database" for host in self.pending], "one_way": []}
+        task = SimpleNamespace(args={"step": step, "hosts": [], "cluster": None}, check_mode=check)
+        action: t.Any = object.__new__(es_upgrade.ActionModule)
+        action._task, action._templar = task, SimpleNamespace(template=lambda value: value)
+        action.read_arguments = lambda _spec: task.args
+        checks = Mock(warnings=[], pause=False, review=Mock(return_value=Note(old, new)))
+        action._make_upgrade = Mock(return_value=checks)
+        action.variables = {
+            "preflight_plan": self.make_plan(old if step == "plan" else new),
+            "upgrade_previous": self.make_plan(old),
+            "hostvars": {host: {} for host in ADDRESSES},
+            "upgrade_hop": hop,
+            "upgrade_plan": {"hops": [hop]},
+            "upgrade_reviewed": {"note": format_note(Note(old, new, position=0))},
+            "ansible_facts": {"es_gossip": {"master": members[0], "members": members}},
+            **given,
+        }
+        return dict(action.act())
+
+    @property
+    def said(self) -> str:
+        return " ".join(" ".join(self.shown).split())
+
+
+@pytest.fixture
+def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Cluster]:
+    with ScriptedCluster({"admin": KNOWN}) as nodes:
+        made = Cluster(tmp_path, nodes)
+        monkeypatch.setattr(upgrade_scan, "visit_host", made.visit)
+        monkeypatch.setattr(es_upgrade, "show", made.shown.append)
+        monkeypatch.setattr(es_upgrade, "Display", lambda: SimpleNamespace(warning=made.shown.append))
+        monkeypatch.setattr(module, "NICE", 0)
+        monkeypatch.setattr(clients.procfs, "connections", list)
+        yield made
+
+
+def test_a_loss_is_refused_at_its_hop_until_its_code_is_typed(cluster: Cluster) -> None:
+    cluster.log.write(b"$$large", 0, b'{"$tb":3000000000}')
+    cluster.log.write(b"$$plain", 0, b'{"$tb":3}', flags=NOT_JSON)
+    cluster.run("review", "3.4.0", "3.9.4")
+    assert "For a later upgrade: - truncation-overflows: 1 stream: large" in cluster.said
+    for old, new, code in (("3.9.4", "4.0.3", "truncation-overflows"), ("5.0.11", "20.10.6", "metadata-not-json")):
+        with pytest.raises(TaskFailure, match=f"-e accept_loss={code}`") as refused:
+            cluster.run("review", old, new, accept_loss="another", upgrade_accept=new)
+        assert refused.value.result["codes"] == [code]
+        assert f"accept_loss={code}" in cluster.run("review", old, new, check=True)["warnings"][-1]
+        cluster.run("review", old, new, accept_loss=code)
+
+
+def test_an_upgrade_that_has_begun_is_not_refused(cluster: Cluster) -> None:
+    cluster.log.write(b"$$large", 0, b'{"$tb":3000000000}')
+    cluster.pending = ["es1"]
+    cluster.run("review", "3.9.4", "4.0.3")
+    assert (cluster.calls, "not checked" in cluster.said) == ([], True)
+
+
+def test_later_versions_are_not_scanned(cluster: Cluster) -> None:
+    for step in ("plan", "review"):
+        cluster.run(step, "22.10.5", "24.10.14")
+    assert cluster.calls == []
+
+
+def test_insecure_ends_acls(cluster: Cluster) -> None:
+    (warning,) = cluster.run("review", "5.0.11", "20.10.6", check=True)["warnings"]
+    assert ("ends users and ACLs" in warning, "DisableExternalTcpTls" in warning) == (True, True)
+
+
+def test_losses_come_first_and_the_report_has_all_names(cluster: Cluster, tmp_path: Path) -> None:
+    cluster.log.write(b"$$invalid", 0, b"", kind=b"$metadata")
+    for number in range(12):
+        cluster.log.write(b"$$<b>\x1b%02d" % number, 0, b'{"$tb":3}', flags=NOT_JSON)
+    cluster.run("plan", "3.4.0", "26.1.0", eventstore_report=str(tmp_path / "plan.html"))
+    parts = ["CAN LOSE DATA: - metadata-not-json: 12 streams: <b>?00,", "09 and 2 more", "Notices:", "Not checked:"]
+    assert list(map(cluster.said.index, parts)) == sorted(map(cluster.said.index, parts))
+    assert "transaction" not in cluster.said
+    assert (tmp_path / "plan.html").read_text().count("<code>&lt;b&gt;") == 12
+    assert cluster.calls == [("scan", "es2"), ("ask", "es2"), ("ask", "es1")]
+
+
+def test_each_node_is_asked_for_the_deleted_streams(cluster: Cluster) -> None:
+    for name, status in (("gone", 410), ("back", 200), ("scavenged", 404)):
+        cluster.log.write(name.encode(), 0, b"", flags=0x2E)
+        cluster.answer(FOLLOWER, f"/streams/{name}/head/backward/1", {}, status=410, needs_user=True)
+        cluster.answer(LEADER, f"/streams/{name}/head/backward/1", {}, status=status, needs_user=True)
+    cluster.run("plan", "4.1.4", "5.0.11")
+    assert "still deleted: that needs eventstore_admin_password" in cluster.said
+    assert "deleted-stream-is-back" not in cluster.said
+    cluster.run("plan", "4.1.4", "5.0.11", eventstore_admin_password=KNOWN)
+    assert "deleted-stream-is-back: 2 streams: back, scavenged" in cluster.said
+
+
+def test_clients_and_projections(cluster: Cluster) -> None:
+    external = {"isExternalConnection": True}
+    connections = [
+        {"remoteEndPoint": "10.0.0.5:40000", "clientConnectionName": "shop", **external},
+        {"remoteEndPoint": "10.0.0.6:40000", **external},
+        {"remoteEndPoint": "10.0.0.2:1112", "isExternalConnection": False},
+    ]
+    cluster.answer(FOLLOWER, "/stats/tcp", connections)
+    cluster.answer(LEADER, "/subscriptions", [{"eventStreamId": "s", "groupName": "g", "connectionCount": 1}])
+    cluster.answer(LEADER, "/subscriptions/s/g/info", {"connections": [{"from": "10.0.0.7:1"}]})
+    listed = [("behind", "Running", "C:0/P:-1"), ("saved", "Running", "C:9/P:9"), ("off", "Stopped", "")]
+    projections = [
+        {"name": name, "status": status, "lastCheckpoint": at, "position": "C:9/P:9"} for name, status, at in listed
+    ]
+    cluster.answer(LEADER, "/projections/any", {"projections": projections})
+    day = Path(cluster.make_plan("5.0.11")["hosts"]["es1"]["nodes"][0]["log"], "2027-01-02")
+    day.mkdir(parents=True)
+    properties = {"serviceType": "External", "securityType": "Normal", "remoteEndPoint": "10.0.0.9:4"}
+    (day / "10.0.0.1-2113-cluster-node.log").write_text(
+        "[PID:1 INFO  TcpService ] External TCP connection accepted: [Normal, 10.0.0.8:3, L10.0.0.1:1113, {c6}].\n"
+        "[PID:1 INFO  TcpService ] External TCP connection accepted: [Normal, 10.0.0.5:3, L10.0.0.1:1113, {c7}].\n"
+        "[PID:1 INFO  TcpService ] Internal TCP connection accepted: [Normal, 10.0.0.3:3, L10.0.0.1:1112, {c8}].\n"
+        + json.dumps({"Message": "{serviceType} TCP connection accepted: [...]", "EventProperties": properties})
+    )
+    cluster.run("plan", "5.0.11", "26.1.0")
+    assert "- tcp-clients: 5 clients: 10.0.0.5 (shop), 10.0.0.6, 10.0.0.7, 10.0.0.8, 10.0.0.9 " in cluster.said
+    assert "- old-tcp-clients: 4 clients: 10.0.0.6," in cluster.said
+    assert "- projection-replays: 1 projection: behind " in cluster.said
+
+
+def test_a_connected_client_is_found_among_the_sockets() -> None:
+    with socket.create_server(("127.0.93.1", 0)) as server:
+        port = server.getsockname()[1]
+        with socket.create_connection(("127.0.93.1", port), source_address=("127.0.93.7", 0)):
+            assert [each["address"] for each in clients.find_on_host(port, None)] == ["127.0.93.7"]
+
+
+def test_the_events_that_groups_can_skip_are_named(cluster: Cluster) -> None:
+    cluster.log.write(b"s", 9)
+    for group, number in ((b"slow", 4), (b"waiting", 9), (b"done", 9)):
+        cluster.log.write(b"$persistentsubscription-s::%b-checkpoint" % group, 0, b"%d" % number)
+        cluster.answer(LEADER, f"/subscriptions/s/{group.decode()}/info", {"retryBufferCount": group == b"waiting"})
+    cluster.run("review", "3.4.0", "3.9.4")
+    assert "2 groups: s::slow (event 4), s::waiting (event 9) " in cluster.said
+    cluster.log.write(b"$persistentsubscription-s::slow-checkpoint", 1, b"6")
+    cluster.log.elect()
+    cluster.run("finish", "3.4.0", "3.9.4")
+    assert "s::slow (event 6)" in cluster.shown[-1]
+    cluster.shown.clear()
+    cluster.run("review", "3.9.4", "4.0.3")
+    assert "s::slow" not in cluster.said
+
+
+def test_windows_is_asked_without_a_password(cluster: Cluster) -> None:
+    cluster.platform = "windows"
+    group = {"eventStreamId": "s", "groupName": "g", "lastProcessedEventNumber": 4, "lastKnownEventNumber": 9}
+    cluster.answer(LEADER, "/subscriptions", [group])
+    cluster.run("plan", "3.4.0", "26.1.0", eventstore_admin_password=UNKNOWN)  # the nodes would answer 401
+    for text in ("s::g (event 4)", "cannot be read on Windows", "Get-NetTCPConnection -LocalPort 1113"):
+        assert text in cluster.said
+    assert cluster.calls == []
+
+
+def test_what_cannot_be_read_is_said_and_refuses_nothing(cluster: Cluster) -> None:
+    cluster.unreachable = ["es2"]
+    cluster.run("review", "3.9.4", "4.0.3")
+    assert cluster.calls[0] == ("scan", "es1")
+    cluster.unreachable = ["es1", "es2"]
+    cluster.run("review", "3.9.4", "4.0.3")
+    assert "queries: es2: no route; es1: no route" in cluster.said
