@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note, format_note
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade as module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
@@ -114,7 +115,7 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Clust
         monkeypatch.setattr(es_upgrade, "show", made.shown.append)
         monkeypatch.setattr(es_upgrade, "Display", lambda: SimpleNamespace(warning=made.shown.append))
         monkeypatch.setattr(module, "NICE", 0)
-        monkeypatch.setattr(clients.procfs, "connections", list)
+        monkeypatch.setattr(procfs, "connections", list)
         yield made
 
 

@@ -246,10 +246,16 @@ def test_a_resumed_scan_equals_a_whole_one(log: Old, tmp_path: Path, seed: int) 
 
 
 def test_the_cache_is_used_only_for_the_same_log(log: Old, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    starts, extend, cache = [], log_checks.extend_survey, tmp_path / "new/cache"
-    monkeypatch.setattr(log_checks, "extend_survey", lambda *given: (starts.append(given[0].end), extend(*given)))
+    starts, cache = [], tmp_path / "new/cache"
+
+    def extend(found: survey.Survey, *more: t.Any) -> None:
+        starts.append(found.end)
+        survey.extend_survey(found, *more)
+
+    monkeypatch.setattr(log_checks, "extend_survey", extend)
     other = log.fork(tmp_path / "other")
-    end = log.write(b"a") and scan_log(log.close(), cache=cache)["end"]
+    log.write(b"a")
+    end = scan_log(log.close(), cache=cache)["end"]
     scan_log(log.directory, cache=cache)
     other.elect()  # it was truncated, and has grown again
     other.write(b"b", 0, b"[%b]" % bytes(500))
