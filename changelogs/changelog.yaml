@@ -1181,8 +1181,9 @@ releases:
         23.6 cannot read the PKCS #8 form that was written before.'
       - Several CA certificates with Windows line ends, or without a final line break,
         can now be read.
-      - The playbooks overlooked the drop-ins of a unit. They restarted a node in
-        every run for a variable there, and stopped it for a misspelt one.
+      - The playbooks did not read the drop-ins of a unit. If a drop-in set a server
+        option, every run restarted the node. If that option was misspelt, the node
+        was stopped and could not start again.
       - The tests, ``make lab`` and ``make tour`` no longer leave files in ``~/.ansible``
         or in the temporary directory.
       - backup_verify, clone, drills - from 24.6 to 25.1, ``Db``, ``Index`` or ``Log``
@@ -1195,15 +1196,11 @@ releases:
         the downloaded package stayed in the home of the login user.
       - es_gossip_facts - if too few nodes were queried, the module warns and reports
         ``quorum-unknown`` instead of ``no-quorum``.
-      - es_service - ``started`` also waits until a node that systemd has started
-        at boot has caught up.
-      - es_service - a harmless change beside a start script was refused, and ``started``
-        could refuse a node that ``stopped`` had stopped.
-      - 'es_service - a node is no longer stopped if its version would refuse its
-        certificates: extra lines in the key file, a key other than RSA, a root in
-        the node''s chain, a CA that is not a root or not the first in its file, or
-        a common name other than the reserved one. Nor is it stopped if its account
-        cannot read a CA file or write to ``Index``.'
+      - es_service - a node is no longer stopped if it would refuse its certificates,
+        or could not read a CA file or write to ``Index``. Without ``executable``,
+        ``restarted`` and ``reloaded`` also refuse certificates that the other nodes
+        would reject, which used to break the cluster later. To change the CA or the
+        common name, reload all hosts in one task.
       - es_service - a node that fails to start or rejoin now ends the task's restarts
         in that cluster, with the code ``roll-ended``. Before, a bad change took down
         every node that the quorum could spare.
@@ -1211,12 +1208,12 @@ releases:
         for a single node, and be stopped without the quorum check.
       - es_service - a restart is no longer refused because a process that the node
         has just started has the database open.
-      - es_service - a task can again keep a former unit stopped and disabled, and
-        remove a variable or an argument on purpose. 2.8.0 refused both.
-      - es_service - a task with only ``kind``, ``executable`` and ``config`` dropped
-        ``--node-executable`` from a manager's unit, which then could not start.
-      - es_service - a unit's first drop-in was not applied by a restart. systemd
-        is now reloaded just before each start.
+      - es_service - several fixes for units. A restart applies a unit's first drop-in,
+        lets stop commands and slow dependent units finish, and starts indirect dependants
+        again. It accepts a harmless change beside a start script. ``started`` accepts
+        a node that ``stopped`` has stopped, and waits for one that systemd has started
+        at boot. A task can again keep a former unit disabled, or remove a variable
+        or an argument, and no longer drops a manager's ``--node-executable``.
       - es_service - asking KurrentDB 26 for its version could delete the node's old
         log files, also in check mode.
       - es_service - it accepts comments and trailing commas in ``config/*.json``,
@@ -1225,19 +1222,12 @@ releases:
         for a certificate.
       - es_service - on Windows, ``state=absent`` refuses a missing ``executable``
         before it stops the manager.
-      - es_service - refusals name the option ``cluster.override`` correctly, and
-        do not suggest playbooks that the inventory cannot run.
+      - es_service - clearer messages. Refusals name ``cluster.override`` correctly,
+        and suggest only playbooks that the inventory can run. The progress of a restart
+        omits healthy nodes, and a restart warns if it keeps another version than
+        the inventory names.
       - es_service - refuses a restart into a series that has removed an option of
         the file, and accepts KurrentDB on ``/var/lib/eventstore`` without ``Db``.
-      - es_service - stop commands and slow dependent units are no longer cut short,
-        and the dependants of dependants are started again.
-      - es_service - the progress of a restart no longer lists healthy read-only replicas,
-        or healthy nodes whose gossip is closed.
-      - es_service - warns if a restart keeps another version than the inventory names.
-      - es_service - without ``executable``, ``restarted`` and ``reloaded`` refuse
-        certificates that the other nodes would reject, and ``reloaded`` asks the
-        nodes again afterwards. Such certificates used to pass, and broke the cluster
-        later. To change the CA or the common name, reload all hosts in one task.
       - es_service and the playbooks - a node is no longer stopped if systemd would
         refuse its unit, or if a file, directory or account that the unit names is
         missing.
@@ -1292,17 +1282,9 @@ releases:
         a rolling restart at the first failure, and controls a manager by its name.
       security_fixes:
       - Releases 2.1.0 to 2.8.0 left Ansible's temporary directories in the home of
-        the login user on Linux hosts, after ``site``, ``restore``, upgrades, other
-        playbooks and the roles. Without pipelining, which is off by default, they
-        hold secrets in plain text. These can be the node's private key, its options
-        and environment, the password of ``admin`` if a scavenge is scheduled, the
-        passwords given to ``clone``, the commands of the jobs, and from 2.5.0 on
-        the backup passphrase and the storage's credentials. Only that user and root
-        can read them. Tasks now remove their directories, but not the old ones. To
-        find those, run ``sudo find ~root /home -maxdepth 4 -name 'ansible-tmp-*'``
-        on each host, and delete them while no playbook runs. Replace the secrets
-        if someone who must not know them could log in as that user, or read a backup
-        of that home. The porting guide has the details.
+        the login user on Linux hosts, where they can hold private keys, passwords
+        and the storage's credentials in plain text. Delete them as "Upgrading to
+        2.9.0" in ``docs/docsite/rst/porting_guide.rst`` describes.
       - es_service - a password inside ``sh -c`` in a unit's command line appeared
         in the result. It is now masked.
       - es_service, es_gossip_facts, take_over - root could run a server program that
