@@ -6,7 +6,9 @@ version: 2.10.0-dev
 readme: README.md
 authors:
   - The eventstore.cluster founders
-description: Deploy and operate clusters of Event Store, EventStoreDB and KurrentDB.
+description: >-
+  Deploy and operate clusters of Event Store, EventStoreDB and KurrentDB, with playbooks and the modules es_config,
+  es_watchdog, es_urlacl, es_service and es_gossip_facts.
 license:
   - GPL-3.0-or-later
 tags:
