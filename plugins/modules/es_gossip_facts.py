@@ -170,8 +170,8 @@ EXAMPLES = r"""
   ansible.builtin.debug:
     msg: "{{ inventory_hostname }} is a follower"
   when:
-    - ansible_facts.es_gossip.has_quorum
-    - ansible_facts.es_gossip.master.host != inventory_hostname
+    - inventory_hostname in ansible_facts.es_gossip.members | selectattr('in_sync') | map(attribute='host')
+    - ansible_facts.es_gossip.master.host not in ['', inventory_hostname]
 
 # The condition is true on all hosts of a play at the same time: examples/conditional.yml chooses one host.
 - name: Fail if the cluster cannot lose a node

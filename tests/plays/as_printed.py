@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Follows the README and the guides on hosts with systemd and OpenSSH, as an operator without root on the controller.
+"""Follows the guides on hosts with systemd and OpenSSH, as an operator without root on the controller.
 
 Each command is read from its document, and runs in a shell on a terminal, so password prompts are real. The reader
 supplies only what a document cannot: the package, its checksum, the passwords, and the times of the incident.
@@ -38,8 +38,8 @@ from tests.doubles.hosts.company import (
     serve_storage,
 )
 
-README = (ROOT / "README.md").read_text(encoding="utf-8")
 DEPLOY = (ROOT / "docs/docsite/rst/guide_deploy.rst").read_text(encoding="utf-8")
+REPOSITORY = (ROOT / "docs/docsite/rst/guide_repository.rst").read_text(encoding="utf-8")
 UNDO = (ROOT / "docs/docsite/rst/guide_undo.rst").read_text(encoding="utf-8")
 PASSWORDS = {"admin": "secret-of-admin", "ops": "secret-of-ops"}
 VAULT_KEY = "secret-of-the-vault"
@@ -57,8 +57,12 @@ def read_commands(guide: str) -> list[str]:
     return re.findall(r"^\$ (.*(?:\n +.*)*)", "\n".join(read_blocks(guide, "console")), re.MULTILINE)
 
 
-def read_readme_inventory() -> str:
-    return str(re.findall(r"```yaml\n(.*?)```", README, re.DOTALL)[-1])
+def read_inventory() -> str:
+    return read_blocks(DEPLOY, "yaml")[0]
+
+
+def read_repository_variables() -> dict[str, object]:
+    return dict(yaml.safe_load(read_blocks(REPOSITORY, "yaml")[0]))
 
 
 class Reader:
@@ -145,7 +149,7 @@ def read_clock() -> str:
 
 
 def check_deployment(output: str) -> None:
-    """Check what both documents promise: TLS, the passwords, a nightly backup and the connection string."""
+    """Check what the guide promises: TLS, the passwords, a nightly backup and the connection string."""
     for node in NODES:
         assert re.search(rf"\w+://\S*{node}", output)
         for user, password in PASSWORDS.items():
@@ -172,7 +176,7 @@ def check_leftovers(*with_secrets: str) -> None:
 
 def follow_deployment_guide(venv: str) -> None:
     """Install the last commit from a fresh clone, and deploy."""
-    reader = Reader(read_blocks(DEPLOY, "yaml")[0], venv)
+    reader = Reader(read_inventory(), venv)
     run("git", "clone", "--quiet", "--depth=1", ROOT.as_uri(), HOME / "clone")
     run("chown", "-R", OPERATOR, HOME / "clone")
     run("rm", "-r", HOME / ".ansible/collections")
@@ -215,38 +219,39 @@ def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
     return {**times, "14:10": read_clock()}
 
 
-def follow_readme(reader: Reader) -> str:
-    """Deploy from the installed tarball, and return the command that runs site."""
-    section = README.partition("## Deploy a new cluster")[2].partition("\n## ")[0].rpartition("```")[2]
-    typed = re.findall(r"^    (?!eventstore_\w+:)(\S.*)", section, re.MULTILINE)  # not the optional variables
-    outputs = [reader.enter(command) for command in typed]
-    check_deployment(outputs[-1])
-    return str(typed[-1])
+def deploy(reader: Reader) -> str:
+    """Deploy from the installed tarball with the guide's commands, and return the one that runs site."""
+    _install, *commands = [command for command in read_commands(DEPLOY) if "--check" not in command]
+    for command in commands:
+        output = reader.enter(command)
+        if ".site " in command:
+            check_deployment(output)
+            return command
+    raise AssertionError("the guide does not run site")
 
 
-def follow_readme_with_a_repository(venv: str) -> None:
-    """Deploy, and add the README's backup repository, on storage in the box."""
-    reader = Reader(read_readme_inventory(), venv)
-    site = follow_readme(reader)
+def follow_repository_guide(venv: str) -> None:
+    """Deploy, and add the guide's backup repository, on storage in the box."""
+    reader = Reader(read_inventory(), venv)
+    site = deploy(reader)
     for host in ADDRESSES:
         install = f"{HERE}/machine exec {host} sh -c 'cat >/usr/bin/rclone; chmod 755 /usr/bin/rclone'"
         run("sh", "-c", f'{install} <"$(command -v rclone)"')
-    (printed,) = re.findall(r"^    eventstore_backup_repository:.*\n(?:    .*\n)*", README, re.MULTILINE)
     storage = {**serve_storage(HOME.with_name("storage")), "bearer_token": "secret-of-the-storage"}
     own = {"eventstore_backup_remotes": {"store": storage}, "vault_backup_passphrase": "secret-of-the-backups"}
-    reader.write("group_vars/all.yml", yaml.safe_dump(yaml.safe_load(printed) | own))
+    reader.write("group_vars/all.yml", yaml.safe_dump(read_repository_variables() | own))
     reader.enter(site)
     check_leftovers("/etc/eventstore/repository.json")
     found = run("grep", "-rl", "--devices=skip", "secret-of-", HOME).split()
     assert sorted(found) == [str(HOME / name) for name in ("group_vars/all.yml", "typed", "vault-password")], found
 
 
-def follow_readme_and_undo_guide(venv: str) -> None:
+def follow_undo_guide(venv: str) -> None:
     """Deploy, make a mistake, and undo it in each way."""
-    reader = Reader(read_readme_inventory(), venv)
-    follow_readme(reader)
+    reader = Reader(read_inventory(), venv)
+    deploy(reader)
 
-    reader.environment |= {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # as the README advises for the guides
+    reader.environment |= {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # as the quick start advises
     commands = read_commands(UNDO)
     times = prepare_incident(reader, commands)
     commands = [re.sub(r"2026-12-18T(\d\d:\d\d)(:00)?Z", lambda found: times[found[1]], each) for each in commands]
@@ -269,8 +274,8 @@ def follow_readme_and_undo_guide(venv: str) -> None:
 
 
 STORIES = {
-    "readme-and-undo": follow_readme_and_undo_guide,
-    "readme-with-repository": follow_readme_with_a_repository,
+    "undo": follow_undo_guide,
+    "repository": follow_repository_guide,
     "deployment": follow_deployment_guide,
 }
 

@@ -12,6 +12,7 @@ import typing as t
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.doubles.gossip import picture
 from tests.doubles.gossip.server import Act, ScriptedCluster
@@ -123,6 +124,46 @@ def test_the_conditional_example_does_nothing_where_no_node_can_be_spared(cluste
     done = run(tmp_path, playbook)
     assert done.returncode == 2, done.stdout + done.stderr
     assert worked(done) == []
+
+
+(PRINTED,) = re.findall(r"^    when:\n(?:      .*\n)+", (ROOT / "README.md").read_text("utf-8"), re.MULTILINE)
+CONDITION = yaml.safe_load(PRINTED)["when"]
+HEALTHY = ("Slave", "Master", "Slave")
+
+
+@pytest.mark.parametrize(
+    ("states", "hosts", "expected"),
+    [
+        pytest.param(HEALTHY, ("node1", "node2", "node3"), ["node1", "node3"], id="healthy"),
+        pytest.param(HEALTHY, ("", "", ""), [], id="no-host-is-matched"),
+        pytest.param(HEALTHY, ("node1", "", "node2"), [], id="only-the-leader-is-unmatched"),
+        pytest.param(HEALTHY, ("node1", "node1", "node3"), ["node3"], id="a-follower-beside-the-leader"),
+        pytest.param(("Unknown", "Slave", "Slave"), ("node1", "node2", "node3"), [], id="no-leader"),
+    ],
+)
+def test_the_readmes_condition_holds_only_on_the_hosts_of_followers(
+    cluster, tmp_path: Path, states: tuple[str, ...], hosts: tuple[str, ...], expected: list[str]
+) -> None:
+    addresses = [f"{NET}.{number}:2113" for number in (1, 2, 3)]
+    endpoints = [
+        {"host": host, "address": address} if host else address for host, address in zip(hosts, addresses, strict=True)
+    ]
+    tasks = [
+        {"eventstore.cluster.es_gossip_facts": {"endpoints": endpoints, "cluster_size": 3}, "run_once": True},
+        {"ansible.builtin.debug": {"msg": "Maintenance would run"}, "when": CONDITION},
+    ]
+    play = tmp_path / "play.yml"
+    play.write_text(yaml.safe_dump([{"hosts": "eventstore", "gather_facts": False, "tasks": tasks}]))
+    serve(cluster, *states)
+    done = run(tmp_path, str(play), "-e", f"eventstore_int_ip={NET}.99")  # no address tells a node's host
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert sorted(worked(done)) == expected
+
+
+@pytest.mark.parametrize("name", ["examples/own_playbooks/followers.yml", "plugins/modules/es_gossip_facts.py"])
+def test_the_other_examples_have_the_same_condition(name: str) -> None:
+    text = (ROOT / name).read_text("utf-8")
+    assert [line for line in CONDITION if f"- {line}\n" not in text] == []
 
 
 @pytest.mark.parametrize(

@@ -19,7 +19,9 @@ import pytest
 import yaml
 
 from tests.doubles.hosts.company import ROOT, in_a_box
-from tests.plays.as_printed import DEPLOY, README, STORIES, read_blocks, read_readme_inventory
+from tests.plays.as_printed import STORIES
+
+README = (ROOT / "README.md").read_text(encoding="utf-8")
 
 
 def find_commands(program: str) -> list[list[str]]:
@@ -53,7 +55,7 @@ def succeed(command: list[str], directory: Path) -> None:
 
 
 def test_the_collection_installs_and_its_playbooks_work_from_another_directory(tmp_path: Path) -> None:
-    inventory = read_readme_inventory()
+    (inventory,) = re.findall(r"```yaml\n(.*?)```", README, re.DOTALL)
     (tmp_path / "hosts.yml").write_text(inventory.replace("sha256:…", f"sha256:{hashlib.sha256().hexdigest()}"))
     render = ["ansible-playbook", "eventstore.cluster.render", "-i", "hosts.yml"]
     assert "could not be found" in run(render, tmp_path).stderr
@@ -63,23 +65,21 @@ def test_the_collection_installs_and_its_playbooks_work_from_another_directory(t
     succeed([*install[:-1], f"git+{ROOT.as_uri()}"], tmp_path)
 
     # README's machines do not exist, so its playbooks are only loaded. render connects to no machine.
-    playbooks = {command[1]: command for command in find_commands("ansible-playbook") if "hosts.yml" in command}
-    assert "eventstore.cluster.site" in playbooks
+    playbooks = {command[1]: command for command in find_commands("ansible-playbook") if ".cluster." in command[1]}
+    assert {name.rpartition(".")[2] for name in playbooks} == {"site", "adopt", "upgrade_plan"}
     for command in playbooks.values():
-        succeed([*(word for word in command if word != "-J"), "--syntax-check"], tmp_path)
+        succeed([*command, "--syntax-check"], tmp_path)
     succeed(render, tmp_path)
     options = yaml.safe_load((tmp_path / "eventstore-rendered/es2/database.yaml").read_text())
-    assert (options["ClusterSize"], options["NodeIp"]) == (3, "192.168.1.12")
-
-
-def test_the_deployment_guide_has_the_cluster_of_the_readme() -> None:
-    assert yaml.safe_load(read_blocks(DEPLOY, "yaml")[0]) == yaml.safe_load(read_readme_inventory())
+    assert (options["ClusterSize"], options["IntIp"]) == (3, "192.168.1.12")
+    manager = yaml.safe_load((tmp_path / "eventstore-rendered/es2/manager.yaml").read_text())
+    assert manager["ClusterDns"] == "orders.example.net"
 
 
 @pytest.mark.slow  # minutes each; the first test and test_first_deployment.py are the fast ones
 @pytest.mark.parametrize("story", STORIES)
 def test_the_commands_work_as_printed(story: str) -> None:
-    if story == "readme-with-repository" and not shutil.which("rclone"):
+    if story == "repository" and not shutil.which("rclone"):
         pytest.skip("needs rclone")
     status = in_a_box("-m", "tests.plays.as_printed", story)
     if status == 77:

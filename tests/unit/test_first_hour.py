@@ -48,8 +48,8 @@ def test_each_inventory_of_a_document_is_planned_and_has_a_name(name: str) -> No
         assert (list_problems(variables), "eventstore_cluster_name" in variables) == ([], True)
 
 
-@pytest.mark.parametrize("variables", [read_inventories("README.md")[0], read_inventories(DEPLOY)[0], read_sample()])
-def test_the_first_version_that_a_user_sees_is_supported_and_has_no_avoidable_defect(variables) -> None:
+@pytest.mark.parametrize("variables", [read_inventories(DEPLOY)[0], read_sample()])
+def test_the_version_for_a_new_project_is_supported_and_has_no_avoidable_defect(variables) -> None:
     version = variables["eventstore_version"]
     assert version.rpartition(".")[0] in support.LONG_TERM
     (problem,) = support.check_vendor_support([version], support.READ)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An operator deploys the README's inventory from the installed tarball, and follows the printed remedies."""
+"""An operator deploys the quick start's inventory from the installed tarball, and follows the printed remedies."""
 
 from __future__ import annotations
 
@@ -14,18 +14,8 @@ from pathlib import Path
 import yaml
 
 from tests.advice import read_advice
-from tests.doubles.hosts.company import (
-    ADDRESSES,
-    HOME,
-    ROOT,
-    SUDO_PASSWORD,
-    Company,
-    Played,
-    machine,
-    on,
-    run,
-    serve_storage,
-)
+from tests.doubles.hosts.company import ADDRESSES, HOME, SUDO_PASSWORD, Company, Played, machine, on, run, serve_storage
+from tests.plays.as_printed import DEPLOY, REPOSITORY, read_inventory, read_repository_variables
 
 OFFERED = "rclone python3-apt python3-yaml nftables ?name(^libicu[0-9]+$) ?name(^systemd-resolved$)"
 WITH_OLD_RCLONE = ("debian-11", "ubuntu-22.04")
@@ -35,20 +25,19 @@ RUNTIME = '#!/bin/sh\n/sbin/ldconfig -p | grep -q libicuuc || exit 134\nexec /us
 
 
 class Operator:
-    """Has saved the README's inventory for the first ``count`` hosts, and has created the certificates."""
+    """Has saved the quick start's inventory for the first ``count`` hosts, and has created the certificates."""
 
     def __init__(self, count: int, **variables: object) -> None:
         self.company, self.hosts = Company(), list(ADDRESSES)[:count]
         self.company.firewall("accept")
-        self.readme = (ROOT / "README.md").read_text()
-        self.group = yaml.safe_load(self.readme.partition("# hosts.yml\n")[2].partition("```")[0])["eventstore"]
+        self.group = yaml.safe_load(read_inventory())["eventstore"]
         self.group["hosts"] = {host: self.group["hosts"][host] for host in self.hosts}
         for host in self.hosts:
             on(host, "cat >/usr/local/bin/runtime; chmod 755 /usr/local/bin/runtime", RUNTIME)
         build = (sys.executable, "-m", "tests.doubles.packages", "--python", "/usr/local/bin/runtime")
         package = run(*build, "--version", self.group["vars"]["eventstore_version"], "--output", HOME / "files")
         self.company.write(".ssh/config", "User deploy\nStrictHostKeyChecking accept-new\n")
-        secrets = {name: f"a-long-{name}" for name in re.findall(r"{{ (vault_\w+) }}", self.readme)}
+        secrets = {name: f"a-long-{name}" for name in re.findall(r"{{ (vault_\w+) }}", DEPLOY + REPOSITORY)}
         self.set(eventstore_archive_checksum=checksum(package.strip()), ansible_become_password=SUDO_PASSWORD)
         self.set(**secrets, **variables)
         self.play("certificates", "-e", "new_ca=true")
@@ -72,13 +61,11 @@ class Operator:
             on(command.machine, command.line)
 
     def add_repository(self) -> None:
-        """Add the README's variables, a drill and a heartbeat, with storage on this computer in place of S3."""
-        lines = re.findall(r"(?m)^ *(eventstore_(?:backup_\w+|continuous_backup): .*)", self.readme)
-        self.set(**yaml.safe_load("\n".join(lines)))
+        """Add the guide's variables, a drill and a heartbeat, with storage on this computer in place of S3."""
+        self.set(**read_repository_variables())
         assert self.group["vars"]["eventstore_backup_repository"].startswith("store:")
         self.set(eventstore_backup_remotes={"store": serve_storage(Path("/run/bucket"))})
         self.set(
-            eventstore_backup_verify_schedule="05:00 UTC",
             eventstore_backup_drill_dir="/srv/drill",
             eventstore_backup_heartbeat="echo 'url = file:///dev/null' | curl --fail --config -",
         )
@@ -109,7 +96,7 @@ def checksum(path: object) -> str:
     return f"sha256:{run('sha256sum', path)[:64]}"
 
 
-def the_readme() -> None:
+def the_guides() -> None:
     operator = Operator(1)
     operator.add_repository()
     if os.environ["LAB_HOSTS_SYSTEM"] in WITH_OLD_RCLONE:
@@ -171,7 +158,7 @@ def sudo_rs() -> None:
 
 
 STORIES: dict[str, t.Callable[[], None]] = {
-    "readme": the_readme,
+    "guides": the_guides,
     "software": missing_software,
     "network": a_resolver_and_a_firewall,
     "sudo-rs": sudo_rs,
