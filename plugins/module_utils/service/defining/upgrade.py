@@ -32,13 +32,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
     SecondaryIndexes,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.restart_check import NodeAtStop
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
-    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
 
 AnyPath = t.TypeVar("AnyPath", bound=PurePath)
 
@@ -235,6 +235,7 @@ class Upgrade(Change):
     ) -> None:
         super().__init__(running, previous, files.start, files.end, **given)
         self._files, self._may_revive = files, revive
+        self._permitted = Permission()
 
     @functools.cached_property
     def _indexes(self) -> SecondaryIndexes:
@@ -251,6 +252,7 @@ class Upgrade(Change):
             super().prepare(result, present=present)
 
     def begin(self, result: Outcome, permitted: Permission) -> None:
+        self._permitted = permitted
         super().begin(result, permitted)
         result.warnings += self._notes
 
@@ -289,6 +291,7 @@ class Upgrade(Change):
                 self.refuse_other_version(seen.answer)
 
     def _inspect(self, node: Place) -> readiness.Readiness:
+        self._permitted.renew()
         seen = self.running.inspect(node.effective)
         return replace(seen, problem=seen.problem or readiness.explain_opening(seen.answer))
 

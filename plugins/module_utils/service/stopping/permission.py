@@ -67,6 +67,9 @@ class Permission:
         """Wait for the nodes after a restart, and return what was seen. A message from ``problem()`` ends the wait."""
         return {}
 
+    def renew(self) -> None:
+        """Keep other stops away during a long wait. Call it at each look."""
+
     def keep(self) -> None:
         """Extend the permission for another stop and start of the same service."""
 
@@ -126,6 +129,7 @@ class ClusterPermission(Permission):
         self._asked_at = float("-inf")
         self._election_s = election.LONGEST_S if waits else 0.0
         self._outside_since: float | None = None
+        self._renewed = time.monotonic()
         self._is_repair = False
 
     @contextlib.contextmanager
@@ -237,18 +241,20 @@ class ClusterPermission(Permission):
             return {}  # there may be no cluster to rejoin, so the caller waits as after a start
         # A leader that has got a larger ClusterSize has places for nodes that were clones before.
         size = max(self._size, *(target.cluster_size for target in self._peers.targets))
-        renewed = time.monotonic()
+        self._renewed = time.monotonic()
 
         def look() -> ClusterView:
-            nonlocal renewed
-            if time.monotonic() - renewed > LEASE_S / 3:
-                renewed = time.monotonic()
-                self._exclusion.extend(LEASE_S)
+            self.renew()
             return self._sweep(size)
 
         peers, before = self._peers, self._cluster.in_sync
         comeback = RejoinWait(self._stop, before, look, self._watch, stall_s=peers.stall_s, calm_s=peers.calm_s)
         return comeback.wait(peers.name, problem, work)
+
+    def renew(self) -> None:
+        if time.monotonic() - self._renewed > LEASE_S / 3:
+            self._renewed = time.monotonic()
+            self._exclusion.extend(LEASE_S)
 
     def keep(self) -> None:
         """Extend the exclusion by the time that the first stop had."""

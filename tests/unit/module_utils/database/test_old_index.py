@@ -160,10 +160,11 @@ def test_a_node_up_to_5_is_waited_for_while_it_indexes(index: Path, looks: int, 
     running: t.Any = upgrade.running
     running.inspect = lambda _node: Readiness(answer={"version": "", "state": next(states)})
     work = itertools.chain(range(20), itertools.repeat(20))
-    vars(upgrade).update(measure_work=work.__next__, check_crash_loop=str)
+    permitted = Mock()
+    vars(upgrade).update(measure_work=work.__next__, check_crash_loop=str, _permitted=permitted)
     if is_up:
         upgrade.verify()
-        assert next(work) == 10
+        assert (next(work), permitted.renew.call_count) == (10, 6)
     else:
         with pytest.raises(ServiceError, match="the node is initializing"):
             upgrade.verify()

@@ -96,7 +96,10 @@ def upgrade(log, monkeypatch):
 
         monkeypatch.setattr(server_traits, "describe_rollback_loss", lambda _start, _end: lost)
         permitted = SimpleNamespace(
-            wait_until_back=wait_until_back, keep=lambda: log.append("keep"), find_leader_version=lambda: master
+            renew=lambda: None,
+            wait_until_back=wait_until_back,
+            keep=lambda: log.append("keep"),
+            find_leader_version=lambda: master,
         )
         result = Outcome()
         made = Noted(log, Steps("old", log, fails=previous), files, revive=revive, **new)
