@@ -11,7 +11,6 @@ import zipfile
 import pytest
 
 from tests.lab_site import Site, changed, curl, has_full_cluster, wait_for
-from tests.plays.roll_output import MOST_UPGRADE_LINES, check_length
 from tests.watcher import Watcher, Writer
 
 NET = "127.0.98"
@@ -25,7 +24,7 @@ TO_WRONG = ("-e", f"eventstore_version={WRONG}", "-e", f"upgrade_accept={WRONG}"
 ACCEPT = (*TO, "-e", f"upgrade_accept={NEW}")
 FULL_STOP = ("-e", "upgrade_shortest=true", "-e", f"upgrade_accept={OLD}", "-e", "stop_cluster=cluster1")
 
-# The usual case: test_stop_start_recover.py refuses one, service/defining/test_upgrade.py, test_rolling.py
+# The usual case: test_finished_upgrades.py
 pytestmark = pytest.mark.slow
 
 
@@ -244,15 +243,3 @@ def test_a_rolling_restart_without_managers(site: Site) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
     assert watcher.worst == 1, watcher.worst_nodes
     assert all(site.node(host).pid != pid for host, pid in before.items())
-
-
-def test_a_whole_roll_is_short_and_takes_the_leader_last(site: Site) -> None:
-    site.build("5.0.11")
-    leader = site.master()
-    with Watcher(NODES) as watcher:
-        done = site.play(UPGRADE, "-e", "eventstore_version=5.0.11", "-e", "upgrade_accept=5.0.11")
-    assert done.returncode == 0, done.stdout + done.stderr
-    assert set(versions().values()) == {"5.0.11.0"}
-    assert (watcher.worst, watcher.outages[-1][0]) == (1, leader)
-    assert "cluster1: upgraded to 5.0.11 on node1, node2, node3" in done.stdout
-    check_length(done.stdout, MOST_UPGRADE_LINES)

@@ -1,23 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A cluster of 5.0 with managers becomes one of 22.10 over TLS, in one full stop that fails once and goes on."""
+"""A cluster of 5.0 with managers becomes one of 22.10 over TLS, by a full stop that fails, goes back, and goes on."""
 
 from __future__ import annotations
 
 import json
-import subprocess
+import re
+import shlex
 import uuid
 
 import pytest
-import yaml
 
-from tests.lab_site import Site, append, changed, curl
+from tests.lab_site import Site, append, changed, curl, has_full_cluster
+from tests.plays.test_finished_upgrades import OPTIONS, make_authority
 
 NET = "127.0.95"
-HOSTS = ("node1", "node2", "node3")
 NODES = [f"{NET}.{last}:2113" for last in (11, 12, 13)]
 OLD, NEW = "5.0.11", "22.10.5"
-# As an operator of 5.0 has it, with what 20.6 renamed, turned round and removed.
-OPTIONS = {"AdminOnExt": False, "StructuredLog": True, "EnableAtomPubOverHTTP": True, "MaxMemTableSize": 500000}
 
 pytestmark = pytest.mark.slow
 
@@ -25,11 +23,7 @@ pytestmark = pytest.mark.slow
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory):
     made = Site(tmp_path_factory.mktemp("from-5"), NET, eventstore_version=OLD)
-    authority = made.folder / "certificates/ca"
-    authority.mkdir(parents=True)
-    files = ("-keyout", authority / "ca.key", "-out", authority / "ca.crt")
-    request = ("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=lab", *files)
-    subprocess.run(request, check=True, capture_output=True)
+    make_authority(made.folder / "certificates")
     try:
         for version in (OLD, NEW):
             made.build(version)
@@ -45,9 +39,10 @@ def upgrade(site: Site, *arguments: str, playbook: str = "playbooks/full_stop_up
         "eventstore_discovery": "seeds",
         "eventstore_certificates": str(site.folder / "certificates"),
         "eventstore_database_options": OPTIONS,
-        "upgrade_shortest": True,  # over 20.10 it is one hop more
         **variables,
     }
+    if playbook.endswith("upgrade.yml"):
+        given["upgrade_shortest"] = True  # over 20.10 it is one hop more
     return site.play(playbook, "-e", json.dumps(given), *arguments)
 
 
@@ -81,24 +76,26 @@ def test_from_5_0_with_managers_to_22_10_over_tls(site: Site) -> None:
     said = text(failed.stdout)
     assert f"node1 is stopped; it last ran {NEW}; it has failed" in said, failed.stdout
     assert f"node2 is stopped; it last ran {OLD}" in said
-    assert f"playbook eventstore.cluster.site -e eventstore_version={OLD} -e release_hold=node2,node3" in said
     assert not site.processes("eventstored")
+
+    commands = dict.fromkeys(
+        re.findall(r"`ansible-playbook eventstore\.cluster\.(\w+) ([^`]*release_hold[^`]*)`", said)
+    )
+    assert [name for name, _arguments in commands] == ["start", "site"]
+    for name, arguments in commands:
+        back = upgrade(site, *shlex.split(arguments), playbook=f"playbooks/{name}.yml")
+        assert back.returncode == 0, back.stdout + back.stderr
+    assert has_full_cluster(NET)
+    assert f"node1 is stopped; it last ran {NEW}; it has failed" in text(upgrade(site, *named).stdout)
 
     (site.lab / "node1/data/lab-refuses").unlink()
     done = upgrade(site, *named)
     assert done.returncode == 0, done.stdout + done.stderr
-    for host, address in zip(HOSTS, NODES):
+    for address in NODES:
         status, body = over_tls(site, address, "/info")
         assert (status, json.loads(body)["esVersion"]) == (200, f"{NEW}.0")
         status, body = over_tls(site, address, "/streams/test?from=0&count=1000")
         assert {event["eventId"] for event in json.loads(body)["events"]} == set(events)
-        folder = site.lab / host / "config"
-        assert not [name for name in ("manager.yaml", "watchdog.esconfig") if (folder / name).exists()]
-        assert not (site.lab / host / "software/es-manager.pyz").exists()
-        options = yaml.safe_load((folder / "database.yaml").read_text())
-        assert (options["DisableAdminUi"], options["HttpPort"], options["MaxMemTableSize"]) == (True, 2113, 500000)
-        assert not {"IntHttpPort", "ExtHttpPort", "AdminOnExt", "StructuredLog"} & options.keys()
-    assert not site.processes("es-manager.pyz")
 
     again = upgrade(site)
     assert again.returncode == 0, again.stdout + again.stderr
