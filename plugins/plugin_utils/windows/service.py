@@ -552,7 +552,7 @@ class WindowsService:
                 staged.forward()
             self._start(files, wanted)
             if staged:
-                self._verify_version(files, stall_s)
+                self._verify_version(files, stall_s, permitted)
             self._result.seen = permitted.wait_until_back(self._explain_exit, self._watch_work())
         except (ServiceError, HostError) as failure:
             if not staged and (self._is_new or (before.account, before.wrapper) == (wanted.account, wanted.wrapper)):
@@ -615,11 +615,11 @@ class WindowsService:
             advice = ". The new account must be able to read the certificates; to keep the old one, set eventstore_user"
         return upgrade.Rollback(self._name, start, end, lambda _permitted: (False, advice), self._stop_failed, revive)
 
-    def _verify_version(self, files: servers.Files, timeout_s: float) -> None:
+    def _verify_version(self, files: servers.Files, timeout_s: float, permitted: permission.Permission) -> None:
         """Require the new version from each node: an archive can have another, and a manager answers alone."""
         wanted = self._params["version"]
         for node in files.nodes.values():
-            answer = self._await_answer(node.effective, timeout_s, until_open=True)
+            answer = self._await_answer(node.effective, timeout_s, upgrade_permit=permitted)
             if not is_release(answer["version"], wanted):
                 raise ServiceError(
                     f"it answers as {answer['version']}, and not as {wanted}",
@@ -658,15 +658,20 @@ class WindowsService:
         ]
         return replace(contact, endpoint=min(known) if known else Endpoint(self._host.address, contact.endpoint.port))
 
-    def _await_answer(self, effective: Effective, timeout_s: float, *, until_open: bool = False) -> dict[str, t.Any]:
+    def _await_answer(
+        self, effective: Effective, timeout_s: float, *, upgrade_permit: permission.Permission | None = None
+    ) -> dict[str, t.Any]:
+        """Wait for an answer. In an upgrade, renew its permission until the node has also opened its database."""
         contact = self._find_contact(effective)
         ended = ""
 
         def ask() -> dict[str, t.Any] | GossipError:
             nonlocal ended
+            if upgrade_permit:
+                upgrade_permit.renew()
             try:
                 answer = readiness.ask(contact)
-                opening = readiness.explain_opening(answer) if until_open else ""
+                opening = readiness.explain_opening(answer) if upgrade_permit else ""
                 return GossipError(opening) if opening else answer
             except GossipError as error:
                 ended = self._explain_exit() if self._is_node else ""

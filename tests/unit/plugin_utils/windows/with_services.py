@@ -182,6 +182,8 @@ class _Claimed(guard.Claimed):
     def keep(self) -> None:
         """There is no lease to extend."""
 
+    renew = keep
+
     def find_leader_version(self) -> str:
         return OLD
 
