@@ -422,7 +422,7 @@ def _read(machine: Machine, path: str) -> dict[str, t.Any]:
     if not isinstance(data, dict):
         raise ValueError(f"{path}: no options")
     usual = {name.lower(): name for name in (*SHARED_OPTIONS, "Db", "Index", "ClusterSize", "WatchdogConfig")}
-    return {usual.get(key.replace("-", "").lower(), key): value for key, value in data.items()}
+    return {usual.get(key.replace("-", "").lower()) or key: value for key, value in data.items()}
 
 
 def _split(line: str) -> list[str]:

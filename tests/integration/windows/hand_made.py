@@ -169,7 +169,8 @@ class Cluster:
         return chance.choice(["# ", "#"]) + " ".join(words)
 
     def _write_options(self, machine: Machine, path: str, options: Options) -> None:
-        spell = self._random.choice([str, str, str, str.lower, lambda name: _split_name(name, "-").lower()])
+        ways: list[t.Callable[[str], str]] = [str, str, str, str.lower, lambda name: _split_name(name, "-").lower()]
+        spell = self._random.choice(ways)
         lines = [f"{spell(name)}: {value}" for name, value in options.items()]
         self._write_text(machine, path, [*self._random.choice([[], ["---"], ["# Set up by hand"]]), *lines])
 

@@ -17,7 +17,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Value, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
     MachinePlan,
     Plan,
@@ -91,9 +91,9 @@ def adopt_volume(host: str, volume: Values, name: str) -> tuple[Values, list[str
 
 
 def _agree_on_name(hosts: t.Mapping[str, Values], name: str) -> None:
-    """Keep services such as es-node1 and es-node2, whose names look like those of different clusters."""
+    """Keep services such as es-node1 and es-node2, whose names look as if each host were a cluster of its own."""
     found = {values.get("eventstore_cluster_name") for values in hosts.values()}
-    for values in hosts.values() if len(found) > 1 else ():
+    for values in hosts.values() if len(found) == len(hosts) > 1 else ():
         values.setdefault("eventstore_service_name", f"es-{values.get('eventstore_cluster_name', 'cluster1')}")
         values["eventstore_cluster_name"] = name or _DEFAULTS["cluster_name"]
 
@@ -239,7 +239,7 @@ def _find_differences(server: RunningServer, wanted: Values) -> Values:
     known, found = option_set(server["kind"], packaged.get_server_version(server)), {}
     for name in {**options, **wanted}:
         option = known.find(name)
-        value = options.get(name, plain(option.default) if option else None)
+        value = options.get(name, plain(t.cast("Value", option.default)) if option else None)
         if name in wanted and option and option.path:
             is_same = on_windows.is_same_path(str(value), str(wanted[name]))
         else:

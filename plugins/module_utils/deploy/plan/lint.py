@@ -314,7 +314,7 @@ def _check_arguments(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Probl
                 yield Problem("unknown-option", f"{place}: not an option of {plan['version']}", hint, where)
             for setting in settings:
                 name = setting.option.name
-                planned = node["options"].get(name, values.plain(setting.option.default))
+                planned = node["options"].get(name, setting.option.default)
                 if setting.source == layers.COMMAND_LINE and not _agrees(setting, planned):
                     shown = "another value" if setting.option.secret else f"{setting.raw} in place of {planned}"
                     text = f"the argument {setting.option.flag} overrides {name} with {shown}"
