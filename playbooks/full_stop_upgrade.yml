@@ -6,6 +6,7 @@
 #   -e upgrade_accept=<version>      confirms that the prerequisites are met and the irreversible changes are accepted
 #   -e upgrade_shortest=true         takes the route with the fewest hops, even if it stops all nodes
 #   -e upgrade_from=<version>        the version of stopped nodes, if no machine shows it
+#   -e accept_loss=<codes>           goes on although these findings in the log of 5.x or earlier lose events
 #   -e upgrade_ignore_projections=<names>   goes on although these projections fault on the new version
 # One machine starts first. If it fails, the others can return to the old version, because they have not seen the new one.
 #   -e lost=<hosts>                  machines that never return; they are left out

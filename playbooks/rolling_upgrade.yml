@@ -7,6 +7,7 @@
 #   -e upgrade_from=<version>      the version of stopped nodes, if no machine shows it
 #   -e upgrade_abandon=<version>   takes the nodes of a half-done upgrade to this version back to eventstore_version
 #   -e upgrade_pause=true          ends when a node of the new version leads, and one host still has the old version
+#   -e accept_loss=<codes>         goes on although these findings in the log of 5.x or earlier lose events
 #   -e upgrade_ignore_projections=<names>   goes on although these projections fault on the new version
 #   -e lost=<hosts>                machines that never return; they are left out
 # If a machine fails in the new version, it is started in the old one, and the upgrade stops.

@@ -12,6 +12,11 @@ argument_specs:
         description: Set this to the target version of an unfinished rolling upgrade to roll its nodes back to the inventory's version.
         default: ""
         version_added: 2.3.0
+      accept_loss:
+        description: The codes of the findings whose loss of events you accept, in an upgrade from 5.x or earlier.
+        type: list
+        elements: str
+        version_added: 2.10.0
       upgrade_accept:
         description: Set this to the target version to accept the hop's prerequisites and irreversible changes.
         default: ""
