@@ -73,7 +73,7 @@ def test_the_example_deploys_two_clusters_that_refuse_each_other(site: Site) -> 
     for group in ("staging", "production"):
         (project / f"group_vars/{group}.yml").write_text(f"vault_{group}_password: {group}-secret\n")
         said = run(site, "playbooks/certificates.yml", "-e", "new_ca=true", "-e", f"eventstore_inventory_group={group}")
-        said += run(site, str(project / f"{group}.yml"))
+        said += run(site, str(project / f"deploy_{group}.yml"))
         assert "authority-shared" not in said
         assert "group_vars" not in said  # those beside the wrappers are also beside the inventory, and so are read
     orders, staging = (project / "certificates" / name / "ca" for name in ("orders", "staging"))

@@ -151,7 +151,7 @@ def test_each_wrapper_of_the_example_plans_one_cluster_with_a_ca_of_its_own(tmp_
     hostvars = HostVars(inventory, VariableManager(loader, inventory), loader)
     plans = []
     for name in ("production", "staging"):
-        (play,) = yaml.safe_load((EXAMPLE / f"{name}.yml").read_text())
+        (play,) = yaml.safe_load((EXAMPLE / f"deploy_{name}.yml").read_text())
         made = es_plan(inventory.get_groups_dict()[play["vars"]["eventstore_inventory_group"]], hostvars)
         assert made["problems"] == []
         assert make_authority(made["tls"]["ca"].removesuffix("/ca"), made["cluster_name"], check_mode=False)["changed"]
@@ -159,7 +159,7 @@ def test_each_wrapper_of_the_example_plans_one_cluster_with_a_ca_of_its_own(tmp_
     assert [CHECK(made, hostvars) for made in plans] == [[], []]
 
 
-@pytest.mark.parametrize("name", ["hosts.yml", "staging.yml"])
+@pytest.mark.parametrize("name", ["hosts.yml", "deploy_staging.yml"])
 def test_the_guide_shows_the_example(name: str) -> None:
     lines = [line for line in (EXAMPLE / name).read_text().splitlines() if not line.startswith(("#", "---"))]
     shown = re.sub(r"sha256:.*", "sha256:…", textwrap.indent("\n".join(lines), "    "))
