@@ -12,6 +12,7 @@ sections:
       - guide_licence
       - guide_production
       - guide_own_playbooks
+      - guide_handler
   - title: Operating
     toctree:
       - guide_options

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The chapter on own playbooks prints the tested files, and ansible-doc's lists mark what is deprecated."""
+"""The chapters on own playbooks print the tested files, and ansible-doc's lists mark what is deprecated."""
 
 from __future__ import annotations
 
@@ -7,15 +7,17 @@ import re
 import textwrap
 from pathlib import Path
 
+import pytest
 import yaml
 
 ROOT = Path(__file__).parents[2]
 
 
-def test_each_example_is_taken_from_its_file() -> None:
-    page = (ROOT / "docs/docsite/rst/guide_own_playbooks.rst").read_text()
+@pytest.mark.parametrize(("guide", "single_tasks"), [("guide_own_playbooks", 0), ("guide_handler", 2)])
+def test_each_play_is_taken_from_its_file(guide: str, single_tasks: int) -> None:
+    page = (ROOT / f"docs/docsite/rst/{guide}.rst").read_text()
     blocks = re.findall(r"code-block:: yaml\n\n    # (\S+)\n((?:    .*\n|\n)+)", page)
-    assert len(blocks) == page.count("code-block:: yaml") > 0
+    assert len(blocks) == page.count("code-block:: yaml") - single_tasks > 0
     for name, block in blocks:
         assert textwrap.dedent(block).strip() in (ROOT / name).read_text(), name
 
