@@ -86,3 +86,12 @@ def test_the_dashboard_has_the_words_of_the_guides() -> None:
 
 def test_the_site_lists_the_playbooks_of_the_table() -> None:
     subprocess.run([sys.executable, ROOT / "scripts/playbooks.py", "--check"], check=True)
+
+
+def test_the_layouts_of_the_vendors_guide_are_planned() -> None:
+    page = "docs/docsite/rst/guide_legacy.rst"
+    blocks = re.findall(r"^    hosts:\n(?:      .*\n)+", (ROOT / page).read_text("utf-8"), re.MULTILINE)
+    variables = read_inventories(page)[0]
+    several_nodes, two_interfaces = (yaml.safe_load(block)["hosts"] for block in blocks)
+    for hosts in (several_nodes, two_interfaces):
+        assert plan({name: variables | own for name, own in hosts.items()})["problems"] == []
