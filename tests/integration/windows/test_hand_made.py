@@ -248,7 +248,7 @@ def test_a_node_without_a_file_gets_one_with_its_options(hosts: Hosts) -> None:
     hosts.start()
     before, inventory = hosts.observe(), hosts.adopt()
     assert "node1: database has no configuration file" in inventory
-    assert hosts.site(inventory, eventstore_data_dir="d:\\other") == ["data-left-behind"]
+    assert hosts.site(inventory.replace(f"{by_hand.HOME}\\data", "d:\\other")) == ["data-left-behind"]
     assert hosts.site(inventory) == []
     assert [host["nodes"] for host in hosts.observe()] == [host["nodes"] for host in before]
 
