@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     EventStoreError,
     Problem,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths import normalize_path
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import leftovers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, sets
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import acl, script
@@ -99,8 +100,10 @@ def find_secrets(host: WindowsHost, search: leftovers.Search) -> leftovers.Secre
             mirror.pull(*(folder / entry.name for entry in small))
             names = [entry.name for entry in entries if entry.is_directory]
             folders += [folder / name for name in names if folder != root or leftovers.SEARCHED.fullmatch(name)]
-        configs = [str(root / ntpath.basename(path)) for path in search["configs"]]
-        found = leftovers.find({**search, "directory": str(root), "configs": configs, "named": []})
+        directory = normalize_path(search["directory"], windows=True)
+        here = [path for path in search["configs"] if normalize_path(ntpath.dirname(path), windows=True) == directory]
+        configs = [str(root / ntpath.basename(path)) for path in here]
+        found = leftovers.find({**search, "directory": str(root), "configs": configs, "named": []}, is_windows=True)
         removable, kept = (
             [mirror.spell(Path(path)) for path in paths] for paths in (found["removable"], found["kept"])
         )

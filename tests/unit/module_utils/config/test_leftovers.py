@@ -62,9 +62,12 @@ def test_our_copies_of_the_configuration_are_removable_if_they_have_a_secret(tmp
     ("name", "text"),
     [
         ("database.yaml.bak", SECRET),
+        ("database.yaml.2026.11.30", SECRET),
+        ("database.yaml.30.11.2026", SECRET),
         ("eventstore.conf", SECRET),
         ("config/licence.json", '{"EventStore": {"Licensing": {"LicenseKey": "abc"}}}'),
         ("node.key", KEY),
+        ("certs/node.key", KEY),  # ours would be behind a link
         ("certs/old/node.key", KEY),
         ("certs/node.p12", ""),
     ],
@@ -80,3 +83,29 @@ def test_nothing_is_removed_behind_a_link_or_in_the_directory_of_another_cluster
 
 def test_what_the_options_name_is_kept_if_it_exists(tmp_path: Path) -> None:
     assert find(tmp_path / "missing", {}, tmp_path, tmp_path / "gone") == [[], [".."]]
+
+
+@pytest.mark.parametrize("other", ["billing.yaml", "eventstore.conf"])
+def test_a_key_stays_if_the_configuration_of_another_node_names_it(tmp_path: Path, other: str) -> None:
+    (tmp_path / "certs").symlink_to(".certs-abcd1234")
+    line = f"CertificatePrivateKeyFile: {tmp_path}/certs/node.key\n"
+    assert find(tmp_path, {CURRENT: KEY, "database.yaml": line, "database.yaml.before": line})[0] == [CURRENT]
+    removable, kept = find(tmp_path, {other: line})
+    assert (removable, CURRENT in kept) == ([], True)
+
+
+def test_a_namesake_of_a_file_in_another_directory_is_not_ours(tmp_path: Path) -> None:
+    for name in ("database.yaml", "database.yaml.before"):
+        (tmp_path / name).write_text(SECRET)
+    found = leftovers.find(
+        {"directory": str(tmp_path), "configs": ["/srv/database.yaml"], "named": [], "has_spare_key": True}
+    )
+    assert found == {"removable": [], "kept": [f"{tmp_path}/database.yaml", f"{tmp_path}/database.yaml.before"]}
+
+
+def test_a_copy_is_found_whatever_the_suffix_of_the_configuration(tmp_path: Path) -> None:
+    (tmp_path / "node.txt.before").write_text(SECRET)
+    found = leftovers.find(
+        {"directory": str(tmp_path), "configs": [f"{tmp_path}/node.txt"], "named": [], "has_spare_key": True}
+    )
+    assert found["removable"] == [f"{tmp_path}/node.txt.before"]

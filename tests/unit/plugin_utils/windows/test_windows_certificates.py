@@ -33,6 +33,14 @@ def test_the_secrets_of_a_removed_node_are_found() -> None:
     assert found == {"removable": [f"{OLD}\\node.key", f"{CERTS}\\node.key", copy], "kept": [own]}
 
 
+def test_the_key_and_the_copies_of_another_node_stay() -> None:
+    other = b"CertificatePassword: x\r\nCertificatePrivateKeyFile: C:\\ES\\Certs\\node.key\r\n"
+    files = {**make_set(CERTS, b""), "c:\\es\\database.yaml": other, "c:\\es\\database.yaml.before": other}
+    search = {"directory": "c:\\es", "configs": ["d:\\own\\database.yaml"], "named": [], "has_spare_key": True}
+    found = certificates.find_secrets(MemoryHost(files), search)
+    assert (found["removable"], len(found["kept"])) == ([], 3)
+
+
 def install_new(task: certificates.Task) -> dict[str, t.Any]:
     """Stand in for es_certificates, which is to install the set "new"."""
     directory = task.params["directory"]
