@@ -37,7 +37,9 @@ class Controller:
         self.plan, self.found, self.served, self.sent = make_plan(), FOUND, [], []
         self._ansible = mock.MagicMock()
         self.looks, self.fence, self.decision = {}, None, None
-        self.folder = mock.Mock(problems=list, sign=lambda *_old: (NEW, "signed"), key=lambda _host: "given")
+        self.folder = mock.Mock(
+            problems=mock.Mock(return_value=[]), sign=lambda *_old: (NEW, "signed"), key=lambda _host: "given"
+        )
         self.folder.certificates = lambda _host, own=NEW: Certificates({}, join_certificates(own))
 
     def run(self, *, check: bool = False, is_windows: bool = False, **given: object) -> t.Any:
@@ -164,3 +166,11 @@ def test_the_certificates_of_a_task_take_the_place_of_the_plan(
     assert controller.list_keys(is_windows=is_windows, directory="/a", state="tried", key="own") == ["own"]
     with pytest.raises(TaskFailure, match="directory"):
         controller.run(is_windows=True)
+
+
+@pytest.mark.parametrize(("nodes", "name"), [([], None), ([{"is_ours": True}], "")])
+def test_a_deployed_single_node_may_have_no_common_name(controller: Controller, nodes: list, name: str | None) -> None:
+    controller.plan = {**controller.plan, "endpoints": controller.plan["endpoints"][:1]}
+    controller.looks = {"es1": {"deployed": {"nodes": nodes}}}
+    controller.run(state="checked")
+    controller.folder.problems.assert_called_once_with(name)

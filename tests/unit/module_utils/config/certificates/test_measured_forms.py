@@ -165,7 +165,7 @@ def is_refused_on_host(folder: Path, form: Form, version: str = VERSION, *, has_
     return bool(fault or server_rules.find_faults(files, version, form.reserved, has_peers=has_peers))
 
 
-def ask_site(folder: Path, form: Form, version: str = VERSION, lone_name: str = "") -> set[str]:
+def ask_site(folder: Path, form: Form, version: str = VERSION, lone_name: str | None = None) -> set[str]:
     """Return the codes of the problems that the controller finds in these files."""
     write(folder / "es1", form)
     (folder / "es1/ca").rename(folder / "ca")
@@ -217,6 +217,10 @@ def test_a_single_node_keeps_the_name_with_which_it_runs(tmp_path: Path) -> None
     assert not is_refused_on_host(tmp_path / "1", FORMS["underscore"], has_peers=False)
     assert is_refused_on_host(tmp_path / "2", FORMS["reserved-underscore"], has_peers=False)
     assert ask_site(tmp_path / "3", FORMS["underscore"], lone_name="orders_node") == {checks.NAME}
+
+
+def test_a_single_node_keeps_a_certificate_without_a_subject(tmp_path: Path) -> None:
+    assert ask_site(tmp_path, FORMS["no-subject"], lone_name="") == {checks.NAME}
 
 
 @pytest.mark.parametrize(
