@@ -23,7 +23,8 @@ class ActionModule(HostAction):
         wanted = list({url.key: url for url in (urlacl.parse_url(text) for text in given)}.values())
         sddl = None if params["state"] == "absent" else _make_sddl(host, params)
         existing = _read(host)
-        steps = urlacl.plan(wanted, sddl, existing, shares=params["sddl"] is None)
+        shares = params["sddl"] is None
+        steps = urlacl.plan(wanted, sddl, existing, shares=shares)
         if steps:
             _apply(host, steps)
         conflicts = urlacl.find_conflicts(wanted, sddl, existing)
@@ -39,10 +40,16 @@ class ActionModule(HostAction):
             for step in steps
             if step.dropped
         ]
+        shared = urlacl.find_shared(wanted, sddl, existing) if sddl and shares else {}
+        warnings += [
+            f"{url} stays reserved for other accounts too: {descriptor}. To remove them, use the option sddl"
+            for url, descriptor in shared.items()
+        ]
+        descriptors = {shared.get(url, sddl) for url in wanted}
         return {
             "changed": bool(steps),
             "urls": [str(url) for url in wanted],
-            "sddl": sddl or "",
+            "sddl": (descriptors.pop() if len(descriptors) == 1 else sddl) or "",
             "conflicts": conflicts,
             "diff": {
                 "before": "".join(f"{step.stored} {step.before}\n" for step in steps if step.before),

@@ -14,7 +14,7 @@ description:
   - Compares permissions and accounts, not their names, so the language of Windows does not matter. Replaces a wrong
     reservation, reads the new one back, and restores the old one if the new one has no effect.
   - If O(user) already shares a URL with other accounts, they keep their permissions. A URL that is reserved only for
-    other accounts is taken from them, with a warning. To set the exact list of accounts, use O(sddl).
+    other accounts is taken from them. Both cause a warning. To set the exact list of accounts, use O(sddl).
   - Runs C(netsh http show urlacl), C(add) and C(delete) through the connection, and needs no Python on the host. The
     account of the connection must be an administrator.
   - Fails on Linux, which has no URL reservations.
@@ -83,8 +83,8 @@ urls:
   type: list
   elements: str
 sddl:
-  description: The descriptor of the URLs, or in check mode the one that they would have, without the accounts that
-    share a URL with O(user). Empty with O(state=absent).
+  description: The descriptor of the URLs, or in check mode the one that they would have. If the URLs are shared with
+    different accounts, it has only O(user). Empty with O(state=absent).
   returned: success
   type: str
   sample: D:(A;;GX;;;LS)

@@ -228,6 +228,13 @@ def plan(
     return steps
 
 
+def find_shared(wanted: t.Sequence[Url], sddl: str, existing: t.Sequence[Reservation]) -> dict[Url, str]:
+    """Return the descriptors that ``plan`` with ``shares`` gives to the prefixes that other accounts keep."""
+    stored = {entry.url.key: entry.sddl for entry in existing if entry.url}
+    descriptors = {url: _keep_partners(stored.get(url.key, ""), sddl) for url in wanted}
+    return {url: descriptor for url, descriptor in descriptors.items() if descriptor != sddl}
+
+
 def _list_allowed(sddl: str) -> set[str]:
     return {entry.sid for entry in parse_sddl(sddl) or () if entry.kind == "A"}
 
