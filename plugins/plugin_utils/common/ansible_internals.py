@@ -207,6 +207,10 @@ class Scope:
         """Return the value of a variable; None if it has none."""
         return self._resolve(self._values.get(name))
 
+    def list_names(self) -> list[str]:
+        """Return the names of all variables."""
+        return list(map(str, self._values))
+
     def keyword(self, name: str) -> t.Any:
         """Return the value of a keyword of the task, or else that of the command line or the configuration."""
         written = self._task and (self._read_connection() if name == "connection" else getattr(self._task, name))

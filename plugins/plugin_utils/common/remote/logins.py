@@ -117,6 +117,10 @@ class Login:
 
     def _set_options(self, kind: str, plugin: t.Any, keywords: t.Mapping[str, t.Any], **fixed: object) -> None:
         variables = {name: self.variable(name) for name in ansible_internals.list_plugin_variables(kind, plugin)}
+        if kind == "connection" and plugin.allow_extras:  # winrm and psrp pass on variables that they do not declare
+            prefix = f"ansible_{self.plugin.rpartition('.')[2]}_"
+            extras = [name for name in self._scope.list_names() if name.startswith(prefix) and name not in variables]
+            variables["_extras"] = _drop_unset({name: self.variable(name) for name in extras})
         plugin.set_options(task_keys=_drop_unset(keywords), var_options=_drop_unset({**variables, **fixed}))
 
 
