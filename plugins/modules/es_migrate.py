@@ -58,11 +58,14 @@ import json
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import task
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.payload import compile_once
 
 
 def main() -> None:
+    compile_once()  # several operations fall into the outage
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, require_yaml
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import task
+
     module = AnsibleModule(
         argument_spec={
             "step": {"type": "str", "required": True},

@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_d
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.services import build_service_arguments
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import projection_commands
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
     NEW,
     OLD,
@@ -58,7 +59,7 @@ if t.TYPE_CHECKING:
 
 USER, PASSWORD = "eventstore_admin_user", "eventstore_admin_password"
 ELECTION_S = 300.0  # after the services have answered
-LOADING_S = 60.0  # for a new leader to read its users and projections
+LOADING_S = 60.0  # for a new leader to read its users
 
 
 def call_module(
@@ -260,7 +261,8 @@ class AnsibleHosts:
         trust = self._action.load_trust(plan["tls"])
         nodes = find_living_nodes(plan["endpoints"], trust)
         if not first_passwords.has_own_users(plan):
-            return nodes[0], Admin(trust, str(self._read_own_variable(USER) or "admin"), self._read_new_password())
+            password = self._read_new_password() if trust else ""  # without TLS these nodes need no user
+            return nodes[0], Admin(trust, str(self._read_own_variable(USER) or "admin"), password)
         wanted = [user for user in self._list_wanted_users(login) if user.get("name") == login.user]
         passwords = [login.password, *(str(user["password"]) for user in wanted)]  # an earlier run may have set it
         admins = [Admin(trust, login.user, password) for password in passwords]
@@ -276,24 +278,15 @@ class AnsibleHosts:
         if not names:
             return []
         there = projections.Projections(*self._log_in_to_new())
-
-        def enable() -> dict[str, str]:
-            found = {each.name: each for each in there.read() or ()}
-            late = {name: found.get(name) for name in names if name not in found or not found[name].is_running}
-            for name, projection in late.items():
-                with contextlib.suppress(GossipError):  # only the state counts
-                    if projection and not projection.is_faulted:
-                        there.send_command(name, "enable")
-            return {name: f"{each.status} {each.reason}".strip() if each else "missing" for name, each in late.items()}
-
-        def are_settled(late: dict[str, str]) -> bool:
-            return all(state.startswith("Faulted") for state in late.values())
-
         if there.are_off():
             return [f"The new cluster runs no projections. These are disabled: {', '.join(names)}."]
-        late = wait_until(enable, are_settled, timeout_s=LOADING_S, longest_pause_s=1.0).last
-        failures = [f"The projection {name} does not run: it is {state}." for name, state in late.items()]
-        return [f"{len(names) - len(late)} of {len(names)} projections run again.", *failures]
+
+        def send(name: str) -> None:
+            with contextlib.suppress(GossipError):  # only the state counts
+                there.send_command(name, projection_commands.ENABLE)
+
+        late = projection_commands.bring_about(projection_commands.ENABLE, names, there.read, send)
+        return projection_commands.describe_enabled(names, late)
 
     def set_users(self) -> list[str]:
         plan, login = self._plans[NEW], self._read_login()

@@ -48,6 +48,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     store,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.jobs import results
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record as migration_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining import replacement
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.daemon import Record
@@ -151,6 +152,12 @@ def open_hold(path: Path) -> None:
         assert "restore -e backup_name=20261226T062530Z-node2-database -e stop_cluster=cluster1`" in boot.find_obstacle(
             str(path.with_suffix(""))
         )
+
+
+def open_migration_record(path: Path) -> None:
+    found = migration_record.read(str(path.with_suffix("")))
+    assert found
+    assert (found.phase, found.fork, found.projections) == ("finished", 167992, ["$by_category"])
 
 
 def open_unfinished_restore(path: Path) -> None:
@@ -362,6 +369,7 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
     "log-history": open_history_mark,
     ".yaml.history": open_history_note,
     ".yaml.hold": open_hold,
+    ".yaml.migration": open_migration_record,
     ".yaml.restore": open_unfinished_restore,
     ".first-passwords": open_first_passwords_marker,
     "unfinished-hooks": open_hook_marker,

@@ -31,7 +31,7 @@ class Node(t.NamedTuple):
     name: str
     config: str
     db: str
-    index: str
+    index_dir: str
     address: str = ""
     size: int = 1
     is_voter: bool = True

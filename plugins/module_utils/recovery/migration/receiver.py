@@ -114,7 +114,7 @@ class Receiver:
         found, mark = record.read(self.config), history_marker.read_mark(str(self.db))
         if found is None or (found.fork is not None and found.phase != record.ABANDONED):
             return found
-        is_same = mark is not None and mark.token == found.token
+        is_same = mark is not None and mark.token == found.marker
         return found if is_same and (is_held or found.fork is not None) else None
 
     def _count_events(self, found: Record) -> int | None:

@@ -24,7 +24,7 @@ PHASES = (COPYING, SWITCHING, STARTED, FINISHED, ABANDONED, RETURNING)
 
 
 class Record(t.NamedTuple):
-    """``token``: of the history marker of the copy. ``source``: the node, as HOST/NAME, that was copied last.
+    """``marker``: the token of the copy's history marker. ``source``: the node, as HOST/NAME, that was copied last.
 
     ``is_scavenged``: that log has scavenged chunks. ``indexed``: where it ended when its index was built.
     ``projections``: those that the switch stops, and that have to be enabled on the cluster that runs next.
@@ -33,7 +33,7 @@ class Record(t.NamedTuple):
     """
 
     phase: str
-    token: str = ""
+    marker: str = ""
     source: str = ""
     is_scavenged: bool = False
     indexed: int = 0

@@ -36,6 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     comparison,
     decision,
     listing,
+    projection_commands,
     record,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.comparison import Catalog
@@ -61,12 +62,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projections import Found
     from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
 
 DIFFERS = "migration-differs"
+# Findings of an upgrade that a migration avoids: it stops the projections, and opens only a copy.
+_HANDLED = (catalog.PROJECTIONS_REPLAY.code, catalog.OLD_CHUNK.code)
 # With more left to copy after the rehearsal, a switch copies and indexes once more before the outage.
 CATCH_UP_BYTES = 16 * 1024 * 1024
-PROJECTIONS_S = 120.0
 # For the estimate of the outage: the playbook's own tasks with the election, and the indexing of what is left.
 _TASKS_S, _INDEXED_BYTES_PER_S = 15.0, 10 * 1024 * 1024
 FIRST_OLD, FIRST_NEW = "first old", "first new"
@@ -107,6 +110,7 @@ STEPS = {
     "finish_return": Step("Record that the old cluster has returned", NEW),
 }
 DRY_STEPS = ("greet", "try_stop")
+_IN_OUTAGE = ("stop", "complete", "start", "conclude")
 
 
 class Refusal(Exception):
@@ -143,7 +147,13 @@ class Run:
             if late:
                 problem = f"the task '{STEPS[earlier].title}' has not succeeded on {', '.join(late)}"
                 raise ServiceError(problem, hint="Fix the error above, and run the same command again")
-        has_changed = bool(getattr(self, step)())
+        try:
+            has_changed = bool(getattr(self, step)())
+        except Exception:
+            if step in _IN_OUTAGE:
+                back = Playbook(MIGRATE, {BACK: "true"})
+                self._hosts.show(f"The switch has not finished. Run the same command again, or go back: {back}")
+            raise
         self._remember(f"done {step} {self._host}", True)
         return has_changed
 
@@ -187,30 +197,17 @@ class Run:
         paths = [comparison.USERS, comparison.GROUPS, *([comparison.PROJECTIONS] if runs_projections else [])]
         return comparison.read_catalog(self._read(leader, paths))
 
-    def _send_to_projections(self, leader: Source, command: str, names: t.Sequence[str]) -> list[str]:
-        """Enable or disable projections until they have that state. Return those that do not reach it."""
+    def _send_to_projections(self, leader: Source, command: str, names: t.Sequence[str]) -> dict[str, str]:
+        """Enable or disable projections of the old cluster. Return the state of those that do not obey."""
 
-        def send() -> list[str]:
+        def read() -> Found:
             answer = leader.ask([Request("GET", comparison.PROJECTIONS)])[0]
-            found = {each.name: each for each in comparison.read_projections(answer)}
-            if command == "enable":
-                late = [
-                    name
-                    for name in names
-                    if name not in found or not (found[name].is_running or found[name].is_faulted)
-                ]
-            else:
-                late = [
-                    name for name in names if name in found and not (found[name].has_ended or found[name].is_faulted)
-                ]
-            paths = (
-                f"/projection/{urllib.parse.quote(name, safe='')}/command/{command}" for name in late if name in found
-            )
-            if requests := [Request("POST", path) for path in paths]:
-                leader.ask(requests)  # a busy server carries out a command after its timeout, so only the state counts
-            return late if answer.status == 200 else list(names)
+            return comparison.read_projections(answer) if answer.status == 200 else None
 
-        return wait_until(send, lambda late: not late, timeout_s=PROJECTIONS_S, longest_pause_s=1.0).last
+        def send(name: str) -> None:
+            leader.ask([Request("POST", f"/projection/{urllib.parse.quote(name, safe='')}/command/{command}")])
+
+        return projection_commands.bring_about(command, names, read, send)
 
     # -- the preparation -----------------------------------------------------------------------------------------------
 
@@ -320,6 +317,7 @@ class Run:
         now, node, before = self._now, self._now.new.nodes[0], Catalog(*self._recall("catalog"))
         scan = self._call(node, "scan")
         found = assess(now.old.version, now.new.version, scan, self._hosts.check_old_nodes(scan), new_index=True)
+        found = found._replace(findings=[each for each in found.findings if each.code not in _HANDLED])
         answers, start_s = self._call(node, "rehearse", before=before, deleted=scan["deleted_sample"])
         trial = {path: Answer(*answer) for path, answer in answers.items()}
         with self._open_old_leader() as leader:
@@ -404,13 +402,15 @@ class Run:
         if not self._projections:
             return False
         with self._open_old_leader() as leader:
-            late = self._send_to_projections(leader, "disable", self._projections)
+            late = self._send_to_projections(leader, projection_commands.DISABLE, self._projections)
         if late:
             remedies = [
                 Remedy("To try again", Again()),
                 Remedy("To enable the others", Playbook(MIGRATE, {BACK: "true"})),
             ]
-            problem = f"these projections have not stopped within {PROJECTIONS_S:g} s: {list_names(late)}"
+            problem = (
+                f"these projections have not stopped within {projection_commands.TIMEOUT_S:g} s: {list_names([*late])}"
+            )
             raise ServiceError(problem, hint="The old cluster still takes writes", remedies=remedies)
         return True
 
@@ -522,11 +522,12 @@ class Run:
     def conclude_return(self) -> bool:
         now, usage = self._now, self._recall_usage()
         with self._open_old_leader() as leader:
-            late = self._send_to_projections(leader, "enable", now.projections) if now.projections else []
-        self._report(f"{now.old.name} takes writes, and {now.new.name} stays down with its data.")
-        if late or not now.records:
-            names = list_names(late) or "those that the switch has stopped"
-            self._report(f"Enable these projections in the web UI of {now.old.name}: {names}.")
+            self._report(f"{now.old.name} takes writes, and {now.new.name} stays down with its data.")
+            if now.projections:
+                late = self._send_to_projections(leader, projection_commands.ENABLE, now.projections)
+                self._report(*projection_commands.describe_enabled(now.projections, late))
+        if not now.records:
+            self._report(f"No new host knows which projections the switch has stopped. Enable them on {now.old.name}.")
         if usage and (count := decision.count_new_events(usage)) != 0:
             events = decision.describe_new_events(now, count)
             self._report(f"Before that, {events}. {decision.advise_to_export(now, usage)}")

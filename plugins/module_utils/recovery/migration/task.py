@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The operations of the module es_migrate on a Linux host. Those for an old node only read."""
+"""The operations of the module es_migrate on a Linux host. Those for an old node only read.
+
+Each operation is a start of Python, and several fall into the outage. So the others import their own large parts.
+"""
 
 from __future__ import annotations
 
@@ -9,10 +12,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate, history_marker
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import scan_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import queries, record, trial
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.comparison import Catalog
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.differences import Transfer
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Node, Request
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import (
@@ -39,7 +39,7 @@ class Operations:
 
     def __init__(self, node: Node, owner: str = "", software: Fields = (), login: Fields = ()) -> None:
         self._node, self._software, self._login = node, software, login
-        self._files = Receiver(node.config, node.db, node.index, owner)
+        self._files = Receiver(node.config, node.db, node.index_dir, owner)
 
     def list_log(self, is_stopped: bool) -> Listing | str:
         """Return the listing, or why there is none at this moment."""
@@ -51,6 +51,8 @@ class Operations:
             return str(error)
 
     def ask(self, requests: t.Sequence[Fields]) -> object:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import queries
+
         return queries.ask(self._node.address, queries.Login(*self._login), [Request(*each) for each in requests])
 
     def inspect(self, counts: bool) -> object:
@@ -77,14 +79,28 @@ class Operations:
         return [], self.survey(verifies_all=False, window=None)
 
     def index(self) -> bool:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
+        from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import trial
+
         return trial.build_index(self._files, Software(*self._software))
 
     def scan(self) -> object:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import (
+            scan_log,
+        )
+
         return scan_log(self._files.db, cache=Path(self._node.config + SCAN_SUFFIX))
 
     def rehearse(self, before: Fields, deleted: t.Sequence[str]) -> object:
+        from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
+        from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
+            comparison,
+            queries,
+            trial,
+        )
+
         login = queries.Login(*self._login)
-        return trial.rehearse(self._files, Software(*self._software), login, Catalog(*before), deleted)
+        return trial.rehearse(self._files, Software(*self._software), login, comparison.Catalog(*before), deleted)
 
     def announce(self, projections: t.Sequence[str], stopped_at: float) -> None:
         found = self._files.require_copy()
@@ -100,7 +116,7 @@ class Operations:
             raise ServiceError(f"the phase {phase} has its own operation")
         mark = history_marker.read_mark(self._node.db)
         found = self._files.inspect(counts=False).record or record.Record(phase, fork=0)
-        changed = found._replace(phase=phase, token=mark.token if mark else "", projections=projections)
+        changed = found._replace(phase=phase, marker=mark.token if mark else "", projections=projections)
         record.write(self._node.config, changed)
 
 
