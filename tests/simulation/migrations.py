@@ -1,0 +1,351 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Runs the steps of playbook migrate between two model clusters, and watches that only one of them can take writes.
+
+The files and the decisions are the product's. The services, the network and the trial node are models.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import json
+import os
+import random
+import tempfile
+import typing as t
+from pathlib import Path
+from unittest import mock
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
+    comparison,
+    decision,
+    hosts,
+    record,
+    run,
+    task,
+    trial,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import Situation, Wish
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
+    NEW,
+    OLD,
+    Answer,
+    Gossip,
+    Request,
+    SourceChanged,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import (
+    Listing,
+    LocalFiles,
+    Part,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+from tests.simulation import oracle, reader
+from tests.simulation.cluster import Cluster
+from tests.simulation.ledger import Ledger
+from tests.simulation.machines import Killed, Machines, list_files
+from tests.simulation.node import RECENT, Node, Release
+from tests.simulation.reader import require
+
+# The model does not mark its metadata as JSON, which the scan of the log reports as a loss.
+PREPARE, SWITCH = Wish(), Wish(stop_cluster="old", accepted=["metadata-not-json"])
+BACK, ABANDON = Wish(is_back=True), Wish(stop_cluster="new", is_back=True)
+PROJECTION = "$by_category"
+
+
+class MemoryState(RunState):
+    """The state of a run without its files, which would take a third of the time."""
+
+    def __init__(self) -> None:
+        self._values: dict[str, str] = {}
+
+    def store(self, name: str, value: object) -> None:
+        self._values[name] = json.dumps(value)
+
+    def load(self, name: str, **_options: bool) -> t.Any:  # type: ignore[override]
+        return json.loads(self._values.get(name, "null"))
+
+
+class Migration:
+    """Two clusters of three nodes. ``sent``: the bytes that have left the old hosts. ``paused``: by cluster."""
+
+    def __init__(self, root: str, seed: int = 0) -> None:
+        self.rng, self.machines = random.Random(seed), Machines(root)
+        os.mkdir(self.machines.controller)
+        self.clusters = {
+            OLD: self._make_cluster(OLD, Release("3.4.0", is_recent=False)),
+            NEW: self._make_cluster(NEW, RECENT),
+        }
+        self.old, self.new = self.clusters[OLD], self.clusters[NEW]
+        self.nodes = {node.host: node for cluster in self.clusters.values() for node in cluster.nodes}
+        self.paused = {OLD: False, NEW: False}
+        self.lines: list[str] = []
+        self.sent = self.runs = 0
+        self.has_switched = False
+        self.meanwhile: dict[str, t.Callable[[], object]] = {}  # done once, before this step or kind of access
+        self.reboot()
+
+    def _make_cluster(self, name: str, release: Release) -> Cluster:
+        nodes = [Node(self.machines.root, f"{name}{it}", release, self.rng, is_voter=True) for it in (1, 2, 3)]
+        return Cluster(nodes, self.machines, self.rng)
+
+    @contextlib.contextmanager
+    def install(self) -> t.Iterator[None]:
+        with (
+            self.machines.install(),
+            mock.patch.object(procfs, "all_pids", list),
+            mock.patch.object(trial, "_run", self._index),
+        ):
+            yield
+
+    @contextlib.contextmanager
+    def _index(self, scratch: Path, *_options: object) -> t.Iterator[str]:
+        """Do what a node without a leader does: fill the tables, and change the header of the active chunk."""
+        with self.machines.suspend_kill(), tempfile.TemporaryDirectory(dir=self.machines.controller) as home:
+            node = Node(home, "trial", RECENT, self.rng, is_voter=True)
+            node.db = f"{scratch}/db"
+            os.symlink(scratch / "index", f"{node.db}/index")
+            node.start()
+            node.flush()
+            with open(f"{node.db}/{node.data.chunks[-1].name}", "r+b") as active:
+                active.write(b"\2\3")
+        yield ""
+
+    # -- the clusters --------------------------------------------------------------------------------------------------
+
+    def write(self, cluster: Cluster, count: int = 1) -> None:
+        for _write in range(count):
+            cluster.write(b"orders-%d" % self.rng.randrange(4), [self.rng.randrange(600)] * self.rng.randint(1, 3))
+        cluster.replicate()
+
+    def start(self, node: Node) -> None:
+        found = record.read(node.config)
+        if found and found.fork is not None and not self.has_switched:
+            self.has_switched, self.new.ledger = True, Ledger()
+            self.new.ledger.current, self.paused[NEW] = self.old.ledger.current, self.paused[OLD]
+            oracle.check_directory(node.db, self.old.ledger.current)
+        node.start()
+        self.clusters[node.host[:3]].settle()
+        self.has_switched &= not self.old.leader
+        self.check()
+
+    def reboot(self) -> None:
+        """Restart all hosts. A node that is not held starts."""
+        for cluster in self.clusters.values():
+            for node in cluster.present:
+                cluster.stop(node)
+            for node in cluster.present:
+                if not holds.read_hold(node.config):
+                    self.start(node)
+
+    def check(self) -> None:
+        """Require that a reboot could not give both clusters a leader, once the new one has a part of the old log."""
+        if not any(record.read(node.config) for node in self.new.nodes):
+            return
+        free = {
+            name: [node.host for node in cluster.nodes if node.runs or not holds.read_hold(node.config)]
+            for name, cluster in self.clusters.items()
+        }
+        require(min(map(len, free.values())) < 2, f"both clusters can take writes: {free}")
+
+    def check_serves(self, name: str) -> None:
+        """Require that this cluster alone takes writes, has every event, and runs its projections."""
+        for other, cluster in self.clusters.items():
+            require(bool(cluster.leader) == (other == name), f"{other} has {cluster.leader and 'a'} leader")
+        for node in self.clusters[name].present:
+            require(node.runs, f"{node.host} is down")
+            oracle.check_directory(node.db, self.clusters[name].ledger.current)
+        require(not self.paused[name], "a projection stays disabled")
+
+    # -- the playbook --------------------------------------------------------------------------------------------------
+
+    def describe(self, node: Node) -> hosts.Node:
+        hold = holds.read_hold(node.config)
+        return hosts.Node(
+            f"{node.host}/database",
+            node.config,
+            node.db,
+            f"{node.db}/index",
+            size=3,
+            is_running=node.runs,
+            runs_projections=True,
+            hold=hold.operation if hold else "",
+            group=NEW,
+        )
+
+    def _inspect(self, wish: Wish) -> Situation:
+        def describe(name: str) -> decision.Cluster:
+            cluster = self.clusters[name]
+            silent = {node.host: "no route" for node in cluster.nodes if node.is_lost}
+            gossip = ModelHosts(self, "", "").read_gossip(name)
+            version = cluster.nodes[0].release.version
+            return decision.Cluster(name, name, version, list(map(self.describe, cluster.present)), silent, gossip)
+
+        new = describe(NEW)
+        found = {
+            it.name: ModelHosts(self, it.host, "").call(it, "inspect", {"counts": wish.is_back}) for it in new.nodes
+        }
+        return Situation(describe(OLD), new, {name: Usage.decode(usage) for name, usage in found.items()})
+
+    def list_tasks(self, wish: Wish) -> t.Iterator[str]:
+        """Run the playbook, and yield after each host's part of each step. Raise Refusal if it refuses."""
+        self.runs += 1
+        owner, now = f"run {self.runs}", self._inspect(wish)
+        steps, problems, _lines = decision.decide(now, wish)
+        if problems:
+            raise run.Refusal(problems)
+        state = MemoryState()
+        for step in steps:
+            self.happen(step)
+            refusals = []
+            for host in run.list_hosts(step, now):
+                before = {node.host: list_files(node.db) for node in self.old.nodes}
+                edge = ModelHosts(self, host, owner)
+                try:
+                    run.Run(now, wish, steps, host, edge, state).do(step)
+                except run.Refusal as refusal:  # the other hosts still do this task
+                    refusals.append(refusal)
+                after = {node.host: list_files(node.db) for node in self.old.nodes}
+                require(before == after or edge.has_let_servers_work, f"{step} has changed files of the old cluster")
+                self.check()
+                yield f"{step} on {host}"
+            if refusals:
+                raise refusals[0]
+        self.lines += state.load("migrate report") or ()
+
+    def play(self, wish: Wish) -> list[str]:
+        return list(self.list_tasks(wish))
+
+    def play_until_killed(self, wish: Wish, changes: int) -> bool:
+        """Run the playbook until it has made so many changes of files. Tell whether it was killed."""
+        self.machines.kill_after(changes)
+        try:
+            self.play(wish)
+        except Killed:
+            return True
+        finally:
+            self.machines.kill_after(None)
+        return False
+
+    def happen(self, moment: str) -> bool:
+        event = self.meanwhile.pop(moment, None)
+        if event:
+            with self.machines.suspend_kill():
+                event()
+        return bool(event)
+
+
+class ModelSource:
+    def __init__(self, edge: ModelHosts, node: hosts.Node) -> None:
+        self._edge, self._world, self._node = edge, edge.world, node
+
+    def list_log(self, *, is_stopped: bool = False) -> Listing:
+        require(not (is_stopped and self._world.nodes[self._node.host].runs), f"{self._node.name} still runs")
+        found = task.Operations(self._node).list_log(is_stopped)
+        if isinstance(found, str):
+            raise SourceChanged(found)
+        return found
+
+    def hash_part(self, part: Part) -> str:
+        return hashlib.sha256(self._read(part)).hexdigest()
+
+    def _read(self, part: Part) -> bytes:
+        with contextlib.suppress(FileNotFoundError):
+            content = LocalFiles(Path(self._node.db)).read(part)
+            if len(content) == part.length:
+                return content
+        raise SourceChanged(f"{part.name} is gone")
+
+    def read(self, parts: t.Sequence[Part]) -> t.Iterator[bytes]:
+        for part in parts:
+            self._edge.has_let_servers_work |= self._world.happen(f"read {part.name}")
+            self._world.sent += part.length * self._node.host.startswith(OLD)
+            yield self._read(part)
+
+    def ask(self, requests: t.Sequence[Request]) -> list[Answer]:
+        return list(map(self._answer, requests))
+
+    def _answer(self, request: Request) -> Answer:
+        require(self._world.nodes[self._node.host] is self._world.old.leader, "a request went to a follower")
+        if request.method == "POST":
+            self._world.paused[OLD] = request.path.endswith("/disable")
+        if request.path != comparison.PROJECTIONS:
+            return Answer(200, "[]")
+        status = "Stopped" if self._world.paused[OLD] else "Running"
+        return Answer(200, json.dumps({"projections": [{"name": PROJECTION, "status": status}]}))
+
+
+class ModelHosts:
+    """Implements ``Hosts``. A hold is the real file, and a start checks it as es_service does."""
+
+    def __init__(self, world: Migration, host: str, owner: str) -> None:
+        self.world, self._host, self._owner = world, host, owner
+        self.has_let_servers_work = False
+
+    def show(self, line: str) -> None:
+        self.world.lines.append(line)
+
+    def call(self, node: hosts.Node, operation: str, arguments: t.Mapping[str, object]) -> t.Any:
+        require(node.host == self._host and node.host.startswith(NEW), f"{operation} ran on {node.host}")
+        if operation == "rehearse":
+            return {}, 1.0
+        is_harmless = operation in ("inspect", "enter")
+        require(is_harmless or not self.world.nodes[node.host].runs, f"{operation} ran beside the node {node.name}")
+        request = {"node": node, "arguments": arguments, "context": {"owner": self._owner, "software": ["", "26.1.0"]}}
+        return json.loads(json.dumps(task.run(operation, json.loads(json.dumps(request)))))
+
+    def open_source(self, node: hosts.Node) -> t.ContextManager[ModelSource]:
+        require(not self.world.nodes[node.host].is_lost, f"a login to the lost host {node.host}")
+        return contextlib.nullcontext(ModelSource(self, node))
+
+    def send(self, source: hosts.Source, node: hosts.Node, files: t.Mapping[str, t.Sequence[Part]]) -> None:
+        for name, parts in files.items():
+            Path(node.db, ".migration-incoming", name).write_bytes(b"".join(source.read(parts)))
+
+    def stop_services(self, *, is_trial: bool = False) -> bool:
+        node = self.world.nodes[self._host]
+        if not is_trial:
+            holds.acquire(node.config, holds.MIGRATE, self._owner)
+            self._let_servers_work(lambda cluster: cluster.stop(node))
+            self._let_servers_work(Cluster.settle)
+        return True
+
+    def start_services(self) -> bool:
+        node = self.world.nodes[self._host]
+        holds.require_own(node.config, self._owner)
+        holds.release(node.config)
+        self._let_servers_work(lambda _cluster: self.world.start(node))
+        return True
+
+    def _let_servers_work(self, work: t.Callable[[Cluster], object]) -> None:
+        self.has_let_servers_work = True
+        with self.world.machines.suspend_kill():
+            work(self.world.clusters[self._host[:3]])
+
+    def read_gossip(self, cluster: str, *, awaits_leader: bool = False) -> Gossip:
+        found = self.world.clusters[cluster]
+        if not found.leader:
+            if awaits_leader:
+                raise ServiceError(f"{cluster} has no leader")
+            return Gossip()
+        return Gossip(
+            f"{found.leader.host}/database", [f"{it.host}/database" for it in found.running if it is not found.leader]
+        )
+
+    def check_old_nodes(self, _scan: object) -> list[t.Any]:
+        return []
+
+    def enable_projections(self, names: t.Sequence[str]) -> list[str]:
+        self.world.paused[NEW] &= PROJECTION not in names
+        return []
+
+    def set_users(self) -> list[str]:
+        return []
+
+
+def read_records(node: Node) -> list[reader.Record]:
+    return reader.read_database(node.db).records

@@ -1,0 +1,169 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The refusals of a migration that need no files. tests/simulation/test_migration.py has the others."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
+    comparison,
+    decision,
+    record,
+    survey,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.comparison import Catalog
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+    Cluster,
+    Situation,
+    Wish,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Answer, Gossip, Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Receiver, Usage
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+
+READ = "/streams/orders/0/forward/1?embed=rich"
+NOTHING = Catalog([], [], [])
+
+
+def make_plan(name: str, version: str, net: str = "", **more: object) -> t.Any:
+    net = net or ("10.0.0" if name == "old" else "10.0.1")
+    shared = {"eventstore_version": version, "eventstore_cluster_name": name, "eventstore_discovery": "seeds", **more}
+    return plan({f"{name}{it}": {**shared, "eventstore_int_ip": f"{net}.{it}"} for it in (1, 2, 3)})
+
+
+@pytest.mark.parametrize(
+    ("source", "said"),
+    [("", "has no eventstore_migrate_from"), ("odl", "with hosts are both, new, old"), ("both", "b")],
+)
+def test_the_source_must_be_another_group(source: str, said: str) -> None:
+    groups = {"all": ["a", "b"], "old": ["a"], "new": ["b"], "both": ["a", "b"]}
+    (problem,) = survey.check_source(source, "new", groups)
+    assert problem.text.endswith(said)
+    assert not list(survey.check_source("old", "new", groups))
+
+
+@pytest.mark.parametrize(
+    ("changes", "said"),
+    [
+        ({}, ""),
+        ({"old": make_plan("old", "24.10.4"), "new": make_plan("new", "26.0.4")}, "expected 3.4 to 5.0"),
+        ({"new": make_plan("new", "3.9.4")}, "cannot open the log of 4.1.4"),
+        ({"new": make_plan("new", "5.0.11", ansible_connection="winrm")}, "must run on Linux"),
+        ({"new": make_plan("new", "5.0.11", "10.0.0")}, "both clusters have the address"),
+        ({"in_play": ["new1", "new2", "new3", "old1"]}, "leaves out old2, old3"),
+        ({"lost": ["old4"]}, "lost names old4"),
+    ],
+)
+def test_two_clusters_must_fit(changes: dict[str, t.Any], said: str) -> None:
+    old, new = make_plan("old", "4.1.4"), make_plan("new", "5.0.11")
+    given = {"old": old, "new": new, "in_play": [*old["hosts"], *new["hosts"]], "lost": ["old3"], **changes}
+    assert [said in problem.text for problem in survey.check_plans(**given)] == ([True] if said else [])
+
+
+def test_a_node_of_another_service_has_to_be_taken_over() -> None:
+    look: t.Any = {"deployed": {"nodes": []}, "others": {"database": "eventstore"}}
+    nodes, (problem,) = survey.describe_host("old1", make_plan("old", "4.1.4"), "old", look)
+    assert not nodes
+    assert "eventstore.cluster.take_over -e eventstore_inventory_group=old" in problem["hint"]
+
+
+def make_situation(old: dict[str, t.Any], **of_node: t.Any) -> Situation:
+    def list_nodes(name: str, **more: t.Any) -> list[Node]:
+        return [Node(f"{name}{it}/database", "", "", "", **{"size": 3, **more}) for it in (1, 2, 3)]
+
+    new = Cluster("new", "new", "26.0.4", list_nodes("new"))
+    running = Cluster("old", "old", "3.4.0", list_nodes("old", **of_node), gossip=Gossip("old1/database"))
+    return Situation(running._replace(**old), new, {node.name: Usage(None, 0, 0) for node in new.nodes})
+
+
+@pytest.mark.parametrize(
+    ("old", "of_node", "said"),
+    [
+        ({"gossip": Gossip()}, {}, "has no leader"),
+        ({"gossip": Gossip("old1/database", strangers=["10.0.0.4:2112"])}, {}, "not in the group old: 10.0.0.4:2112"),
+        ({}, {"size": 7}, "needs 4 in the inventory"),
+        ({}, {"hold": "restore"}, "held by playbook restore"),
+        ({}, {"hold": "migrate", "group": "other"}, "held by a migration to the group other"),
+        ({}, {"hold": "migrate", "group": "new"}, "no host of new has a record"),
+    ],
+)
+def test_a_switch_is_refused(old: dict[str, t.Any], of_node: dict[str, t.Any], said: str) -> None:
+    assert decision.decide(make_situation({}), Wish("old")).steps
+    decided = decision.decide(make_situation(old, **of_node), Wish("old"))
+    assert not decided.steps
+    assert said in decided.problems[0].text
+
+
+def test_the_way_back_does_not_release_the_holds_of_another_migration() -> None:
+    decided = decision.decide(make_situation({}, hold="migrate", group="other"), Wish("new", is_back=True))
+    assert (decided.steps, decided.problems[0].code) == ((), "held")
+
+
+def test_release_hold_does_not_release_a_migration() -> None:
+    hold = holds.Hold("migrate", "me@here:1:old1", "now", {"eventstore_inventory_group": "new", "stop_cluster": "old"})
+    (problem,) = holds.find_holds({"old1/database": {"hold": hold._asdict()}}, released=["old1"])
+    assert "-e eventstore_inventory_group=new -e migrate_back=true`" in problem.hint
+    assert "release_hold" not in problem.hint
+
+
+def show(*ids: str) -> Answer:
+    return Answer(200, json.dumps({"entries": [{"eventId": each} for each in ids]}))
+
+
+@pytest.mark.parametrize(
+    ("old", "trial", "missing", "notices"),
+    [
+        (show("a"), show("a"), 0, 0),
+        (show("a"), show(), 1, 0),
+        (show("a"), show("b"), 1, 0),
+        (show("a"), Answer(410, ""), 1, 0),
+        (Answer(404, ""), Answer(401, ""), 1, 0),
+        (Answer(404, ""), show(), 0, 0),
+        (Answer(410, ""), show("a"), 0, 1),
+        (Answer(410, ""), Answer(404, ""), 0, 1),
+    ],
+)
+def test_only_what_the_trial_node_lacks_is_a_loss(old: Answer, trial: Answer, missing: int, notices: int) -> None:
+    verdict = comparison.compare(NOTHING, {READ: trial}, {READ: old})
+    assert (len(verdict.missing), len(verdict.notices)) == (missing, notices)
+
+
+def test_groups_and_projections_are_compared() -> None:
+    listed = [{"name": "sums", "status": "Faulted", "stateReason": "whenAny"}, {"name": "fine", "status": "Running"}]
+    trial = {
+        comparison.GROUPS: Answer(200, json.dumps([{"eventStreamId": "orders", "groupName": "mail"}])),
+        comparison.PROJECTIONS: Answer(200, json.dumps({"projections": listed})),
+    }
+    before = Catalog([], ["orders::mail", "orders::billing"], ["sums", "fine"])
+    verdict = comparison.compare(before, trial, {})
+    assert verdict.missing == ["the group orders::billing"]
+    assert [notice.rpartition(" is ")[2] for notice in verdict.notices] == ["Faulted whenAny"]
+    assert "runs no projections" in comparison.compare(before, {}, {}).notices[0]
+
+
+@pytest.mark.parametrize(
+    "text", ["", "[1]", '{"phase": "copying"}', '{"format": 2, "phase": "copying"}', '{"format": 1, "phase": "x"}']
+)
+def test_an_unreadable_record_is_not_taken_for_none(tmp_path: Path, text: str) -> None:
+    (tmp_path / "node.yaml.migration").write_text(text)
+    with pytest.raises(ServiceError, match="may have taken writes"):
+        record.read(str(tmp_path / "node.yaml"))
+
+
+@pytest.mark.parametrize(
+    ("owner", "said"), [("", "has not stopped and held"), ("other", "it is held by"), ("me", "may have taken writes")]
+)
+def test_the_files_of_a_node_that_has_started_are_never_cut(tmp_path: Path, owner: str, said: str) -> None:
+    config, chunk = str(tmp_path / "node.yaml"), tmp_path / "chunk-000000.000000"
+    chunk.write_bytes(b"events")
+    holds.acquire(config, holds.MIGRATE, "me")
+    record.write(config, record.Record(record.STARTED, fork=1))
+    with pytest.raises(ServiceError, match=said):
+        Receiver(config, str(tmp_path), "index", owner).cut([], 0)
+    assert chunk.exists()
