@@ -36,6 +36,7 @@ sections:
     toctree:
       - guide_windows
       - guide_legacy
+      - guide_migrate
   - title: Reference
     toctree:
       - playbooks
