@@ -67,6 +67,7 @@ class Hosts:
         self.folder, self.version = folder, "3.4.0"
         self.machines: dict[str, Machine] = {}
         self.pending: list[changes.Change] = []  # before the last deployment
+        self.sizes: set[int | None] = set()  # as preflight has seen them; None for a node without a file
         self._processes: dict[int, Process] = {}
         self._nodes: dict[Path, list[tuple[str, Process, list[str]]]] = {}
         monkeypatch.setattr(services, "process", lambda service: self._processes.get(service["pid"]))
@@ -134,7 +135,7 @@ class Hosts:
             return sorted({problem["code"] for problem in problems})
         self.pending = changes.find_changes(made, looks)
         for name, look in looks.items():
-            assert {node["cluster_size"] for node in look["nodes"]} == {made["cluster_size"]}
+            self.sizes |= {node["cluster_size"] for node in look["nodes"]}
             Site(self.machines[name], name, made, look).deploy()
         return []
 
@@ -204,6 +205,7 @@ def test_site_changes_nothing_that_takes_effect(hosts: Hosts, seed: int) -> None
     else:
         assert hosts.site(inventory) == []
     assert hosts.observe() == before
+    assert hosts.sizes == {sum(cluster.counts)}
     assert hosts.pending == []  # or rolling_restart would have refused
 
 
