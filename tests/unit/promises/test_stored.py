@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import types
 import typing as t
+import zlib
 from pathlib import Path
 
 import pytest
@@ -38,6 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     read_last_versions,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import parse_note
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import cache as scan_cache
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import command, nssm
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery import move_data
@@ -346,6 +348,13 @@ def open_stop_note(path: Path) -> None:
     )
 
 
+def open_scan_cache(path: Path) -> None:
+    stored = json.loads(zlib.decompress(path.read_bytes()))
+    if stored["format"] == scan_cache.FORMAT:  # a cache of another format is ignored, which only costs time
+        survey = scan_cache._decode(stored["survey"])
+        assert ("order-1" in survey.metadata, len(survey.checkpoints), len(survey.open)) == (True, 1, 1)
+
+
 # The end of a path -> what opens it. The other files are read together with one of these.
 OPENED: dict[str, t.Callable[[Path], None]] = {
     ".service": open_unit,
@@ -370,6 +379,7 @@ OPENED: dict[str, t.Callable[[Path], None]] = {
     ".yaml.history": open_history_note,
     ".yaml.hold": open_hold,
     ".yaml.migration": open_migration_record,
+    ".yaml.migration-scan": open_scan_cache,
     ".yaml.restore": open_unfinished_restore,
     ".first-passwords": open_first_passwords_marker,
     "unfinished-hooks": open_hook_marker,
