@@ -377,7 +377,9 @@ def test_a_package_that_stays_on_hold_is_reported(package: t.Any, monkeypatch: p
 
 
 def test_a_service_that_is_unknown_or_does_other_work_is_not_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(replacement.packaged, "find", {"shop.service": SimpleNamespace(sharing="it runs a shop")}.get)
+    monkeypatch.setattr(
+        replacement.foreign_services, "find", {"shop.service": SimpleNamespace(sharing="it runs a shop")}.get
+    )
     for name, said in (("unknown", "does not run a database node"), ("shop", "shared-service")):
         with pytest.raises(ServiceError, match=said):
             replacement.others(name, version="24.10.14", timeout_s=1)
