@@ -439,6 +439,10 @@ def _match_lines(
 ) -> list[tuple[Node, watchdog.Entry]]:
     """Pair each line of a watchdog file with its running node; raise ServiceError if either is left over."""
     left, pairs = list(nodes), []
+    files = [ntpath.normcase(node.file) for node in nodes if node.file]
+    if shared := [file for file in files if files.count(file) > 1]:
+        hint = "The playbooks need one for each node. Give each line its own copy, and restart the manager"
+        raise ServiceError("several nodes have this configuration file", where=shared[0], hint=hint)
     for line in lines:
         node = next((node for node in left if _is_started_by(node, line)), None)
         if node is None:

@@ -330,3 +330,31 @@ def test_an_account_of_the_operator_may_run_a_new_version(hosts: Hosts) -> None:
     assert [account.open_software(Direct(machine).host(), name, home) for _run in range(2)] == [True, False]
     assert f"{rights.MASKS['RX']};;;{sid})" in rights.of(machine, home)
     assert f"{rights.MASKS['M']};;;{sid})" in rights.of(machine, f"{home}\\logs")
+
+
+def test_an_old_inventory_is_refused_after_the_upgrade_to_nodes_without_managers(hosts: Hosts) -> None:
+    machine, program = install_page(hosts), "c:\\EventStore\\24.10.14\\EventStore.ClusterNode.exe"
+    inventory, image = hosts.adopt(), f'"{program}" --config "{by_hand.NODE_FILE}"'
+    machine.write("services", {})
+    hosts._nodes.pop(machine.folder)
+    services.install(machine, f"{by_hand.NAME}-database", image, "", by_hand.NODE_FILE)
+    problems = [(problem["code"], problem["text"]) for problem in hosts.check(inventory)[0]]
+    assert problems == [("other-version", "es-cluster1 last ran 24.10.14, but eventstore_version is 3.4.0")]
+
+
+def test_another_certificate_needs_no_password(hosts: Hosts) -> None:
+    install_page(hosts, CertificateFile="c:\\old.pfx", CertificatePassword="hunter2")
+    inventory = hosts.adopt()
+    for file, codes in (("C:/OLD.pfx", {"secret-missing"}), ("c:\\new.pfx", set())):
+        problems = hosts.check(inventory, eventstore_database_options={"CertificateFile": file})[0]
+        assert {problem["code"] for problem in problems} == codes
+
+
+def test_adopt_refuses_nodes_that_share_a_file(hosts: Hosts) -> None:
+    by_hand.install(machine := hosts.add(IPS[:1]), IPS[0], IPS[:1])
+    ports = "--int-tcp-port 1212 --ext-tcp-port 1213 --int-http-port 2212 --ext-http-port 2213"
+    second = f"# --config {by_hand.NODE_FILE.upper()} --db d:\\second {ports}\r\n"
+    machine.put(by_hand.WATCHDOG_FILE, machine.get(by_hand.WATCHDOG_FILE) + second.encode())
+    hosts.start()
+    with pytest.raises(ServiceError, match="several nodes have this configuration file"):
+        hosts.adopt()
