@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import MAX_NAMES
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.catalog import Obstacle
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.clients import (
@@ -129,6 +130,8 @@ def assess(
     old, new = Version.parse(start), Version.parse(target)
     clients = merge_clients(client for answer in answers for client in answer["clients"])
     names = _collect_names(scan, answers, clients, old)
+    formats = [old_index.FIRST_FORMAT] if names.get(catalog.OLD_INDEX.code) else []
+    new_index = new_index or old_index.must_rebuild(start, target, formats)
     findings = []
     for obstacle in catalog.OBSTACLES:
         listed, since = list(dict.fromkeys(names.get(obstacle.code, ()))), Version.parse(obstacle.since)

@@ -13,6 +13,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import log_checks, survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import assess
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import scan_log
 from tests.doubles import logs
 
@@ -274,3 +275,10 @@ def test_ordinary_streams_take_no_memory(log: Old) -> None:
     peak = tracemalloc.get_traced_memory()[1]
     tracemalloc.stop()
     assert peak < 1_500_000  # the names alone would take 2.7 MB
+
+
+@pytest.mark.parametrize(("tables", "needs_confirmation"), [(["old"], True), ([], False)])
+def test_writes_after_a_delete_need_a_confirmation_in_any_hop_that_rebuilds_the_index(tables, needs_confirmation):
+    found = {"written-after-delete": ["orders"], "old-index-tables": tables}
+    scan: t.Any = {"found": found, "counts": {}, "caught_up": [], "unchecked": []}
+    assert bool(assess("4.0.2", "4.0.3", scan).refuse(())) == needs_confirmation
