@@ -90,6 +90,7 @@ class Control:
         self._work = activity.Work(lambda: activity.measure(self.running.pids()))
         self._size: int | None = None  # the ClusterSize of the nodes that are stopped
         self.before: restart_check.NodeAtStop | None = None  # until the started node has been compared with it
+        self._ran: restart_check.Opened | None = None  # at the stop, if ``before`` is from an earlier run
         self._starts: dict[tuple[str, ...], set[tuple[int, int | None]]] = {}
         known = readiness.get_tls_identity(running.effective) if cluster and running.effective else None
         if cluster and known:
@@ -583,11 +584,20 @@ class Control:
         difference = restart_check.compare(before, now, self._leader_has)
         if difference.fault:
             result.warnings += restart_check.keep(self._note, before)
+            if self._ran_so_before(now):
+                raise self._explain_other_node(difference.fault, "It was left running, as it ran before the restart")
             self.stop(result)
             raise self._explain_other_node(difference.fault, "It was stopped again, but clients may have written to it")
         if difference.warning:
             result.warnings.append(f"{self.name}: {difference.warning}")
         self._accept_start(result)
+
+    def _ran_so_before(self, now: restart_check.Opened) -> bool:
+        """Tell whether the node has kept its database, and only the note of an earlier run objects to that one."""
+        ran, before = self._ran, self.before
+        if not (before and ran and ran.database and ran.database.writer):
+            return False
+        return not restart_check.compare(replace(before, directory=ran.directory, database=ran.database), now).fault
 
     def _explain_other_node(self, fault: str, state: str) -> ServiceError:
         hint = f"{state}. Correct its mounts, start script or options before the host boots again, and restart it"
@@ -609,6 +619,15 @@ class Control:
     def _close_note(self, _result: Outcome) -> None:
         if self._note.exists():
             notes.remove(self._note)
+        if (self._start_empty or (self._cluster and self._cluster.hold)) and self._provider.unit:
+            self._forget_replaced_database()
+
+    def _forget_replaced_database(self) -> None:
+        """Remove the note of tasks without executable, which would refuse the database that a playbook has brought."""
+        from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import installed  # rarely used
+
+        if installed.locate_note(self.name).exists():
+            notes.remove(installed.locate_note(self.name))
 
     # -- data --------------------------------------------------------------------------------------------------------
 

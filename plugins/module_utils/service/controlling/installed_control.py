@@ -240,6 +240,8 @@ class InstalledControl(Control):
             )
         else:
             self._doubts += self._find_unit_faults()
+            if fault := self._find_earlier_fault():
+                self._doubts.append(f"{fault}; if that is intended, remove {self._note} before the start")
         result.warnings += [f"{self.name} may not come back: {doubt}" for doubt in self._doubts]
         return super().permit(result, stop)
 
@@ -276,7 +278,7 @@ class InstalledControl(Control):
         now, earlier = restart_check.read(self.running.pids()), self._recall()
         before = self.before or restart_check.describe(now, self._size, is_restart=False)
         if earlier and (not now or self._find_earlier_fault()):
-            before = replace(earlier, dependants=before.dependants)
+            before, self._ran = replace(earlier, dependants=before.dependants), now
         if earlier:
             before = replace(before, dependants=sorted({*earlier.dependants, *before.dependants}))
         self.before = before
