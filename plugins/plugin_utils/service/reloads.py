@@ -63,7 +63,8 @@ class Roster:
         turn = Batch.of(batch, variables.get("ansible_play_hosts") or batch, is_shuffled=play.order == "shuffle")
         roster = cls(name, host, 1 if task.run_once else len(batch), min(forks, task.throttle or forks), turn)
         sources = [f"--inventory={source}" for source in variables.get("ansible_inventory_sources") or ()]
-        roster.ansible = shlex.join(["ansible", *sources, ",".join(play.hosts)])
+        become = ["--become"] if task.become else []  # a host on which root logs in may have no sudo
+        roster.ansible = shlex.join(["ansible", *sources, ",".join(play.hosts), *become])
         return roster
 
     @contextlib.contextmanager

@@ -12,7 +12,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import checks
 
-ANY_HOSTS = "ansible -i INVENTORY GROUP"
+ANY_HOSTS = "ansible -i INVENTORY GROUP --become"
 _TOGETHER = "To change the CA or the common name, or to repair the certificates, give all hosts their files"
 # The files are already in place, so that a second run of the play changes nothing and notifies no handler.
 _STILL_THERE = "Nothing was changed, but the node loads these files at its next start: correct or undo them now"
@@ -66,7 +66,7 @@ def describe(conflicts: t.Iterable[Conflict]) -> str:
 
 def advise_to_reload(service: str, ansible: str = ANY_HOSTS) -> str:
     """Return the sentence with the command that reloads all nodes. ``ansible``: its start, which selects the hosts."""
-    command = f"{ansible} --become -m eventstore.cluster.es_service -a 'name={service} state=reloaded'"
+    command = f"{ansible} -m eventstore.cluster.es_service -a 'name={service} state=reloaded'"
     return f"Then reload all nodes, because Ansible does not notify a handler again: `{command}`"
 
 
