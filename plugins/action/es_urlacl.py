@@ -34,17 +34,8 @@ class ActionModule(HostAction):
             for conflict in conflicts
             if sddl
         ]
-        warnings += [
-            f"This task takes {step.url} away from {', '.join(step.dropped)}; its descriptor was {step.before}. To "
-            "share a URL, name all its accounts in the option sddl"
-            for step in steps
-            if step.dropped
-        ]
         shared = urlacl.find_shared(wanted, sddl, existing) if sddl and shares else {}
-        warnings += [
-            f"{url} stays reserved for other accounts too: {descriptor}. To remove them, use the option sddl"
-            for url, descriptor in shared.items()
-        ]
+        warnings += _warn_of_other_accounts(steps, shared)
         descriptors = {shared.get(url, sddl) for url in wanted}
         return {
             "changed": bool(steps),
@@ -57,6 +48,20 @@ class ActionModule(HostAction):
             },
             "warnings": warnings,
         }
+
+
+def _warn_of_other_accounts(steps: list[urlacl.Step], shared: dict[urlacl.Url, str]) -> list[str]:
+    """Name the accounts that lose a URL, and the URLs that other accounts keep."""
+    losses = [
+        f"This task takes {step.url} away from {', '.join(step.dropped)}; its descriptor was {step.before}. To "
+        "share a URL, name all its accounts in the option sddl"
+        for step in steps
+        if step.dropped
+    ]
+    return losses + [
+        f"{url} stays reserved for other accounts too: {descriptor}. To remove them, use the option sddl"
+        for url, descriptor in shared.items()
+    ]
 
 
 def _make_sddl(host: WindowsHost, params: Arguments) -> str:

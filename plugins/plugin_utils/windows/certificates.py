@@ -100,15 +100,19 @@ def find_secrets(host: WindowsHost, search: leftovers.Search) -> leftovers.Secre
             mirror.pull(*(folder / entry.name for entry in small))
             names = [entry.name for entry in entries if entry.is_directory]
             folders += [folder / name for name in names if folder != root or leftovers.SEARCHED.fullmatch(name)]
-        directory = normalize_path(search["directory"], windows=True)
-        here = [path for path in search["configs"] if normalize_path(ntpath.dirname(path), windows=True) == directory]
-        configs = [str(root / ntpath.basename(path)) for path in here]
+        configs = [str(root / name) for name in _list_names_in(search["directory"], search["configs"])]
         found = leftovers.find({**search, "directory": str(root), "configs": configs, "named": []}, is_windows=True)
         removable, kept = (
             [mirror.spell(Path(path)) for path in paths] for paths in (found["removable"], found["kept"])
         )
     named = [path for path in search["named"] if ntpath.isabs(path) and host.kind_of(path) != ABSENT]
     return {"removable": removable, "kept": list(dict.fromkeys([*kept, *named]))}
+
+
+def _list_names_in(directory: str, paths: t.Iterable[str]) -> list[str]:
+    """Return the names of those of the paths that are directly in the directory."""
+    wanted = normalize_path(directory, windows=True)
+    return [name for parent, name in map(ntpath.split, paths) if normalize_path(parent, windows=True) == wanted]
 
 
 def _read(mirror: Mirror, source: Path, directory: Path, *, is_deep: bool) -> bool:
