@@ -201,6 +201,7 @@ class WindowsService:
 
     def permit(self, _result: states.Outcome, stop: Stop) -> t.ContextManager[permission.Permission]:
         self._refuse_dependants()
+        self._result.warnings += self._node_files.warnings
         return guard.permit(self._host, self._peers, stop, hold_s=2 * self._timeout_s)
 
     def take_down(self, _result: states.Outcome, permitted: permission.Permission) -> None:

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import shutil
 import urllib.request
 import uuid
 
@@ -77,3 +78,22 @@ def test_a_node_that_would_keep_its_data_in_memory_is_refused(running):
     machine, db = running
     with pytest.raises(EventStoreError, match="MemDb is true"):
         restart(machine, f"MemDb: true\nDb: {db or DEFAULT}")
+
+
+def test_a_copy_is_accepted_and_causes_a_warning_if_the_original_is_not_found(running):
+    machine, db = running
+    machine.make_directory("d:\\copy")
+    shutil.copytree(machine.path(db or DEFAULT), machine.path("d:\\copy"), dirs_exist_ok=True)
+    result = restart(machine, "Db: d:\\copy")
+    is_doubted = any("complete copy" in warning for warning in result.get("warnings", ()))
+    assert (result["changed"], is_doubted) == (True, bool(db))
+
+
+def test_turning_memdb_off_causes_a_warning_unless_an_open_database_is_found(running):
+    """A node in memory cannot be told from one whose directory is not known."""
+    machine, db = running
+    if db:
+        assert "MemDb" in " ".join(restart(machine, "MemDb: false\nDb: d:\\new")["warnings"])
+    else:
+        with pytest.raises(EventStoreError, match="would be left behind"):
+            restart(machine, "MemDb: false\nDb: d:\\new")

@@ -196,6 +196,7 @@ class Admission:
     """Stands for the ``Admission`` of a service and for its ``WindowsNodeFiles``. ``notes``: what they were told."""
 
     has_operation = may_discard = is_mirrored = False
+    warnings = ()
 
     def __init__(self, events: list[str]) -> None:
         self._events = events
