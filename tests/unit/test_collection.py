@@ -125,6 +125,9 @@ def test_no_playbook_ends_well_without_a_machine(playbook: Path) -> None:
         assert (first["ansible.builtin.import_playbook"], plays) == (f"{FORMER_NAMES[playbook.stem]}.yml", [])
         return
     assert first["ansible.builtin.import_playbook"] == "check_group.yml"
+    if playbook.stem == "migrate":  # its play has the old cluster's group too, which the new group names
+        assert [play["vars"]["__migrate_group"] for play in plays] == [group]
+        return
     without_lost = " | eventstore.cluster.es_without_lost(hostvars | default({}))"
     hosts = [play["hosts"].replace(without_lost, "") for play in plays if "hosts" in play]
     assert hosts[0] == group

@@ -21,6 +21,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import m
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, blame_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import data_directory, gate, scavenge_safety
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.index_tables import (
+    ENTRY_BYTES,
+    MIDPOINTS_VERSION,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity.checksums import is_valid_map
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import WINDOW_BYTES, Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
@@ -32,10 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.link
 
 BLOOM = ".bloomfilter"
 _HEADER_BYTES, _FOOTER_BYTES, _MD5_BYTES = 128, 128, 16
-ENTRY_BYTES = {1: 16, 2: 20, 3: 24, 4: 24}  # by the version of a table; each entry ends with its log position
-MIDPOINTS_VERSION, _MIDPOINT_BYTES = 4, 24
-# 26.1.0 indexed this many cached events in a CPU second. A log of large events is limited by the disk instead.
-_INDEXED_RECORDS_PER_S, _READ_BYTES_PER_S = 63_000, 200 * 2**20
+_MIDPOINT_BYTES = 24
 _BLOCK_ENTRIES = 8192
 _UNFINISHED_TABLE = "incoming.part"
 _LONGEST_MAP_BYTES = 1024 * 1024
@@ -114,11 +115,6 @@ def read_reach(directory: Path) -> int:
         return max(0, read_map(directory).commit)
     except (FormatError, OSError):  # the node rebuilds such an index from the start
         return 0
-
-
-def estimate_rebuild_seconds(records: float, log_bytes: int) -> int:
-    """Estimate how long a node takes to index a log."""
-    return max(1, round(records / _INDEXED_RECORDS_PER_S + log_bytes / _READ_BYTES_PER_S))
 
 
 def is_unspoiled(log: Log, limit: int) -> bool:

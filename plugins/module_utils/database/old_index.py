@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, index_rewind
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, index_tables
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
     INDEX_FILE,
     INDEX_MAP,
@@ -169,9 +169,9 @@ def describe_rebuilds(start: str, end: str, nodes: t.Mapping[str, Survey]) -> tu
             warnings.append(f"{name} may have to rebuild its index for {end}, at an unknown cost: {found['problem']}")
         elif must_rebuild(start, end, found["formats"]):
             # While two tables are merged, both they and the result are on the disk.
-            size = 2 * found["entries"] * index_rewind.ENTRY_BYTES[index_rewind.MIDPOINTS_VERSION]
+            size = 2 * found["entries"] * index_tables.ENTRY_BYTES[index_tables.MIDPOINTS_VERSION]
             duration = meter.format_duration(
-                index_rewind.estimate_rebuild_seconds(found["entries"], found["log_bytes"])
+                index_tables.estimate_rebuild_seconds(found["entries"], found["log_bytes"])
             )
             free = format_byte_size(found["free"])
             lines.append(
@@ -200,9 +200,9 @@ def _read_tables(disk: Disk, index: Path) -> list[_Table]:
         # On a running node, a merge can have removed it.
         with contextlib.suppress(FileNotFoundError), contents.open_without_links(index / name) as stream:
             table_format = int.from_bytes(stream.read(2)[1:], "little")
-            if table_format in index_rewind.ENTRY_BYTES:
+            if table_format in index_tables.ENTRY_BYTES:
                 size = os.fstat(stream.fileno()).st_size
-                tables.append(_Table(table_format, size // index_rewind.ENTRY_BYTES[table_format]))
+                tables.append(_Table(table_format, size // index_tables.ENTRY_BYTES[table_format]))
     return tables
 
 

@@ -219,7 +219,7 @@ class Replacement(WindowsService):
     def _start_own(self, files: servers.Files, permitted: permission.Permission) -> None:
         self._refuse_taken(files)
         self._start(files, self._registration.planned(self._program))
-        self._verify_version(files, self._timeout_s)
+        self._verify_version(files, self._timeout_s, permitted)
         self._result.seen = permitted.wait_until_back(self._explain_exit)
 
     def _retire(self) -> None:

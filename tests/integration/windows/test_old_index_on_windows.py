@@ -22,7 +22,7 @@ INDEX = f"{DATA}/index"  # as the default is spelled
 
 @pytest.fixture
 def node(tmp_path: pathlib.Path) -> t.Iterator[Node]:
-    made = Node(tmp_path, "127.0.186.42")
+    made = Node(tmp_path, "127.0.187.42")
     yield made
     services.end_all(made.machine)
 

@@ -32,7 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
     disk,
     emptiness,
     history_marker,
-    index_rewind,
+    index_tables,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import Backup, BackupName
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.chunk_files import Chunk
@@ -256,7 +256,7 @@ def _estimate_rebuild_seconds(intact: IntactLog, size: int) -> int:
     """Estimate how long a node takes to index ``size`` bytes of records like the last ones of the log."""
     lengths = [record.length for record in itertools.islice(intact.log.walk_back(intact.log.end), _SAMPLED_RECORDS)]
     count = size * len(lengths) / sum(lengths)
-    return index_rewind.estimate_rebuild_seconds(count, size)
+    return index_tables.estimate_rebuild_seconds(count, size)
 
 
 def _has_intact_backup(backups: store.Store, name: str) -> bool:
