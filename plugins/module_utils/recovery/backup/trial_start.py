@@ -151,9 +151,9 @@ def _start_node(backup: Backup, software: Software, timeout_s: float) -> str:
 
     Return the reason if the backup's event could not be read, and otherwise an empty text.
     """
-    scratch, before = backup.path.parent / SCRATCH, _read_sizes_and_times(backup)
-    owner = _choose_account(backup, software.options.get("Db"))
-    with reserve_scratch(scratch):
+    before, data = _read_sizes_and_times(backup), software.options.get("Db")
+    owner = _choose_account(backup, data)
+    with open_scratch(backup.path.parent, backup, data, owner) as scratch:
         for attempt in range(1, ATTEMPTS + 1):
             clear(scratch)
             fill(scratch, backup, owner)
@@ -186,18 +186,63 @@ def _choose_account(backup: Backup, data: str | None) -> tuple[int, int]:
     return (written.st_uid, written.st_gid) if Path(data, WRITER).exists() else NOBODY
 
 
-def _require_access(scratch: Path, user: int) -> None:
-    """Raise ServiceError if the node would run as root instead of ``user``, or could not reach its directory."""
-    name = accounts.get_user_name(user)
-    if user and scratch.stat().st_uid == 0:
+@contextlib.contextmanager
+def open_scratch(directory: Path, backup: Backup, data: str | None, owner: tuple[int, int]) -> t.Iterator[Path]:
+    """Yield the path of a missing directory for a node with ``backup``, and delete that directory at the end.
+
+    It is in ``directory``, or in the host's ``data`` if only root could work there, as on an SMB share without uid.
+    """
+    scratch = directory / SCRATCH
+    with reserve_scratch(scratch):
+        clear(scratch)
+        _make_folder(scratch, owner)
+        fault = _find_access_fault(scratch, owner)
+        clear(scratch)
+        if not (fault and data and os.path.isdir(data)):
+            yield scratch
+            return
+        local = Path(data, SCRATCH)
+        clear(local)
+        # A quarter more, because the host's own node goes on writing to this disk.
+        note = f"The test node needs a copy here, but not if it can work in {directory}. {fault.hint}. "
+        node_copy.require_space(local.parent, backup.size * 5 // 4, note=note)
+        try:
+            yield local
+        finally:
+            clear(local)
+
+
+class _AccessFault(t.NamedTuple):
+    problem: str
+    hint: str
+
+
+def _make_folder(folder: Path, owner: tuple[int, int]) -> None:
+    folder.mkdir(0o700)
+    if os.geteuid() == 0:
+        with contextlib.suppress(PermissionError):  # NFS can deny that even to root
+            os.chown(folder, *owner)
+
+
+def _find_access_fault(scratch: Path, owner: tuple[int, int]) -> _AccessFault | None:
+    """Say why no node may run in this directory. It runs as the directory's owner, whom a share can choose."""
+    user = scratch.stat().st_uid
+    if not user and owner[0] > 0:
+        name = accounts.get_user_name(owner[0])
         problem = f"the test node would run as root, because this file system does not give files to {name}"
-        hint = f"Mount the share with uid={name}, or verify a copy on a local disk"
-    elif user and accounts.is_denied(str(scratch), name, None):
+        return _AccessFault(problem, f"Mount the share with uid={name}, or verify a copy on a local disk")
+    name = accounts.get_user_name(user)
+    if user and accounts.is_denied(str(scratch), name, None):
         problem = f"the test node runs as {name}, which cannot enter this directory"
-        hint = "Let that account enter it and each directory above it, as with chmod o+x"
-    else:
-        return
-    raise ServiceError(problem, where=str(scratch.parent), hint=f"The backup was not marked as failed. {hint}")
+        return _AccessFault(problem, "Let that account enter it and each directory above it, as with chmod o+x")
+    return None
+
+
+def _require_access(scratch: Path, owner: tuple[int, int]) -> None:
+    """Raise ServiceError if the node would run as root instead of ``owner``, or could not reach its directory."""
+    if fault := _find_access_fault(scratch, owner):
+        hint = f"The backup was not marked as failed. {fault.hint}"
+        raise ServiceError(fault.problem, where=str(scratch.parent), hint=hint)
 
 
 def require_working_server(
@@ -268,11 +313,8 @@ def fill_from(
     written = f"{node_copy.DB}/{contents.list_chunks(parts[node_copy.DB], position)[-1].name}"
     user = os.geteuid() if owner[0] == -1 else owner[0]
     for folder in (scratch, *(scratch / name for name in (node_copy.DB, node_copy.INDEX, "log"))):
-        folder.mkdir(0o700)
-        if os.geteuid() == 0:
-            with contextlib.suppress(PermissionError):  # NFS can deny that even to root
-                os.chown(folder, *owner)
-    _require_access(scratch, user)
+        _make_folder(folder, owner)
+    _require_access(scratch, owner)
     for name, used in sizes.items():
         is_read = name.startswith(f"{node_copy.DB}/chunk-") or contents.find_table_names(name)
         source = FileKey.parse(name).locate(parts)

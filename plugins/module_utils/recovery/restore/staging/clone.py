@@ -107,11 +107,10 @@ def make(
     for entry in backups.all():
         if entry.node == NODE:  # of a run that was killed
             backups.remove(entry)
-    scratch = backups.path / trial_start.SCRATCH
-    with trial_start.reserve_scratch(scratch):
-        trial_start.clear(scratch)
+    owner = state_files.read_owner(db)
+    with trial_start.open_scratch(backups.path, source, str(db), owner) as scratch:
         node_copy.require_space(backups.path, source.size)
-        trial_start.fill(scratch, source, state_files.read_owner(db))
+        trial_start.fill(scratch, source, owner)
         changes = _run_node(scratch, source, software, access, timeout_s)
         node_copy.fill(backups, new, str(scratch / node_copy.DB), str(scratch / node_copy.INDEX), source, lambda: None)
     return new, changes

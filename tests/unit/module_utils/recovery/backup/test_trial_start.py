@@ -208,6 +208,44 @@ def test_no_node_starts_where_only_root_could_work(
     assert not trial.backups.read_status(trial.backup.name).failed
 
 
+@pytest.fixture
+def live(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> trial_start.Software:
+    """A host whose data belong to an account, and whose backups are on a share on which chown has no effect."""
+    chown, data = os.chown, tmp_path / "live"
+    data.mkdir()
+    chown(data, 4321, 4321)
+    monkeypatch.setattr(os, "chown", lambda path, *ids: data in path.parents and chown(path, *ids))
+    monkeypatch.setattr(trial_start.accounts, "is_denied", lambda *_given: False)
+    return trial_start.Software("node", "26.1.0", {"Db": str(data)})
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
+def test_a_backup_on_a_share_of_root_is_tried_on_the_data_disk(trial: Trial, live: trial_start.Software) -> None:
+    data = Path(live.options["Db"])
+    (data / ".proof/db").mkdir(parents=True)  # of a run that was killed
+    assert trial_start.verify_backup(trial.backup, live, 1) == ""
+    assert (trial.how["user"], trial.config.parent) == (4321, data / ".proof")
+    assert (os.listdir(data), trial.scratch.exists()) == ([], False)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
+def test_the_copy_leaves_room_on_the_data_disk(trial: Trial, live: trial_start.Software) -> None:
+    free = SimpleNamespace(f_bavail=trial_start.node_copy.RESERVE_BYTES + trial.backup.size, f_frsize=1)
+    with mock.patch.object(os, "statvfs", return_value=free), pytest.raises(ServiceError, match=r"space.*uid=4321"):
+        trial_start.verify_backup(trial.backup, live, 1)
+    assert (os.listdir(live.options["Db"]), trial.backups.read_status(trial.backup.name).failed) == ([], None)
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
+def test_a_share_that_gives_all_files_to_another_account_is_used(trial: Trial, monkeypatch: pytest.MonkeyPatch) -> None:
+    """As NFS does with root_squash. The node runs as the owner of its directory."""
+    chown = os.chown
+    monkeypatch.setattr(os, "chown", lambda path, *_ids: chown(path, 4321, 4321))
+    monkeypatch.setattr(trial_start.accounts, "is_denied", lambda _path, name, _group: name != "4321")
+    trial_start.fill(trial.scratch, trial.backup, (1234, 1234))
+    assert (trial.scratch / COMPLETE).exists()
+
+
 def test_a_user_other_than_root_also_gets_links(trial: Trial) -> None:
     """Such a user gives no file away, so the owner is that of this process."""
     trial_start.fill(trial.scratch, trial.backup, Owner())
