@@ -102,35 +102,34 @@ class ActionModule(Action):
     def _inspect(self) -> Result:
         """Find out what this host has, or why it does not answer."""
         plans, wish = self._read_plans({}), self._read_wish()
-        plan, is_new = self.plan, self.plan is plans[NEW]
-        machine = plan["hosts"][self.host]
-        probed = {"config": machine["config_dir"], "directory": machine["config_dir"]}
-        if machine["nodes"]:
-            probed["config"] = machine["nodes"][0]["config"]
-        found: Result = {"silent": self.run_step("es_probe", probed)["silent"]}
-        if not found["silent"]:
-            shared = {
-                "dns": plan["dns"],
-                "provider": plan["provider"],
-                "version": plan["version"],
-                "start_empty": False,
-            }
-            result = require_success(
-                self.run_step("es_preflight", {"plan": {**machine, **shared}, "certificates": False})
-            )
-            look = t.cast(
-                "HostState",
-                {key: result[key] for key in HostState.__annotations__.keys() - {"warnings"} if key in result},
-            )
-            nodes, found["problems"] = survey.describe_host(
-                self.host, plan, self._group if is_new else self._source, look
-            )
-            hosts = AnsibleHosts(self, plans, self._group)
-            inspected = nodes if is_new else []
-            usage = {node.name: hosts.call(node, "inspect", {"counts": wish.is_back}) for node in inspected}
-            found |= {"look": look, "nodes": nodes, "usage": usage}
+        machine = self.plan["hosts"][self.host]
+        config = machine["nodes"][0]["config"] if machine["nodes"] else machine["config_dir"]
+        probe = self.run_step("es_probe", {"config": config, "directory": machine["config_dir"]})
+        found: Result = {"silent": probe["silent"]}
+        # A host that was reinstalled, or whose disk has failed, can be declared lost although it answers.
+        may_be_lost = self.host in wish.lost and not probe["runs"]
+        try:
+            found |= {} if probe["silent"] else self._describe_host(plans, wish)
+        except ModuleFailed as failure:
+            if not may_be_lost:
+                raise
+            found = {"silent": str(failure)}
+        if may_be_lost and found.get("problems") and not any(node.is_running for node in found["nodes"]):
+            found = {"silent": found["problems"][0]["text"]}
         notes.store(f"migrate host {self.host}", found)
         return {"changed": False}
+
+    def _describe_host(self, plans: t.Mapping[str, Plan], wish: Wish) -> Result:
+        plan, is_new = self.plan, self.plan is plans[NEW]
+        shared = {"dns": plan["dns"], "provider": plan["provider"], "version": plan["version"], "start_empty": False}
+        arguments = {"plan": {**plan["hosts"][self.host], **shared}, "certificates": False}
+        result = require_success(self.run_step("es_preflight", arguments))
+        known = HostState.__annotations__.keys() - {"warnings"}
+        look = t.cast("HostState", {key: value for key, value in result.items() if key in known})
+        nodes, problems = survey.describe_host(self.host, plan, self._group if is_new else self._source, look)
+        hosts = AnsibleHosts(self, plans, self._group)
+        usage = {node.name: hosts.call(node, "inspect", {"counts": wish.is_back}) for node in nodes if is_new}
+        return {"look": look, "nodes": nodes, "problems": problems, "usage": usage}
 
     def _recall_situation(self) -> tuple[Situation, AnsibleHosts]:
         """Return what this run has found on all hosts at its beginning, and the way to them."""

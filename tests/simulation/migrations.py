@@ -172,7 +172,7 @@ class Migration:
             f"{node.db}/index",
             size=3,
             is_running=node.runs,
-            runs_projections=True,
+            options={"RunProjections": "System"},
             hold=hold.operation if hold else "",
             group=NEW,
         )
@@ -339,9 +339,11 @@ class ModelHosts:
     def check_old_nodes(self, _scan: object) -> list[t.Any]:
         return []
 
-    def enable_projections(self, names: t.Sequence[str]) -> list[str]:
+    def enable_projections(self, names: t.Sequence[str]) -> dict[str, str]:
+        if self.world.happen("projections are slow"):
+            return dict.fromkeys(names, "Stopped")
         self.world.paused[NEW] &= PROJECTION not in names
-        return []
+        return {}
 
     def set_users(self) -> list[str]:
         return []

@@ -365,3 +365,58 @@ def test_a_switch_and_a_return_at_once_start_one_cluster_at_most(tmp_path: Path)
                     runs.remove(chosen)
             world.play(ABANDON)
             world.check_serves(OLD)
+
+
+@pytest.mark.parametrize("lost", [["new1", "new2"], ["new1", "new2", "new3"]], ids=["majority", "all"])
+def test_new_hosts_that_return_after_the_way_back_are_stopped_and_not_the_old_ones(
+    world: Migration, monkeypatch: pytest.MonkeyPatch, lost: list[str]
+) -> None:
+    world.play(SWITCH)
+    lose(world, *lost)
+    monkeypatch.setattr(world, "check", lambda: None)  # the operator has declared that they never return
+    world.play(ABANDON._replace(lost=lost))
+    assert f"Nothing keeps {', '.join(lost)} down" in " ".join(world.lines)
+    world.write(world.old)
+    for host in lost:
+        world.nodes[host].is_lost = False
+        world.nodes[host].start()
+    world.new.settle()
+    world.write(world.new)
+    assert refuse(world, SWITCH)
+    assert "migration-has-events" in refuse(world, BACK)
+    world.play(ABANDON)
+    world.check_serves(OLD)
+
+
+def test_the_same_command_enables_projections_that_were_too_slow(world: Migration) -> None:
+    world.meanwhile["projections are slow"] = lambda: None
+    with pytest.raises(ServiceError, match="were not enabled"):
+        world.play(SWITCH)
+    world.play(SWITCH)
+    world.check_serves(NEW)
+
+
+def test_a_new_cluster_without_projections_is_refused_before_it_is_held(
+    world: Migration, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    describe = world.describe
+    monkeypatch.setattr(
+        world, "describe", lambda it: describe(it)._replace(options={}) if it in world.new.nodes else describe(it)
+    )
+    assert "would not let these projections run: $by_category" in refuse(world, PREPARE)
+
+
+def test_a_cut_beyond_the_index_keeps_it(world: Migration) -> None:
+    def add_unacknowledged() -> None:
+        for node in world.old.nodes:
+            world.old.stop(node)
+        world.old.write_unacknowledged([world.old.nodes[2]])
+
+    world.meanwhile["stop"] = add_unacknowledged
+    assert "complete on new3" in world.list_tasks(SWITCH)
+    tables = reader.read_database(world.new.nodes[0].db).tables
+    lose(world, "old3")
+    world.play(SWITCH._replace(lost=["old3"]))
+    assert "the copy differs from position" in " ".join(world.lines)
+    assert tables
+    assert world.new.nodes[0].data.tables[: len(tables)] == tables

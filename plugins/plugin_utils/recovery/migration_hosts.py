@@ -136,7 +136,9 @@ class AnsibleHosts:
             machine = plan["hosts"][node.host]
             planned = next(each for each in machine["nodes"] if node.name == f"{node.host}/{each['name']}")
             program = join(machine["software"]["home"], machine["software"]["executable"])
-            context["software"] = [program, plan["version"], planned["options"], planned["environment"]]
+            # The node will start with its deployed options. Only the plan has the secrets, which are in sections.
+            sections = {name: value for name, value in planned["options"].items() if isinstance(value, dict)}
+            context["software"] = [program, plan["version"], {**node.options, **sections}, planned["environment"]]
         if operation == "rehearse":
             context["login"] = self._read_login()
         return call_module(self._action, node, operation, arguments, **context)
@@ -274,19 +276,16 @@ class AnsibleHosts:
 
         return nodes[0], wait_until(find_accepted, bool, timeout_s=LOADING_S).last or admins[0]
 
-    def enable_projections(self, names: t.Sequence[str]) -> list[str]:
-        if not names:
-            return []
+    def enable_projections(self, names: t.Sequence[str]) -> dict[str, str]:
         there = projections.Projections(*self._log_in_to_new())
         if there.are_off():
-            return [f"The new cluster runs no projections. These are disabled: {', '.join(names)}."]
+            return dict.fromkeys(names, "turned off by RunProjections")
 
         def send(name: str) -> None:
             with contextlib.suppress(GossipError):  # only the state counts
                 there.send_command(name, projection_commands.ENABLE)
 
-        late = projection_commands.bring_about(projection_commands.ENABLE, names, there.read, send)
-        return projection_commands.describe_enabled(names, late)
+        return projection_commands.bring_about(projection_commands.ENABLE, names, there.read, send)
 
     def set_users(self) -> list[str]:
         plan, login = self._plans[NEW], self._read_login()
@@ -296,6 +295,7 @@ class AnsibleHosts:
         arguments = {"user": login.user, "password": login.password, "users": self._list_wanted_users(login)}
         result = require_success(self._action.run_step("es_user", {"cluster": plan["cluster"], **arguments}))
         lines = [f"User {change}." for change in result["changes"]]
+        lines += (f"{warning}." for warning in result.get("warnings", ()))
         if names := " and ".join(result["default_passwords"]):
             lines.append(
                 f"The password of {names} is {default_password.PASSWORD}, as on the old cluster. Set another one in "

@@ -40,7 +40,7 @@
   eventstore.cluster.es_config:
     path: "{{ item | join }}"
     state: absent
-  loop: "{{ __services_host.nodes | map(attribute='config') | product(['.history', '.restore', '.data', '.upgrade']) }}"
+  loop: "{{ __services_host.nodes | map(attribute='config') | product(['.history', '.restore', '.data', '.upgrade', '.migration', '.migration-scan']) }}"
   when:
     - database_remove_data | default('') != ''
     - not services_check_data

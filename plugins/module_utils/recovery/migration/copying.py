@@ -91,7 +91,7 @@ class Copier:
         if is_cut:
             self._hosts.show(
                 f"{self._node.name}: the copy differs from position {changes.intact_end} on, as after an election or a "
-                "scavenge. That part is copied again, and the index is rebuilt"
+                "scavenge. That part is copied again, and an index that covers it is rebuilt"
             )
         if is_cut or not survey.log.end or set(survey.files) - set(changes.kept):
             self._call("cut", kept=changes.kept, intact_end=changes.intact_end)

@@ -50,6 +50,11 @@ class Cluster(t.NamedTuple):
         return [node for node in self.nodes if node.hold == MIGRATE]
 
     @property
+    def free(self) -> list[Node]:
+        """The nodes that run, or that a reboot would start."""
+        return [node for node in self.nodes if node.is_running or node.hold != MIGRATE]
+
+    @property
     def needed(self) -> int:
         """The number of voters that have every acknowledged event among them, and without which none is elected."""
         return quorum(max((node.size for node in self.nodes), default=1))
@@ -87,6 +92,11 @@ class Situation(t.NamedTuple):
         return record.FINISHED if self.old.held and not phase else phase
 
     @property
+    def is_given_up(self) -> bool:
+        """Whether a return has been confirmed, and the new cluster has been down since."""
+        return self.phase in (record.RETURNING, record.ABANDONED) and not self.new.free
+
+    @property
     def projections(self) -> list[str]:
         """The projections that a switch has stopped."""
         return sorted({name for each in self.records for name in each.projections})
@@ -113,6 +123,11 @@ def decide(now: Situation, wish: Wish) -> Decision:
         return Decision(problems=problems)
     if wish.is_back:
         return _decide_return(now, wish)
+    if now.phase in (record.STARTED, record.FINISHED) and sum(node.is_voter for node in now.old.free) >= now.old.needed:
+        text = (
+            f"{now.new.name} has the record of a switch, but {now.old.name} can take writes, and may have later events"
+        )
+        return Decision(problems=[Problem(UNFINISHED, text, UNCHANGED, remedies=[_advise_to_return(now)])])
     if is_over:
         return _decide_after_switch(now, wish)
     is_begun = now.phase not in ("", record.COPYING, record.ABANDONED)
@@ -156,7 +171,7 @@ def _decide_after_switch(now: Situation, wish: Wish) -> Decision:
     if not now.records:
         return _decide_start(now, wish)
     lines = [f"The migration from {now.old.name} to {now.new.name} has finished, and nothing is copied again."]
-    free = [node.name for node in now.old.nodes if node.is_running or node.hold != MIGRATE]
+    free = [node.name for node in now.old.free]
     if free and not wish.stop_cluster:
         text = f"the switch has finished, but nothing keeps these old nodes down: {', '.join(free)}"
         return Decision(problems=[Problem(UNFINISHED, text, UNCHANGED, remedies=[Remedy("To stop them", now.switch)])])
@@ -166,10 +181,11 @@ def _decide_after_switch(now: Situation, wish: Wish) -> Decision:
 def _decide_return(now: Situation, wish: Wish) -> Decision:
     if not now.phase and now.new.held and any(check_unused(now, now.usage)):
         return Decision(("claim_new", "release"))
-    if now.phase in ("", record.COPYING, record.ABANDONED) and not now.old.held:
+    has_returned = now.phase == record.ABANDONED and now.is_given_up
+    if (now.phase in ("", record.COPYING) or has_returned) and not now.old.held:
         return Decision(lines=[f"The old cluster {now.old.name} is not held by a switch, so nothing has to be undone."])
     problems = [*_check_reached(now.old, wish.lost), *_check_new_can_be_stopped(now, wish)]
-    if not problems and now.phase not in (record.RETURNING, record.ABANDONED):
+    if not problems and not now.is_given_up:
         problems += check_abandoned(now, now.usage, wish)
     return Decision(problems=problems) if problems else Decision(_RETURN)
 

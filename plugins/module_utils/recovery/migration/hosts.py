@@ -23,7 +23,7 @@ class SourceChanged(ServiceError):
 
 
 class Node(t.NamedTuple):
-    """A database node as it is deployed. ``name``: HOST/NAME. ``size``: its ClusterSize.
+    """A database node as it is deployed. ``name``: HOST/NAME. ``size``: its ClusterSize. ``options``: without secrets.
 
     ``hold``: the operation that holds it, with the ``holder`` that ran it and the ``group`` of the new cluster.
     """
@@ -36,7 +36,7 @@ class Node(t.NamedTuple):
     size: int = 1
     is_voter: bool = True
     is_running: bool = False
-    runs_projections: bool = False
+    options: t.Mapping[str, t.Any] = {}
     hold: str = ""
     holder: str = ""
     group: str = ""
@@ -44,6 +44,11 @@ class Node(t.NamedTuple):
     @property
     def host(self) -> str:
         return self.name.rpartition("/")[0]
+
+    @property
+    def projections(self) -> str:
+        """Which projections the node runs: none, system or all."""
+        return str(self.options.get("RunProjections", "None")).lower()
 
 
 class Gossip(t.NamedTuple):
@@ -115,8 +120,8 @@ class Hosts(t.Protocol):
     def check_old_nodes(self, scan: LogScan) -> list[NodeAnswers]:
         """Return what the checks of playbook upgrade_plan find on the running old nodes."""
 
-    def enable_projections(self, names: t.Sequence[str]) -> list[str]:
-        """Enable projections on the new cluster, and return a warning for each that does not run then."""
+    def enable_projections(self, names: t.Sequence[str]) -> dict[str, str]:
+        """Enable projections on the new cluster. Return the state of each that does not run then, by name."""
 
     def set_users(self) -> list[str]:
         """Give the new cluster the passwords and users of the inventory, and return warnings."""

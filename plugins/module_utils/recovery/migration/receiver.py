@@ -180,7 +180,7 @@ class Receiver:
             found = Record(record.COPYING, mark.token)
         elif found.fork is not None:  # else it has never run, and is still a copy
             self._discard_server_state()
-            found = found._replace(indexed=0)
+            found = found._replace(indexed=0, index_limit=0)
         record.write(self.config, found._replace(phase=record.COPYING, stopped_at=0.0, fork=None, database=""))
         return True
 
@@ -197,11 +197,13 @@ class Receiver:
         atomic.sync(self.db)
 
     def cut(self, kept: t.Container[str], intact_end: int) -> None:
-        """Delete the chunks that are not ``kept``. The index goes too, if the copy changes before its end."""
+        """Delete the chunks that are not ``kept``. The index goes too, if the copy changes where it is indexed."""
         found = self.require_copy()
-        if intact_end < checkpoints.read_all(self.db).positions.get(WRITER, intact_end + 1):
+        if intact_end < found.index_limit:
             record.write(self.config, found._replace(indexed=0))
             gate.remove_database(self.index, keep_directory=True)
+            record.write(self.config, found._replace(indexed=0, index_limit=0))
+        if intact_end < checkpoints.read_all(self.db).positions.get(WRITER, intact_end + 1):
             self._write_checkpoint(WRITER, intact_end)
         for path in self._list_chunk_files():
             if path.name not in kept:

@@ -30,6 +30,7 @@ class Record(t.NamedTuple):
     ``projections``: those that the switch stops, and that have to be enabled on the cluster that runs next.
     ``stopped_at``: the Unix time at which the outage began.
     ``fork``: where the old log ended, once the node may have run. ``database``: the ID of that log.
+    ``index_limit``: how far the index can reach, even if its last build was interrupted.
     """
 
     phase: str
@@ -41,6 +42,7 @@ class Record(t.NamedTuple):
     stopped_at: float = 0.0
     fork: int | None = None
     database: str = ""
+    index_limit: int = 0
 
 
 def read(config: str) -> Record | None:

@@ -8,6 +8,7 @@ unless the one before it has ended on all its hosts, so safety does not depend o
 
 from __future__ import annotations
 
+import contextlib
 import time
 import typing as t
 import urllib.parse
@@ -31,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     Assessment,
     assess,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
     comparison,
@@ -66,12 +68,14 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
 
 DIFFERS = "migration-differs"
+PROJECTIONS = "migration-projections"
 # Findings of an upgrade that a migration avoids: it stops the projections, and opens only a copy.
 _HANDLED = (catalog.PROJECTIONS_REPLAY.code, catalog.OLD_CHUNK.code)
 # With more left to copy after the rehearsal, a switch copies and indexes once more before the outage.
 CATCH_UP_BYTES = 16 * 1024 * 1024
 # For the estimate of the outage: the playbook's own tasks with the election, and the indexing of what is left.
 _TASKS_S, _INDEXED_BYTES_PER_S = 15.0, 10 * 1024 * 1024
+_QUICK_SCAN_S = 10.0
 FIRST_OLD, FIRST_NEW = "first old", "first new"
 
 
@@ -193,7 +197,7 @@ class Run:
         return answers
 
     def _read_catalog(self, leader: Source) -> Catalog:
-        runs_projections = any(node.runs_projections for node in self._old.values())  # else 3.4.0 never answers
+        runs_projections = any(node.projections != "none" for node in self._old.values())  # else 3.4.0 never answers
         paths = [comparison.USERS, comparison.GROUPS, *([comparison.PROJECTIONS] if runs_projections else [])]
         return comparison.read_catalog(self._read(leader, paths))
 
@@ -213,7 +217,9 @@ class Run:
 
     def greet(self) -> bool:
         with self._open_old_leader() as leader:
-            self._remember("catalog", self._read_catalog(leader))
+            before = self._read_catalog(leader)
+        self._remember("catalog", before)
+        self._require_projections(before.projections)
         origin = self._list_origins()[0]
         with self._hosts.open_source(origin) as source:
             log = _list_running_log(source)
@@ -227,6 +233,20 @@ class Run:
         if self._wish.is_dry_run:
             self._report(f"The log of {origin.name} has {format_byte_size(log.stored_bytes)}. It was not checked.")
         return False
+
+    def _require_projections(self, running: t.Sequence[str]) -> None:
+        """Refuse a new cluster that would not run these, while playbook site can still change its options."""
+        modes = {node.projections for node in self._now.new.nodes}
+        dropped = [name for name in running if "none" in modes or ("system" in modes and not name.startswith("$"))]
+        if dropped and PROJECTIONS not in self._wish.accepted:
+            text = f"the options of {self._now.new.name} would not let these projections run: {list_names(dropped)}"
+            hint = f"{UNCHANGED}. Set RunProjections in its eventstore_database_options"
+            again = Again({ACCEPT: join_list([*self._wish.accepted, PROJECTIONS])})
+            remedies = [
+                Remedy("To apply that", Playbook("site"), Playbook("rolling_restart")),
+                Remedy("To go on without them", again, discards="their further output"),
+            ]
+            raise Refusal([Problem(PROJECTIONS, text, hint, remedies=remedies)])
 
     def _list_origins(self) -> list[Node]:
         """List the old nodes to copy from, the followers first.
@@ -383,7 +403,12 @@ class Run:
         return bool(self._recall("is behind")) and self.spread(verifies_all=False)
 
     def index_again(self) -> bool:
-        return bool(self._recall("is behind")) and self.index()
+        has_changed = bool(self._recall("is behind")) and self.index()
+        if self._host == self._now.new.hosts[0]:  # a scan in the outage must find the results of this one
+            began = time.monotonic()
+            self._call(self._own[0], "scan")
+            self._remember("scan is quick", time.monotonic() - began < _QUICK_SCAN_S)
+        return has_changed
 
     # -- the switch ----------------------------------------------------------------------------------------------------
 
@@ -452,15 +477,24 @@ class Run:
         with self._hosts.open_source(origin) as source:
             for node in self._own:
                 Copier(self._hosts, node, origin, source, is_outage=True).run(log, verifies_all=False)
-        now = self._now
-        if self._host == now.new.hosts[0]:
+        if self._host == self._now.new.hosts[0]:
             self._report(f"Each new log was proved equal to that of {origin.name}, which ends at position {log.end}.")
-            found = assess(now.old.version, now.new.version, self._call(self._own[0], "scan"), new_index=True)
-            for finding in found.findings:
-                is_news = finding.needs_confirmation and finding.code not in self._wish.accepted
-                if is_news or finding.obstacle is catalog.SUBSCRIPTION_SKIPS:
-                    self._report(f"At the switch: {finding.problem().text} [{finding.code}]")
+            self._report(*self._check_last_writes())
         return True
+
+    def _check_last_writes(self) -> list[str]:
+        """Scan what was written since the rehearsal. This only informs, so it must not prolong or fail the switch."""
+        now, scan = self._now, None
+        with contextlib.suppress(ModuleFailed):
+            scan = self._call(self._own[0], "scan") if self._recall("scan is quick") else None
+        if scan is None:
+            return ["The writes since the last rehearsal were not checked for findings."]
+        lines = []
+        for finding in assess(now.old.version, now.new.version, scan, new_index=True).findings:
+            is_news = finding.needs_confirmation and finding.code not in self._wish.accepted
+            if is_news or finding.obstacle is catalog.SUBSCRIPTION_SKIPS:
+                lines.append(f"At the switch: {finding.problem().text} [{finding.code}]")
+        return lines
 
     def claim_new(self) -> bool:
         """Hold the nodes that this run will start. Another run that holds them later then keeps it from doing so."""
@@ -488,14 +522,23 @@ class Run:
         outage = format_duration(time.time() - self._find_outage_start())
         self._report(f"{now.new.name} takes writes, and {now.old.name} stays down. The outage took {outage}.")
         if now.phase != record.FINISHED:  # else the operator may have changed them since
-            self._report(*self._hosts.enable_projections(self._projections), *self._hosts.set_users())
-        if now.old.silent:
-            silent = ", ".join(now.old.silent)
-            self._report(
-                f"Nothing keeps {silent} down. Alone it takes no writes. If it returns, run this command again."
-            )
+            self._report(*self._hosts.set_users())
+            if self._projections:
+                self._require_enabled(self._hosts.enable_projections(self._projections))
+        self._report(*_warn_of_lost(now.old))
         self._report(f"To go back: {Playbook(MIGRATE, {BACK: 'true'})}")
         return True
+
+    def _require_enabled(self, late: t.Mapping[str, str]) -> None:
+        """Report the projections that do not run. Fail if another attempt may start one."""
+        self._report(*projection_commands.describe_enabled(self._projections, late))
+        waiting = [name for name, state in late.items() if not state.startswith("Faulted")]
+        if waiting and PROJECTIONS not in self._wish.accepted:
+            for line in self._recall("report"):
+                self._hosts.show(line)
+            again = Again({ACCEPT: join_list([*self._wish.accepted, PROJECTIONS])})
+            remedies = [Remedy("To try once more", Again()), Remedy("To leave them disabled", again)]
+            raise ServiceError(f"these projections were not enabled: {list_names(waiting)}", remedies=remedies)
 
     def finish(self) -> bool:
         return self._enter(record.FINISHED, self._projections)  # they stay disabled on the old cluster
@@ -513,7 +556,7 @@ class Run:
     claim = claim_new
 
     def abandon(self) -> bool:
-        if self._now.phase not in (record.RETURNING, record.ABANDONED):
+        if not self._now.is_given_up:
             self._refuse_after_hold(list(decision.check_abandoned(self._now, self._recall_usage(), self._wish)))
         return self._enter(record.RETURNING, self._now.projections)
 
@@ -524,10 +567,10 @@ class Run:
         with self._open_old_leader() as leader:
             self._report(f"{now.old.name} takes writes, and {now.new.name} stays down with its data.")
             if now.projections:
-                late = self._send_to_projections(leader, projection_commands.ENABLE, now.projections)
-                self._report(*projection_commands.describe_enabled(now.projections, late))
+                self._require_enabled(self._send_to_projections(leader, projection_commands.ENABLE, now.projections))
         if not now.records:
             self._report(f"No new host knows which projections the switch has stopped. Enable them on {now.old.name}.")
+        self._report(*_warn_of_lost(now.new))
         if usage and (count := decision.count_new_events(usage)) != 0:
             events = decision.describe_new_events(now, count)
             self._report(f"Before that, {events}. {decision.advise_to_export(now, usage)}")
@@ -535,6 +578,11 @@ class Run:
 
     def finish_return(self) -> bool:
         return self._enter(record.ABANDONED, [])
+
+
+def _warn_of_lost(cluster: decision.Cluster) -> list[str]:
+    hosts = ", ".join(cluster.silent)
+    return [f"Nothing keeps {hosts} down. If such a host returns, run this command again."] if hosts else []
 
 
 def _list_running_log(source: Source) -> Listing:

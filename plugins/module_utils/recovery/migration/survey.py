@@ -92,7 +92,7 @@ def describe_host(host: str, plan: Plan, group: str, look: HostState) -> tuple[l
             size=int(options.get("ClusterSize", 1)),
             is_voter=found["role"] == "voting",
             is_running=found["running"],
-            runs_projections=str(options.get("RunProjections", "None")).lower() != "none",
+            options=options,
             hold=hold.get("operation", ""),
             holder=hold.get("owner", ""),
             group=hold.get("arguments", {}).get(GROUP, ""),

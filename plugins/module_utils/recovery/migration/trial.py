@@ -65,6 +65,8 @@ def build_index(node: Receiver, software: trial_start.Software) -> bool:
     found, end = node.require_copy(), read_listing(LocalFiles(node.db)).end
     if found.indexed == end:
         return False
+    found = found._replace(index_limit=end)
+    record.write(node.config, found)
 
     def adjust(options: isolated.Options) -> isolated.Options:
         own = f"{isolated.LOOPBACK}:{options[addresses.list_http_ports(options)[0]]}"
