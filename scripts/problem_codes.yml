@@ -884,7 +884,8 @@ codes:
       or was interrupted. The message names the playbook and who ran it.
     remedy: >-
       Wait for that run. If it was killed, the message has the command that finishes it, with its arguments, and the one
-      that abandons it: playbook `start` with `-e release_hold=<host>`.
+      that abandons it: playbook `start` with `-e release_hold=<host>`. The holds of playbook `migrate` are meant to
+      stay, and only that playbook releases them.
   history-not-recorded:
     severity: [warning]
     meaning: >-
@@ -1157,6 +1158,37 @@ codes:
       Write the intended metadata as JSON through the old server: `{}` keeps all events, and the same limit hides them
       at once. To accept the loss, add `-e accept_loss=metadata-not-json`.
 
+  migration-differs:
+    severity: [refusal]
+    meaning: >-
+      In the rehearsal of playbook `migrate`, a node of the new version did not show an event, a user or a subscription
+      group that the old cluster has.
+    remedy: >-
+      Look at the metadata of these streams on the old cluster, correct them there, and prepare again. To accept the
+      loss, add `-e accept_loss=migration-differs`.
+  migration-has-events:
+    severity: [refusal]
+    meaning: >-
+      Clients have written to the new cluster of playbook `migrate`. A copy of the old log would replace these events,
+      and a return to the old cluster would leave them behind.
+    remedy: >-
+      Export them with playbook `inspect`. To go back, add `-e stop_cluster=<name of the new cluster>`. To migrate,
+      remove the new cluster with its data, and deploy it again.
+  migration-invalid:
+    severity: [refusal]
+    meaning: >-
+      Playbook `migrate` cannot work with these two clusters, for the reason in the message: their inventory, their
+      versions, their services, a password, or disk space.
+    remedy: Fix what the message names, and run the playbook again.
+  migration-projections:
+    severity: [refusal]
+    meaning: Projections that run on the old cluster of playbook `migrate` would not run on the new one.
+    remedy: >-
+      Set `RunProjections` on the new cluster. To go on without them, add `-e accept_loss=migration-projections`.
+  migration-unfinished:
+    severity: [refusal]
+    meaning: A switch of playbook `migrate`, or a return to the old cluster, was interrupted. Both clusters may be down.
+    remedy: Run the interrupted command again. The message has it, and the one that goes back.
   missing-member:
     severity: [unhealthy]
     meaning: >-
