@@ -207,8 +207,8 @@ class ActionModule(HostAction):
             raise TaskFailure.of(problems, "Not upgraded. Nothing was changed.")
 
     def _review_indexes(self) -> list[str]:
-        """Show what the rebuilds of the indexes take, and return warnings."""
-        warnings = []
+        """Show what the rebuilds of the indexes take, and return warnings. Refuse one that cannot begin."""
+        warnings, obstacles = [], []
         for host, result in self._collect(INSPECTED).items():
             names = (f"{host}/{node['name']}" for node in self.plan["hosts"][host]["nodes"])
             due = {name: found for name, found in zip(names, result.get("indexes", ())) if name in self._hop["nodes"]}
@@ -216,6 +216,9 @@ class ActionModule(HostAction):
             for line in lines:
                 show(line)
             warnings += more
+            obstacles += old_index.list_obstacles(self._hop["from"], self._hop["to"], due)
+        if obstacles:
+            raise TaskFailure("\n".join(["Not upgraded. Nothing was changed.", *obstacles]))
         return warnings
 
     def _review_backups(self, note: Note, *, has_begun: bool) -> list[str]:

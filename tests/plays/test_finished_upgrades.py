@@ -38,7 +38,7 @@ def site(request: pytest.FixtureRequest, tmp_path: Path) -> t.Iterator[Site]:
 def check_that_the_old_index_is_gone(site: Site, output: str) -> None:
     index = site.lab / "node1/data/index"
     assert "node1/database rebuilds its index" in output
-    assert (read_files(index), (index / "before-upgrade").exists()) == ({}, False)
+    assert (read_files(index), (index / "replaced-by-upgrade").exists()) == ({}, False)
 
 
 def make_authority(folder: Path) -> Path:

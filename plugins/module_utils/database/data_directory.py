@@ -47,7 +47,7 @@ SCAVENGED_CHUNKS = f"{LAST_SCAVENGE}-chunks"  # see database/scavenge_note.py
 FORMER, MARK = "moved-from", "log-history"
 # Directories there that only root may read: a copy on its way into its place, and the data that were there before.
 COPY, ASIDE = ".restore-", "before-restore-"
-OLD_INDEX = "before-upgrade"  # in the directory of the index, during an upgrade (database/old_index.py)
+OLD_INDEX = "replaced-by-upgrade"  # in the directory of the index, during an upgrade (database/old_index.py)
 # Those of playbook migrate: bytes on their way into the chunks, and the files of a trial node.
 INCOMING, TRIAL = ".migration-incoming", ".migration-trial"
 JOURNAL = "exchange.json"  # in COPY: which files come and go (database/exchange.py)

@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import m
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     DistributionError,
     HostError,
+    ServiceError,
     StorageError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
@@ -35,6 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_d
     DataDirectory,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import directories
 
 FIRST_FORMAT = 1
 # Opens a directory of a host: yields its disk, and the path by which that disk knows it.
@@ -44,7 +46,7 @@ Opener = t.Callable[[str], t.ContextManager[tuple[Disk, Path]]]
 class Survey(t.TypedDict):
     """The index of a node: the ``formats`` of its tables, their ``entries``, and the bytes ``free`` on its ``device``.
 
-    ``problem``: why these are not known.
+    ``problem``: why these are not known. ``obstacle``: why it could not be set aside.
     """
 
     formats: list[int]
@@ -53,6 +55,7 @@ class Survey(t.TypedDict):
     device: str
     free: int
     problem: str
+    obstacle: str
 
 
 def must_rebuild(start: str, end: str, formats: t.Container[int] = ()) -> bool:
@@ -62,13 +65,26 @@ def must_rebuild(start: str, end: str, formats: t.Container[int] = ()) -> bool:
         return False
     if (old[:2] < (4, 0)) != (new[:2] < (4, 0)):
         return True
-    has_first_format = old[:2] < (3, 9) or FIRST_FORMAT in formats
+    has_first_format = old[:2] < (3, 9) or (old[:2] < (21, 10) and FIRST_FORMAT in formats)
     return has_first_format and ((3, 9) <= new[:2] < (4, 1) or new[:2] >= (21, 10))
 
 
 def may_rebuild(start: str, end: str) -> bool:
     """Tell whether any index would be rebuilt. If not, none needs to be read."""
     return must_rebuild(start, end, [FIRST_FORMAT])
+
+
+def read_formats(index: Path, disk: Disk = LOCAL) -> list[int]:
+    """Return the formats of the tables of an index. One that cannot be read may have the first format."""
+    try:
+        return sorted({table.format for table in _read_tables(disk, index)})
+    except OSError:
+        return [FIRST_FORMAT]
+
+
+def is_misread(index: Path, start: str, end: str, disk: Disk = LOCAL) -> bool:
+    """Tell whether version ``end`` would misread an index that ``start`` has used. Read it only if that matters."""
+    return must_rebuild(start, end) or (may_rebuild(start, end) and must_rebuild(start, end, read_formats(index, disk)))
 
 
 @contextlib.contextmanager
@@ -102,8 +118,8 @@ class Rebuild:
                     disk.require_unused(index)
                     _remove_aside(disk, index)
                     with disk.open_directories({OLD_INDEX: index / OLD_INDEX}) as opened:
+                        self._kept.append(path)  # first, so that a move that fails halfway is undone
                         disk.move_all(index, opened[OLD_INDEX], names)
-                    self._kept.append(path)
                 self._emptied.append(path)
 
     def discard_new(self) -> None:
@@ -146,9 +162,16 @@ def survey(db: str, index: str, opener: Opener = open_local) -> Survey:
         log_bytes = sum((directory / name).stat().st_size for name in chunks)
     with opener(index) as (disk, directory):
         tables, space = _read_tables(disk, directory), disk.measure_space(directory)
+        obstacle = _explain_obstacle(disk, directory)
     formats, entries = sorted({table.format for table in tables}), sum(table.entries for table in tables)
     return Survey(
-        formats=formats, entries=entries, log_bytes=log_bytes, device=space.device, free=space.free, problem=""
+        formats=formats,
+        entries=entries,
+        log_bytes=log_bytes,
+        device=space.device,
+        free=space.free,
+        problem="",
+        obstacle=obstacle,
     )
 
 
@@ -157,7 +180,7 @@ def try_survey(db: str, index: str, opener: Opener = open_local) -> Survey:
     try:
         return survey(db, index, opener)
     except (StorageError, HostError) as error:
-        return Survey(formats=[], entries=0, log_bytes=0, device="", free=0, problem=str(error))
+        return Survey(formats=[], entries=0, log_bytes=0, device="", free=0, problem=str(error), obstacle="")
 
 
 def describe_rebuilds(start: str, end: str, nodes: t.Mapping[str, Survey]) -> tuple[list[str], list[str]]:
@@ -185,6 +208,28 @@ def describe_rebuilds(start: str, end: str, nodes: t.Mapping[str, Survey]) -> tu
                     f"{format_byte_size(total)} there. Make room first"
                 )
     return lines, warnings
+
+
+def list_obstacles(start: str, end: str, nodes: t.Mapping[str, Survey]) -> list[str]:
+    """Return a line for each node whose upgrade would fail after its stop, because its index cannot be moved."""
+    return [
+        f"The index of {name} cannot be set aside, as {end} requires: {found['obstacle']}"
+        for name, found in nodes.items()
+        if found["obstacle"] and must_rebuild(start, end, found["formats"])
+    ]
+
+
+def _explain_obstacle(disk: Disk, index: Path) -> str:
+    """Say which link would keep ``Rebuild.set_aside`` from moving an index; empty if none would."""
+    if not disk.is_local or not _list_files(disk, index):
+        return ""
+    if (index / OLD_INDEX).is_symlink():
+        return f"{index / OLD_INDEX} is a link. Move it away"
+    try:
+        with directories.opened(str(index / OLD_INDEX), directories.Others()):
+            return ""
+    except ServiceError as error:
+        return f"{error.problem}. Set Index to {index.resolve()} in eventstore_database_options"
 
 
 class _Table(t.NamedTuple):

@@ -39,9 +39,9 @@ def test_the_index_is_set_aside_put_back_and_removed(node: Node) -> None:
     node.set(fails_in=NEW)
     with pytest.raises(ServiceError, match=f"{OLD} runs again"):
         node.bring("restarted", NEW, upgrade=UPGRADE)
-    assert (read_files(index), (index / "before-upgrade").exists()) == (files, False)
+    assert (read_files(index), (index / "replaced-by-upgrade").exists()) == (files, False)
     node.set()
     node.bring("restarted", NEW, upgrade=UPGRADE)
-    assert (node.version, read_files(index), read_files(index / "before-upgrade")) == (NEW, {}, files)
+    assert (node.version, read_files(index), read_files(index / "replaced-by-upgrade")) == (NEW, {}, files)
     assert [old_index.remove_old([INDEX], connect(), check_mode=False) for _run in range(2)] == [True, False]
-    assert not (index / "before-upgrade").exists()
+    assert not (index / "replaced-by-upgrade").exists()

@@ -23,6 +23,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import mask_command
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP, OLD_INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import states
@@ -299,6 +301,7 @@ class Control:
         self._provider.install(result, present=present, enabled=enabled, check_mode=self._check_mode)
 
     def start(self, result: Outcome) -> None:
+        self._set_misread_indexes_aside(result)  # first, as the admission records the new version
         with self._let_in(result):
             if self._check_mode:
                 return
@@ -313,6 +316,24 @@ class Control:
             self._await_exit_if_corrupt()
             self._note_data(result, timeout_s=DATABASE_TIMEOUT_S)
         lost_log.refuse(self.running.pids(), self.name)
+
+    def _set_misread_indexes_aside(self, result: Outcome) -> None:
+        """Let a node rebuild the index of another version, also without an upgrade: its data may be an old copy."""
+        version = self.running.options.version
+        for place in () if self._definition.is_foreign else self.running.places():
+            mark = None if place.in_memory else history_marker.read_mark(place.db)
+            if not mark or mark.version == version or not Path(place.index, INDEX_MAP).exists():
+                continue
+            from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index  # rarely used
+
+            if not old_index.is_misread(Path(place.index), mark.version, version):
+                continue
+            if not self._check_mode:
+                old_index.Rebuild(mark.version, version, [place.index]).set_aside()
+            result.warnings.append(
+                f"{place.name} rebuilds its index, because {version} would misread that of {mark.version}. Delete the "
+                f"old one, {Path(place.index, OLD_INDEX)}, when the node is in sync"
+            )
 
     @contextlib.contextmanager
     def _let_in(self, result: Outcome, *, runs: bool = False) -> t.Iterator[bool]:

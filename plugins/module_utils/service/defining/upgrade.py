@@ -23,7 +23,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.old_index import Rebuild
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.old_index import Rebuild, may_rebuild
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
@@ -267,6 +268,11 @@ class Upgrade(Change):
         self._files.back()
 
     def restore_data(self) -> None:
+        # A start takes the version of the index from the marker, so that goes back before the index does.
+        for node in self.running.list_planned_nodes() if may_rebuild(self._start, self._end) else ():
+            mark = None if node.in_memory else history_marker.read_mark(node.db)
+            if mark and mark.version == self._end:
+                history_marker.record(node.config, node.db, mark._replace(version=self._start))
         self._rebuild.put_back()
 
     def verify(self) -> None:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import errno
 import itertools
 import shutil
 import subprocess
@@ -14,7 +15,8 @@ from unittest.mock import Mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate, old_index
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate, history_marker, old_index
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.upgrade import StagedFiles, Upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
@@ -23,7 +25,7 @@ from lab.node import index as stand_in
 from tests.doubles.old_index import make_index, read_files, write_files
 
 OLD, NEW = make_index(1), make_index(3, number=2)
-ASIDE = "before-upgrade"
+ASIDE = "replaced-by-upgrade"
 
 
 @pytest.fixture
@@ -32,8 +34,12 @@ def index(tmp_path: Path) -> Path:
     return tmp_path / "index"
 
 
+def make_place(index: Path) -> SimpleNamespace:
+    return SimpleNamespace(name="a", config="", db=str(index.parent), index=str(index), in_memory=False, effective=None)
+
+
 def make_upgrade(index: Path, start: str, end: str, *, revive: bool = True, previous: object = None) -> Upgrade:
-    node = SimpleNamespace(db=str(index.parent), index=str(index), in_memory=False, effective=None)
+    node = make_place(index)
     definition = SimpleNamespace(name="es", timeout_s=0)
     running = Mock(effective=None, list_planned_nodes=lambda: [node], definition=definition, node_commands=[])
     return Upgrade(running, t.cast("t.Any", previous or Mock()), StagedFiles(start, end, ()), revive=revive)
@@ -200,3 +206,83 @@ def test_an_index_that_cannot_be_read_is_not_taken_for_none(tmp_path: Path) -> N
     (warning,) = old_index.describe_rebuilds("5.0.11", "22.10.5", {"es1/a": found})[1]
     assert "es1/a may have to rebuild its index for 22.10.5, at an unknown cost" in warning
     assert "new start" not in change(tmp_path / "index", "5.0.11", "22.10.5")
+
+
+@pytest.mark.parametrize("moves", range(2))
+def test_a_move_that_fails_halfway_is_undone(index: Path, monkeypatch: pytest.MonkeyPatch, moves: int) -> None:
+    move, count = gate.move, itertools.count()
+
+    def move_or_fail(source: Path, target: Path) -> Path:
+        if next(count) == moves:
+            raise OSError(errno.ENOSPC, "No space left on device")
+        return move(source, target)
+
+    monkeypatch.setattr(gate, "move", move_or_fail)
+    assert change(index, "3.4.0", "3.9.4")["old start"] == OLD
+
+
+def test_a_copy_that_the_operator_has_made_before_the_upgrade_stays(index: Path) -> None:
+    copies = [index / "before-upgrade", index.parent / "before-upgrade"]
+    for copy in copies:
+        write_files(copy, OLD)
+    change(index, "3.4.0", "3.9.4")
+    old_index.remove_old([str(index)], check_mode=False)
+    gate.remove_database(index.parent)
+    assert list(map(read_files, copies)) == [OLD, OLD]
+
+
+def test_the_index_of_a_current_version_is_not_read(tmp_path: Path) -> None:
+    (tmp_path / "index/indexmap").mkdir(parents=True)
+    make_upgrade(tmp_path / "index", "24.10.14", "26.0.4").go(Outcome())
+    assert [path.name for path in (tmp_path / "index").iterdir()] == ["indexmap"]
+
+
+@pytest.mark.parametrize("linked", ["index", f"index/{ASIDE}"])
+def test_a_link_that_would_prevent_the_move_is_found_before_the_stop(tmp_path: Path, linked: str) -> None:
+    index = tmp_path / "db/index"
+    (tmp_path / "ssd").mkdir()
+    (tmp_path / "db" / linked).parent.mkdir(parents=True)
+    (tmp_path / "db" / linked).symlink_to(tmp_path / "ssd")
+    (tmp_path / "db").chmod(0o777)
+    write_files(index, OLD)
+    nodes = {"es1/a": old_index.try_survey(str(index.parent), str(index))}
+    (obstacle,) = old_index.list_obstacles("3.4.0", "4.0.3", nodes)
+    assert obstacle.startswith("The index of es1/a cannot be set aside")
+    assert "link" in obstacle
+    assert old_index.list_obstacles("4.1.4", "5.0.11", nodes) == []
+
+
+def mark(index: Path, version: str) -> None:
+    history_marker.record("", str(index.parent), history_marker.make_mark("original", version))
+
+
+def start(index: Path, version: str, *, check_mode: bool = False) -> Outcome:
+    """Start a node without an upgrade, as far as the point at which its process would begin."""
+    running = Mock(effective=None, places=lambda: [make_place(index)])
+    running.options.version, running.definition.is_foreign = version, False
+    control, result = Control(running, check_mode=check_mode), Outcome()
+    vars(control).update(_let_in=Mock(side_effect=InterruptedError))
+    with pytest.raises(InterruptedError):
+        control.start(result)
+    return result
+
+
+@pytest.mark.parametrize(
+    ("last", "version", "is_kept"),
+    [("3.4.0", "3.9.4", False), ("4.0.3", "3.9.4", False), ("3.4.0", "3.4.0", True), ("4.1.4", "5.0.11", True)],
+)
+def test_a_start_on_the_data_of_another_version_needs_no_upgrade_for_that(index, last, version, is_kept) -> None:
+    mark(index, last)
+    assert (len(start(index, version, check_mode=True).warnings), read_files(index)) == (not is_kept, OLD)
+    assert len(start(index, version).warnings) == (not is_kept)
+    assert (read_files(index), read_files(index / ASIDE)) == ((OLD, {}) if is_kept else ({}, OLD))
+
+
+def test_the_start_of_a_rollback_keeps_the_index_that_was_put_back(index: Path) -> None:
+    mark(index, "3.9.4")
+    upgrade = make_upgrade(index, "3.9.4", "4.0.3")
+    upgrade.go(Outcome())
+    mark(index, "4.0.3")
+    upgrade.back(Outcome())
+    upgrade.restore_data()
+    assert (start(index, "3.9.4").warnings, read_files(index)) == ([], OLD)
