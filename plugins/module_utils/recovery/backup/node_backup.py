@@ -39,6 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_d
     INDEX_MAP,
     LAST_BACKUP,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.disk import LOCAL, Disk
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.file_key import FileKey
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import last_verification
@@ -550,9 +551,9 @@ def is_upgradable(start: str, end: str) -> bool:
     return is_release(start, end) or find_edge(Version.parse(start), Version.parse(end)) is not None
 
 
-def leave_out_misread_index(backup: backup_manifest.Backup, version: str) -> None:
+def leave_out_misread_index(backup: backup_manifest.Backup, version: str, disk: Disk = LOCAL) -> None:
     """Drop the index from ``files`` if a node of this version would misread it. That node then rebuilds it."""
-    if old_index.must_rebuild(backup.version, version):
+    if old_index.is_misread(backup.path / INDEX, backup.version, version, disk):
         backup.files = {key: file for key, file in backup.files.items() if not FileKey.parse(key).is_index}
 
 

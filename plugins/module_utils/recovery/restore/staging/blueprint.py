@@ -89,6 +89,7 @@ class Blueprint:
     ``indexed``: how far the index among the pieces goes.
     ``keys``: the master keys that the log needs. ``suspects``: chunks that a backup has recorded as corrupt.
     ``stored``: set if the pieces are in the repository, and not on a host. ``cut_of``: as in a backup's manifest.
+    ``index_formats``: those of the tables among the pieces. In the repository they are not read, and count as old.
 
     A clone first stages a log of the repository as a draft (``is_draft``), which no node can start with, since it has
     the original's passwords. The blueprint with the new ones names that ``draft``, and takes over its final files.
@@ -108,6 +109,7 @@ class Blueprint:
     is_draft: bool = False
     draft: str = ""
     cut_of: str = ""
+    index_formats: list[int] = field(default_factory=lambda: [old_index.FIRST_FORMAT])
 
     @property
     def position(self) -> int:
@@ -222,7 +224,9 @@ def describe_cut(
             piece = _describe_last_chunk(piece, chunk, cut, is_active=is_active)
         found.pieces[key] = piece
     earlier = backups[base.directory] if base else None
-    if earlier and not (node_copy.has_failed(earlier) or old_index.must_rebuild(earlier.version, version)):
+    if earlier and not (
+        node_copy.has_failed(earlier) or old_index.is_misread(earlier.path / INDEX, earlier.version, version)
+    ):
         _add_index(found, earlier)
     return _apply_recorded_corruption(found, backups.values())
 
@@ -292,6 +296,7 @@ def _add_index(found: Blueprint, backup: backup_manifest.Backup) -> None:
     """Add the index files of a backup to a blueprint, if they are complete. If one is unreadable, mark the backup."""
     if str(FileKey(INDEX, data_directory.INDEX_MAP)) not in backup.files or not node_copy.has_whole_index(backup):
         return
+    found.index_formats = old_index.read_formats(backup.path / INDEX)
     try:
         with node_copy.detect_damage(backup.path):
             found.pieces |= {

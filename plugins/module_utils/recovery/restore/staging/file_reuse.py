@@ -105,7 +105,9 @@ def compare(
     databases = [_open_database(place, blueprint, is_live=place is data_dirs) for place in list_places(data_dirs)]
     databases = _mark_stale(databases)
     live, known = databases[0], _read_known_corruption(databases)
-    indexed = [each for each in known.with_intact_index if keeps_index and not _is_index_misread(each, version)]
+    indexed = [
+        each for each in known.with_intact_index if keeps_index and not _is_index_misread(each, blueprint, version)
+    ]
 
     pieces, matches = dict(blueprint.pieces), dict[str, Match]()
     if known.inodes and not verify and (own := _keep_own_scavenged_chunks(live, blueprint, known.inodes)):
@@ -279,10 +281,12 @@ def _choose_own_index(
     return None
 
 
-def _is_index_misread(database: _Database, version: str) -> bool:
-    """Tell whether a node of this version would misread the index, because another version has written it."""
+def _is_index_misread(database: _Database, blueprint: Blueprint, version: str) -> bool:
+    """Tell whether a node of this version could misread the index, because another version may have written it."""
     mark = history_marker.read_mark(str(database.directories[DB]))
-    return mark is not None and old_index.must_rebuild(mark.version, version)
+    if mark is None:  # before an import, someone may have copied the old server's files here
+        return blueprint.is_whole_backup and blueprint.kept is not None
+    return old_index.is_misread(database.directories[INDEX], mark.version, version)
 
 
 def _get_usable_index_end(database: _Database) -> int:

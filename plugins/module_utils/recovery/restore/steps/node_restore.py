@@ -156,7 +156,7 @@ def _reach_state(target: Target, *, check: bool) -> dict[str, t.Any]:
         return _run_playbook_step(target, check=check)
     backup = source_node.require_backup(target.backups, params["backup"])
     require_readable(backup, params["version"])
-    leave_out_misread_index(backup, params["version"])
+    leave_out_misread_index(backup, params["version"], disk)
     full_copy.look(target.data_dirs, backup, disk)
     warnings = _check_backup(target, backup, keys.find_needed(backup) if (backup.path / node_copy.DB).is_dir() else {})
     return {
@@ -307,9 +307,8 @@ def _run_playbook_step(target: Target, *, check: bool) -> dict[str, t.Any]:
     backup = backup_manifest.Backup(wanted.cluster, name.node, wanted.version, name.time, corrupt=wanted.suspects)
     backup.cut_of = wanted.cut_of
     require_readable(backup, params["version"])
-    if old_index.must_rebuild(wanted.version, params["version"]) or not is_upgradable(
-        wanted.version, params["version"]
-    ):
+    is_misread = old_index.must_rebuild(wanted.version, params["version"], wanted.index_formats)
+    if is_misread or not is_upgradable(wanted.version, params["version"]):
         wanted = wanted.without_index()
     warnings = _check_backup(target, backup, wanted.keys)
     stager = _make_stager(target, wanted)

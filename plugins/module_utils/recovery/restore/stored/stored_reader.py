@@ -259,7 +259,7 @@ class StoredReader:
         suspects = [key for key in backup.corrupt if FileKey.parse(key).is_log]
         found = Blueprint(name, backup.cluster, self.files.version, backup.database, positions, pieces)
         found = dataclasses.replace(found, indexed=indexed, keys=backup.keys, suspects=suspects, stored=stored)
-        if not indexed or suspects != backup.corrupt or old_index.must_rebuild(backup.version, found.version):
+        if not indexed or suspects != backup.corrupt or old_index.may_rebuild(backup.version, found.version):
             found = found.without_index()
         count = len(self.log.segments)
         more = f" and {count:,} segment{'s' if count > 1 else ''}" if count else ""

@@ -21,8 +21,15 @@ from ansible_collections.eventstore.cluster.plugins.modules.es_restore import AR
 from tests.doubles import logs
 from tests.doubles.corruption import flip, renew_checksum
 from tests.doubles.imports import import_copy
+from tests.doubles.old_index import make_index
 from tests.simulation import reader
-from tests.unit.module_utils.recovery.restore.staging.test_file_reuse import SIZE, rewrite, write_events, write_index
+from tests.unit.module_utils.recovery.restore.staging.test_file_reuse import (
+    SIZE,
+    TABLE,
+    rewrite,
+    write_events,
+    write_index,
+)
 from tests.unit.module_utils.recovery.restore.staging.test_in_place import Host, host  # noqa: F401 -- a fixture
 
 FIRST = "db/chunk-000000.000000"
@@ -165,10 +172,16 @@ def test_a_restore_to_a_point_after_a_scavenged_import_keeps_the_index(move: Mov
     assert move.has_index() != is_scavenged_again
 
 
-def back_up_on_3_9(move: Move, copy: Path) -> backup_manifest.Backup:
+def make_first_format(index: Path) -> None:
+    (index / TABLE).write_bytes(make_index(1, entries=22).popitem()[1])
+
+
+def back_up_with_index(move: Move, copy: Path, version: str = "3.9.4") -> backup_manifest.Backup:
     write_index(copy / "index", move.at[-1])
+    if version == "5.0.11":
+        make_first_format(copy / "index")
     backup = move.new.back_up(copy)
-    backup.version = "3.9.4"
+    backup.version = version
     (move.new.backups.path / backup.name / "backup.json").write_text(backup.to_text())
     return backup
 
@@ -202,22 +215,27 @@ def test_an_import_is_refused_by_an_earlier_version(move: Move) -> None:
         move.restore(move.take(copy))
 
 
-@pytest.mark.parametrize(("version", "is_kept"), [("3.9.4", False), ("4.1.4", True)])
+@pytest.mark.parametrize(("version", "is_kept"), [("3.9.4", False), ("4.1.4", True), ("5.0.11", False), ("", False)])
 def test_a_node_does_not_keep_an_index_that_its_new_version_misreads(move: Move, version: str, is_kept: bool) -> None:
     move.restore(move.take(move.copy()))
     write_index(move.new.db / "index", move.at[-1])
-    mark(move.new.db, version)
+    if version == "5.0.11":
+        make_first_format(move.new.db / "index")
+    mark(move.new.db, version)  # without a version, the line is no marker
     move.restore(move.take(move.copy()))
     assert move.has_index() == is_kept
 
 
 @pytest.mark.parametrize("is_playbook", [False, True])
-@pytest.mark.parametrize(("version", "is_kept"), [("4.0.3", False), ("3.9.4", True)])
+@pytest.mark.parametrize(
+    ("old", "version", "is_kept"),
+    [("3.9.4", "4.0.3", False), ("3.9.4", "3.9.4", True), ("5.0.11", "22.10.5", False), ("5.0.10", "22.10.5", True)],
+)
 def test_the_index_of_a_backup_is_left_out_if_the_new_version_misreads_it(
-    move: Move, version: str, is_kept: bool, is_playbook: bool
+    move: Move, old: str, version: str, is_kept: bool, is_playbook: bool
 ) -> None:
     copy = move.copy()
-    backup = back_up_on_3_9(move, copy)
+    backup = back_up_with_index(move, copy, old)
     params = {name: option.get("default") for name, option in ARGUMENTS.items()}
     params |= {"data": str(move.new.db), "history": move.new.history, "version": version, "cluster": {"name": "orders"}}
     params |= {"path": move.new.params["path"], "backup": backup.name}
@@ -231,7 +249,7 @@ def test_the_index_of_a_backup_is_left_out_if_the_new_version_misreads_it(
 
 @pytest.mark.parametrize(("version", "is_kept"), [("4.0.3", False), ("3.9.4", True)])
 def test_a_cut_takes_no_index_from_a_backup_before_the_upgrade_to_4_0(move: Move, version: str, is_kept: bool) -> None:
-    back_up_on_3_9(move, move.copy())
+    back_up_with_index(move, move.copy())
     point = write_events(move.old, 2)[-1]
     move.new.give(move.old.close())
     mark(move.new.db, version)
