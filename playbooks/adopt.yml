@@ -5,7 +5,7 @@
 #   eventstore_admin_password     also compares this inventory with the options of the running nodes, and names the differences
 #   -e adopt_inventory=FILE.yml   file to write on this computer (default: adopted.yml); must not exist. A cluster of the vendor's package is named after it:
 #                                 orders.yml makes orders
-#   -e eventstore_inventory_group=GROUP   adopts the hosts of this group, and writes them as that group, for an inventory with several clusters
+# With eventstore_inventory_group, it adopts the hosts of that group and writes them as that group, for an inventory with several clusters.
 - name: Check that the inventory has hosts
   ansible.builtin.import_playbook: check_group.yml
   vars:

@@ -9,6 +9,8 @@ import time
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import traits
+
 MAP = "indexmap"
 FIRST_FORMAT_ERROR = "The Stream Existence Filter is not supported with V1 index files"
 
@@ -36,8 +38,8 @@ def clean(directory: Path) -> None:
 
 
 def is_fatal(directory: Path, version: str) -> bool:
-    """Tell whether this version exits because of a table of format 1 (measured on 22.10.5; 21.10 has the same code)."""
-    if not version.startswith(("21.10.", "22.10.")) or not (directory / MAP).is_file():
+    """Tell whether this version exits because of a table of format 1."""
+    if not traits(version).exits_on_first_index_format or not (directory / MAP).is_file():
         return False
     lines = (directory / MAP).read_text("utf-8", "replace").split()
     tables = [directory / line.rpartition(",")[2] for line in lines if "," in line]

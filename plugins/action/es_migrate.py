@@ -32,6 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.migrat
     AnsibleHosts,
     require_success,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import migration as windows_migration
 
 _OLD_PLAN = "migrate_old_plan"
 _OWN_STEPS = ("check", "inspect", "decide", "report")
@@ -127,7 +128,7 @@ class ActionModule(Action):
         known = HostState.__annotations__.keys() - {"warnings"}
         look = t.cast("HostState", {key: value for key, value in result.items() if key in known})
         nodes, problems = survey.describe_host(self.host, plan, self._group if is_new else self._source, look)
-        hosts = AnsibleHosts(self, plans, self._group)
+        hosts = AnsibleHosts(self, plans, self._group, windows_migration.open_source)
         usage = {node.name: hosts.call(node, "inspect", {"counts": wish.is_back}) for node in nodes if is_new}
         return {"look": look, "nodes": nodes, "problems": problems, "usage": usage}
 
@@ -136,7 +137,7 @@ class ActionModule(Action):
         names = [*self.variables["groups"][self._source], *self.variables["groups"][self._group]]
         found = {host: notes.load(f"migrate host {host}", is_required=True) for host in names}
         plans = self._read_plans({host: each["look"] for host, each in found.items() if not each["silent"]})
-        hosts = AnsibleHosts(self, plans, self._group)
+        hosts = AnsibleHosts(self, plans, self._group, windows_migration.open_source)
         gossip = notes.load("migrate gossip") or {cluster: hosts.read_gossip(cluster) for cluster in plans}
         notes.store("migrate gossip", gossip)
 

@@ -84,7 +84,9 @@ def test_no_message_of_python_names_a_command_in_prose() -> None:
 
 
 def test_no_task_names_a_command_in_prose() -> None:
-    assert [f"{name}: {text}" for name, text in read_task_values() if isinstance(text, str) and is_prose(text)] == []
+    texts = [(name, text) for name, text in read_task_values() if isinstance(text, str)]
+    sentences = [(name, text) for name, text in texts if not text.startswith("ansible-playbook ")]  # a whole command
+    assert [f"{name}: {text}" for name, text in sentences if is_prose(text)] == []
 
 
 def test_no_task_fails_with_the_text_of_problems_alone() -> None:

@@ -90,6 +90,11 @@ class Traits:
     db: str = "/var/lib/eventstore"
     log: str = "/var/log/eventstore"
     lock_in_home: bool = False  # newer packages keep the lock of a database in .dotnet below the account's home
+    # -- the index
+    long_event_numbers: bool = False  # 64 bits, so a hard delete has another number than in the tables of 3.x
+    writes_first_index_format: bool = True
+    reads_first_index_format: bool = True  # else it loses streams in a merge, exits, or rebuilds the index
+    exits_on_first_index_format: bool = False  # measured on 22.10.5; 21.10 has the same code
     # -- exits
     orderly_sigterm: bool = False  # the log has IS SHUT DOWN; up to 5.x the signal just kills the process
     truncations: int = 1
@@ -111,7 +116,9 @@ class Traits:
 _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ("3.0.0", {}),
     ("3.6.0", {"consumer_limit": True}),
-    ("4.0.0", {"failed_start": 0, "unreadable_file": 0, "starts_alone": False}),
+    ("3.9.0", {"writes_first_index_format": False, "reads_first_index_format": False}),
+    ("4.0.0", {"failed_start": 0, "unreadable_file": 0, "starts_alone": False, "long_event_numbers": True}),
+    ("4.1.0", {"reads_first_index_format": True}),
     ("5.0.0", {"references": True, "scavenges_index": True, "installer_needs_logon": False}),
     (
         "20.6.0",
@@ -142,9 +149,10 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
         },
     ),
     ("21.10.0", {"unread_in_passwords": r"[^\x00-\x7f]", "checks_own_chain": True}),
+    ("21.10.0", {"reads_first_index_format": False, "exits_on_first_index_format": True}),
     ("21.10.3", {"cluster_dns_in_certificates": True}),
     ("22.10.0", {"scavenge": BY_CURRENT, "scavenge_points": True}),
-    ("23.0.0", {"shows_idle_progress": True}),
+    ("23.0.0", {"shows_idle_progress": True, "exits_on_first_index_format": False}),
     ("23.6.0", {"encrypted_keys": True}),
     (
         "23.10.0",

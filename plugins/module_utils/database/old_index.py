@@ -19,7 +19,7 @@ import os
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter, server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     DistributionError,
     HostError,
@@ -27,7 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     StorageError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents, index_tables
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import (
     INDEX_FILE,
@@ -60,13 +60,14 @@ class Survey(t.TypedDict):
 
 def must_rebuild(start: str, end: str, formats: t.Container[int] = ()) -> bool:
     """Tell whether version ``end`` needs a new index on a node of ``start`` whose tables have these formats."""
-    old, new = parse_release(start), parse_release(end)
-    if old is None or new is None or old == new:
+    if not (server_traits.is_supported(start) and server_traits.is_supported(end)) or is_release(start, end):
         return False
-    if (old[:2] < (4, 0)) != (new[:2] < (4, 0)):
+    old, new = server_traits.traits(start), server_traits.traits(end)
+    if old.long_event_numbers != new.long_event_numbers:
         return True
-    has_first_format = old[:2] < (3, 9) or (old[:2] < (21, 10) and FIRST_FORMAT in formats)
-    return has_first_format and ((3, 9) <= new[:2] < (4, 1) or new[:2] >= (21, 10))
+    may_have_kept_tables = old.reads_first_index_format or old.family == server_traits.LEGACY
+    has_first_format = old.writes_first_index_format or (may_have_kept_tables and FIRST_FORMAT in formats)
+    return has_first_format and not new.reads_first_index_format
 
 
 def may_rebuild(start: str, end: str) -> bool:

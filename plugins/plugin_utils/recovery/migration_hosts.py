@@ -112,11 +112,15 @@ class LinuxSource:
         return [Answer(*answer) for answer in answers]
 
 
+OpenSource = t.Callable[["Action", Node, t.Callable[[], Login]], t.ContextManager[Source]]
+
+
 class AnsibleHosts:
     """Implements ``Hosts`` for a task. ``plans``: of the OLD and the NEW cluster. ``group``: that of the new one."""
 
-    def __init__(self, action: Action, plans: t.Mapping[str, Plan], group: str) -> None:
+    def __init__(self, action: Action, plans: t.Mapping[str, Plan], group: str, open_on_windows: OpenSource) -> None:
         self._action, self._plans, self._group = action, plans, group
+        self._open_on_windows = open_on_windows
         self._receiver = transfer.Machine(action)
 
     def show(self, line: str) -> None:
@@ -151,11 +155,7 @@ class AnsibleHosts:
                 action = stack.enter_context(logins.visit_host(action, node.host))
             try:
                 if action.is_on_windows:
-                    from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.migration import (
-                        open_source,
-                    )
-
-                    yield stack.enter_context(open_source(action, node, self._read_login))
+                    yield stack.enter_context(self._open_on_windows(action, node, self._read_login))
                 else:
                     yield LinuxSource(action, node, self._read_login)
             except AnsibleConnectionFailure as error:

@@ -82,7 +82,7 @@ class WindowsSource:
     def hash_part(self, part: Part) -> str:
         path = self._mirror.locate(self._files.path / part.name)
         with self._reading(part):
-            call = f"EsHashPart {script.literal(path)} {part.start} {part.length}"
+            call = script.hash_part(path, part.start, part.length)
             return answers.decode_content(self._host.ask(call, expected="HASH", where=path)).hex()
 
     def read(self, parts: t.Sequence[Part]) -> t.Iterator[bytes]:
@@ -109,12 +109,11 @@ class WindowsSource:
         node, folder = Endpoint.parse(self._node.address, names=True), f"{self._node.config}.es-requests"
         path, login = ntpath.join(folder, "requests"), self._login()
         lines = [base64.b64encode(_encode(request, node, login)) + b"\r\n" for request in requests]
-        limits = f"{int(queries.TIMEOUT_S * 1000)} {MAX_BODY_BYTES}"
         try:
             self._host.make_directories(folder)
             self._host.change_in_order([acl.protect(folder, writable=False)])
             self._host.put(path, b"".join(lines))
-            call = f"EsAsk {script.literal(path)} {script.literal(node.host)} {node.port} {limits}"
+            call = script.send_requests(path, node.host, node.port, int(queries.TIMEOUT_S * 1000), MAX_BODY_BYTES)
             said = self._host.say(call, where=self._node.address)
         finally:
             self._host.forget(folder)

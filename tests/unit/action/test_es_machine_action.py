@@ -9,7 +9,7 @@ import json
 import os
 import typing as t
 from pathlib import Path
-from unittest.mock import MagicMock, Mock
+from unittest.mock import ANY, MagicMock, Mock
 
 import pytest
 from ansible.plugins.action import ActionBase
@@ -137,7 +137,8 @@ def test_the_one_process_gets_the_arguments_of_all_modules(monkeypatch):
     given = ran.call_args.kwargs
     assert given["module_name"] == "eventstore.cluster.es_machine"
     steps = json.loads(given["module_args"]["steps"])
-    assert steps == {"es_config": {"version": "4.1.4"}, "es_service": {"name": "es-orders"}}
+    service = {"name": "es-orders", "reader": ANY, "run_s": ANY}  # the action adds the internal options
+    assert steps == {"es_config": {"version": "4.1.4"}, "es_service": service}
 
 
 def test_what_the_controller_has_to_bring_comes_first(run):

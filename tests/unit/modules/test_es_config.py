@@ -399,9 +399,8 @@ def test_an_option_that_the_patch_release_may_be_without_is_doubted(es_config, v
 )
 def test_of_what_works_nothing_is_said(es_config, path, text):
     path.write_text(text)
-    result = es_config(
-        exclusive=False, options={"StatsPeriodSec": 30, "GossipSeed": ["10.0.0.1:2112"]}, version="5.0.11"
-    )
+    discovery = {"GossipSeed": ["10.0.0.1:2112"], "DiscoverViaDns": False}
+    result = es_config(exclusive=False, options={"StatsPeriodSec": 30, **discovery}, version="5.0.11")
     assert result["changed"]
     assert "warnings" not in result
 

@@ -235,7 +235,9 @@ function EsProcesses {
 
 function EsTransfers {
     $found = Get-CimInstance -ClassName 'Win32_Process' -Filter 'ProcessId > 4' -ErrorAction Stop
-    $rows = $found | ForEach-Object { '' + $_.ProcessId + ' ' + $_.ParentProcessId + ' ' + $_.ReadTransferCount + ' ' + $_.WriteTransferCount + ' ' + $_.UserModeTime }
+    $rows = $found | ForEach-Object {
+        '' + $_.ProcessId + ' ' + $_.ParentProcessId + ' ' + $_.ReadTransferCount + ' ' + $_.WriteTransferCount + ' ' + $_.UserModeTime
+    }
     EsSay 'PROCESSES:' ($rows -join [char]0)
 }
 

@@ -411,3 +411,13 @@ def encoded(script: str) -> str:
             hint="Nothing was changed. Use shorter paths and values",
         )
     return f"{POWERSHELL} {text}"
+
+
+def hash_part(path: str, start: int, length: int) -> str:
+    """Compute the SHA-256 of a range of a file. The answer is ``HASH``."""
+    return f"EsHashPart {literal(path)} {start} {length}"
+
+
+def send_requests(path: str, ip: str, port: int, timeout_ms: int, longest: int) -> str:
+    """Send the HTTP requests in a file to a node of this host. ``longest``: the most bytes of an answer."""
+    return f"EsAsk {literal(path)} {literal(ip)} {port} {timeout_ms} {longest}"

@@ -277,13 +277,13 @@ def _read_md5(path: Path) -> str:
     return digest.hex() if digest == LocalFiles(path.parent).read(Part(path.name, size, MD5_BYTES)) else ""
 
 
-def _hash(digest: hashlib._Hash, directory: Path, part: Part) -> bytes:
+def _hash(digest: t.Any, directory: Path, part: Part) -> bytes:
     files, end = LocalFiles(directory), part.start + part.length
     for start in range(part.start, end, _BLOCK_BYTES):
         block = files.read(Part(part.name, start, min(_BLOCK_BYTES, end - start)))
         digest.update(block)
         meter.advance(len(block))
-    return digest.digest()
+    return bytes(digest.digest())
 
 
 def _append(received: Path, target: Path, offset: int) -> None:

@@ -169,6 +169,7 @@ MAY = (
     "module_utils/common/server_traits.py",
     "module_utils/common/versions.py",
     "module_utils/deploy/upgrade/matrix.py",
+    "module_utils/deploy/upgrade/obstacles/assessment.py",
     "module_utils/deploy/upgrade/routes.py",
 )
 

@@ -85,7 +85,7 @@ OLD_TCP_CLIENTS = Obstacle(
         "They use, or may use, the library of 3.x. That works up to 5.0.11. From 20.6 on it cannot discover the "
         "cluster, and from 22.6 on it fails at each hard delete, which stops its subscriptions to $all",
         "Update them to the TCP library 5.0.12 or later while the cluster runs 5.0.11, which serves both. Libraries "
-        "from 4.1 on cannot connect to 3.4.0, so with playbook migrate they must change at the switch",
+        "from 4.1 on cannot connect to 3.4.0, so in a migration they must change at the switch",
     ),
     "client",
     _MODERN,

@@ -218,7 +218,7 @@ def install(service: str, *command: str) -> None:
 def pretend_process(monkeypatch: pytest.MonkeyPatch, config: str, service: str, **environment: str) -> None:
     monkeypatch.setattr(process_tree, "find_with_config", lambda paths: [2**30] * (config in paths))
     monkeypatch.setattr(process_tree, "find_config_file", lambda _pid: config or None)
-    monkeypatch.setattr(reading.packaged, "nodes", lambda: [2**30])
+    monkeypatch.setattr(reading.foreign_services, "nodes", lambda: [2**30])
     monkeypatch.setattr(reading.procfs, "unit", lambda _pid: f"{service}.service")
     monkeypatch.setattr(reading.procfs, "environment", lambda _pid: environment)
 

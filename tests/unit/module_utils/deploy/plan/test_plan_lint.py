@@ -203,6 +203,16 @@ def test_says_nothing_of_a_sound_plan(given):
 
 # variables of the machines, the code, and what the text and the hint have to name
 WRONG = [
+    pytest.param(
+        machines(
+            {"ansible_connection": "winrm"},
+            node2={"eventstore_nodes": [{"name": "database", "arguments": ["--cluster-size=5"]}]},
+        ),
+        ["wrong-option"],
+        ["node2", "--cluster-size", "ClusterSize"],
+        "Change or remove it",
+        id="argument-overrides-option",
+    ),
     # variables
     pytest.param(
         machines({"eventstore_int_htp_port": 1}, count=3),

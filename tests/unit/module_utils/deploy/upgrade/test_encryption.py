@@ -72,7 +72,7 @@ def gossip(version="23.10.6"):
         {"name": f"{host}/database", "host": host, "address": "", "state": "Leader", "is_alive": True} for host in HOSTS
     ]
     members = [{**member, "es_version": version} for member in members]
-    facts = {"members": members, "problems": [], "healthy": True, "has_quorum": True}
+    facts = {"members": members, "views": [], "problems": [], "healthy": True, "has_quorum": True}
     return {**facts, "quorum_size": 2, "cluster_size": 3}
 
 
