@@ -27,7 +27,13 @@ def node(tmp_path: pathlib.Path) -> t.Iterator[Node]:
     services.end_all(made.machine)
 
 
-def test_the_index_is_set_aside_put_back_and_removed(node: Node) -> None:
+def test_the_index_is_set_aside_put_back_and_removed(node: Node, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The versions that are a service by themselves have no old tables, so they get the rule of 5.0 to 22.10."""
+    rule = old_index.must_rebuild
+    monkeypatch.setattr(
+        old_index, "must_rebuild", lambda old, new, formats: old != new and rule("5.0.11", "22.10.5", formats)
+    )
+
     def connect() -> old_index.Opener:
         return functools.partial(open_directory, WindowsHost(t.cast("t.Any", node), "one", False))
 
