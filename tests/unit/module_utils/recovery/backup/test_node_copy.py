@@ -340,7 +340,7 @@ def test_the_verifying_node_gets_time_open_files_and_index_options(
         '#!/bin/sh\nsleep 0.5; ulimit -n >"$0.limit"; cp "$2" "$0.yaml"; echo Too many open files; exit 1\n'
     )
     node.chmod(0o755)
-    steps = itertools.count()
+    steps = itertools.count(step=2)  # one step can be less than 1 after a rounding
     monkeypatch.setattr(trial_start.activity, "count_steps", lambda _pids: next(steps))
     limits = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (1000, limits[1]))
