@@ -67,7 +67,10 @@ MOVED = {
         "module_utils.admin": "module_utils.cluster.admin",
         "plugin_utils.certificate_folder": "plugin_utils.config.certificate_folder",
         **{f"module_utils.{name}": f"module_utils.common.{name}" for name in _NOW_COMMON},
-    }
+    },
+    "2.9.0": {
+        "module_utils.service.stopping.peers import Peers": "module_utils.service.stopping.peers import ClusterClient as Peers"
+    },
 }
 NO_TESTS = 5  # the exit code of pytest if -k selects none
 PHRASE = re.compile(r"[A-Za-z][,:;.]? +\S|\S +[A-Za-z]")
@@ -105,7 +108,7 @@ def main() -> int:
         tree = Path(folder)
         git("clone", "--quiet", "--shared", "--no-checkout", ROOT, tree)
         git("-C", tree, "checkout", "--quiet", commit)
-        git("-C", tree, "rm", "--quiet", "-r", *CURRENT)
+        git("-C", tree, "rm", "--quiet", "-r", "--ignore-unmatch", *CURRENT)
         for name in CURRENT:
             copy = shutil.copytree if (ROOT / name).is_dir() else shutil.copy
             copy(ROOT / name, tree / name)
