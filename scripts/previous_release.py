@@ -57,6 +57,7 @@ AMENDMENTS = {
     },
 }
 _NOW_COMMON = ("endpoint", "errors", "http", "releases")
+_PEERS = "module_utils.service.stopping.peers"
 # The private modules that the tests of a release import, and where they are now.
 MOVED = {
     "2.4.0": {
@@ -68,9 +69,7 @@ MOVED = {
         "plugin_utils.certificate_folder": "plugin_utils.config.certificate_folder",
         **{f"module_utils.{name}": f"module_utils.common.{name}" for name in _NOW_COMMON},
     },
-    "2.9.0": {
-        "module_utils.service.stopping.peers import Peers": "module_utils.service.stopping.peers import ClusterClient as Peers"
-    },
+    "2.9.0": {f"{_PEERS} import Peers": f"{_PEERS} import ClusterClient as Peers"},
 }
 NO_TESTS = 5  # the exit code of pytest if -k selects none
 PHRASE = re.compile(r"[A-Za-z][,:;.]? +\S|\S +[A-Za-z]")

@@ -87,8 +87,9 @@ def prepare_as_node(nodes: ModernNodes, number: int, *, is_known: bool = True, *
     """Do what the module does before it stops this node, with its certificate or without one."""
     settings = {"host": "here", "leaving": [], "batch": [], "may_skip": [], "unfiltered": [], **given}
     cluster = {"name": "c", "endpoints": [f"{ip}:2113" for ip in IPS], "cluster_size": 3, "wait": 2.0}
-    cluster["as_node"] = {**settings, "is_exempt": False, "is_decided": False}
-    peers, files = ClusterClient({**cluster, "tls": {"ca": authority().certificate_pem.decode()}}), nodes.files(number)
+    cluster["tls"] = {"ca": authority().certificate_pem.decode()}
+    peers = ClusterClient(cluster, as_node={**settings, "is_exempt": False, "is_decided": False})
+    files = nodes.files(number)
     if is_known:
         peers.introduce((str(files["CertificateFile"]), str(files["CertificatePrivateKeyFile"]), ""))
     return as_node.prepare(peers, Stop("db", (frozenset({Endpoint(nodes.ips[number], 2113)}),), 3), is_check=False)
