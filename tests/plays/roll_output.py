@@ -6,7 +6,9 @@ from __future__ import annotations
 import re
 
 MOST_LINES = 110
-MOST_UPGRADE_LINES = 145  # it also keeps a note on each host, and checks the backups and the way back
+# An upgrade also keeps a note on each host, and checks the backups and the way back. From 3.4.0, 15 lines report the
+# findings in the log and the rebuild of each index.
+MOST_UPGRADE_LINES = 160
 # A restart that takes longer than 10 s, as on a busy computer, says again and again what it waits for.
 PROGRESS = re.compile(r"(node\d: )?node\d/\w+ (is|has) ")
 
