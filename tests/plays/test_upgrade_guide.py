@@ -23,7 +23,8 @@ OLD, NEW = "24.10.14", "26.0.4"
 UPGRADE, ACCEPT = "playbooks/rolling_upgrade.yml", ("-e", f"upgrade_accept={NEW}")
 GUIDE = (ROOT / "docs/docsite/rst/guide_upgrade.rst").read_text(encoding="utf-8")
 WALK = GUIDE[GUIDE.index("\nRolling upgrade\n") : GUIDE.index("\nFull stop upgrade\n")]
-COMMANDS = re.findall(r"\$ ansible-playbook (.*)", WALK)
+REBUILD = WALK[WALK.index("\nRebuilding the indexes\n") : WALK.index("\nIf a host fails\n")]  # for earlier upgrades
+COMMANDS = re.findall(r"\$ ansible-playbook (.*)", WALK.replace(REBUILD, ""))
 BACK_UP, CLONE, STATUS, DRY_RUN, PAUSE, FINISH, GO_BACK, TRY_RESTORE, STOP, RESTORE = COMMANDS
 PASSWORD = "of-the-test"  # noqa: S105
 LOGIN = ("-k", "-u", f"admin:{PASSWORD}")

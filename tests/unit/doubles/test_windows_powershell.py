@@ -39,6 +39,7 @@ VALUES: dict[str, t.Any] = {
     **{"marker": (f"{PATH}.txt", "it's"), "left": (PATH,), "paths": (OTHER,)},
     **{"source": PATH, "start": 1, "count": 2, "line": f'"{PATH}" x', "xml": restarts.render_task("es")},
     **{"names": ["es-peers"], "ports": ["1", "2"], "addresses": ["Any"], "is_new": True, "pid": 7},
+    **{"length": 2, "ip": "127.0.0.1", "port": 1, "timeout_ms": 1000, "longest": 100},
     **{"key": "SYSTEM\\it's $x", "keys": {"SYSTEM\\it's $x": {"": f'"{PATH}"', "Number": 5}}},
 }
 MADE = {
