@@ -77,6 +77,7 @@ def output(machine: Machine, text: str) -> list[str]:
 def test_what_the_collection_sends_is_powershell_and_understood(machine: Machine, name: str) -> None:
     machine.make_directory("C:\\Event Store")
     machine.put(PATH, b"YQ==\r\n")
+    machine.write("machine", {"addresses": ["127.0.0.1"]})
     text = script.together([KNOWN[name]])
     assert not powershell.parse(text).has_error
     ran = shells.evaluate(machine, text)

@@ -239,7 +239,7 @@ def _find_differences(server: RunningServer, wanted: Values) -> Values:
     known, found = option_set(server["kind"], packaged.get_server_version(server)), {}
     for name in {**options, **wanted}:
         option = known.find(name)
-        value = options.get(name, plain(t.cast("Value", option.default)) if option else None)
+        value = options.get(name, plain(t.cast(Value, option.default)) if option else None)
         if name in wanted and option and option.path:
             is_same = on_windows.is_same_path(str(value), str(wanted[name]))
         else:

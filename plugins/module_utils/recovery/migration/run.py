@@ -330,7 +330,8 @@ class Run:
         return has_changed
 
     def index(self) -> bool:
-        return any([self._call(node, "index") for node in self._own])  # noqa: C419 -- each node needs its index
+        changes = [self._call(node, "index") for node in self._own]
+        return any(changes)
 
     def rehearse(self) -> bool:
         """Say whether it is safe to switch, and refuse a switch that is not."""

@@ -68,4 +68,6 @@ _parse_short = functools.lru_cache(maxsize=1024)(_parse)
 
 
 def _is_integer(value: object) -> bool:
-    return type(value) is int and -LARGEST_NUMBERS[1] - 1 <= value <= LARGEST_NUMBERS[1]
+    if not isinstance(value, int) or isinstance(value, bool):
+        return False
+    return -LARGEST_NUMBERS[1] - 1 <= value <= LARGEST_NUMBERS[1]
