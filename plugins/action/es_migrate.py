@@ -89,9 +89,9 @@ class ActionModule(Action):
 
     def _read_plans(self, looks: t.Mapping[str, HostState]) -> dict[str, Plan]:
         """Return the plans of both clusters as they are deployed. Other actions get that of this host's cluster."""
-        plans = {}
+        plans: dict[str, Plan] = {}
         for cluster, variable in ((OLD, _OLD_PLAN), (NEW, "preflight_plan")):
-            plan = detach_problems(self.variables[variable])[0]
+            plan: Plan = detach_problems(self.variables[variable])[0]
             plans[cluster] = follow_record(
                 plan, {host: looks[host] for host in looks if host in plan["hosts"]}, MIGRATE
             )
