@@ -40,7 +40,9 @@
   eventstore.cluster.es_config:
     path: "{{ item | join }}"
     state: absent
-  loop: "{{ __services_host.nodes | map(attribute='config') | product(['.history', '.restore', '.data', '.upgrade', '.migration', '.migration-scan']) }}"
+  loop: "{{ __services_host.nodes | map(attribute='config') | product(services_records) }}"
+  vars:
+    services_records: [.history, .restore, .data, .upgrade, .migration, .migration-scan, .hold]
   when:
     - database_remove_data | default('') != ''
     - not services_check_data

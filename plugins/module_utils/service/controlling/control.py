@@ -39,6 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
     readiness,
     restart_check,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.admission import Admission
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
@@ -238,10 +239,12 @@ class Control:
 
     def _leave_notes(self, result: Outcome) -> None:
         """Release the holds of a removed service, and note where its data are, as its configuration goes next."""
-        self.admission.release(result, self.running.places())
+        places = self.running.places()
+        self.admission.release(result, [place for place in places if not holds.outlasts_service(place.config)])
         if self._check_mode:
             return
-        for place in self.running.places():
+        for place in places:
+            holds.pass_to_removal(place.config)
             if place.config and not place.in_memory and not data.noted(place.config) and data.find(place.db):
                 data.note(place.config, os.path.realpath(place.db))
 
