@@ -885,7 +885,8 @@ codes:
     remedy: >-
       Wait for that run. If it was killed, the message has the command that finishes it, with its arguments, and the one
       that abandons it: playbook `start` with `-e release_hold=<host>`. The holds of playbook `migrate` are meant to
-      stay, and only that playbook releases them.
+      stay, and only that playbook releases them. They outlast `remove`, unless it deletes the data. On Windows, delete
+      the file `CONFIG.hold` next to the node's configuration when you delete the data.
   history-not-recorded:
     severity: [warning]
     meaning: >-

@@ -8,7 +8,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan import es_plan
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, read_problem, split_list
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan, list_voting_nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.following import follow_record
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.clients import describe_connection
@@ -152,6 +152,7 @@ class ActionModule(Action):
                 silent={host: found[host]["silent"] for host in plan["hosts"] if found[host]["silent"]},
                 gossip=Gossip(*gossip[cluster]),
                 problems=[read_problem(problem) for each in own for problem in each.get("problems", ())],
+                voters=len(list_voting_nodes(plan)),
             )
 
         usage = {

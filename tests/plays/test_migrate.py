@@ -75,7 +75,8 @@ def test_a_cluster_migrates_with_its_events_and_returns(tmp_path: Path) -> None:
         assert late not in stored(f"{OLD}:2113")
 
         play("remove", "new", "stop_cluster=new")
-        assert "-e release_hold=new1" in play("site", "new", fails=True)
+        assert "Only one of the two clusters may run" in play("site", "new", fails=True)
+        assert "-e database_remove_data=new" in play("migrate", "new", fails=True)
         assert curl(f"http://{NEW}:2113/info")[0] == 0
         play("remove", "new", "stop_cluster=new", "database_remove_data=new")
         assert not list((tmp_path / "new").rglob("*.hold"))

@@ -30,7 +30,7 @@ _RETURN = ("claim", "hold", "abandon", "resume", "conclude_return", "finish_retu
 class Cluster(t.NamedTuple):
     """One of the two clusters. ``nodes``: those of the hosts that have answered. ``silent``: why the others have not.
 
-    ``problems``: why the services of its hosts cannot be stopped or started.
+    ``problems``: why the services of its hosts cannot be stopped or started. ``voters``: those of the inventory.
     """
 
     name: str
@@ -40,6 +40,7 @@ class Cluster(t.NamedTuple):
     silent: t.Mapping[str, str] = {}
     gossip: Gossip = Gossip()
     problems: t.Sequence[Problem] = ()
+    voters: int = 0
 
     @property
     def hosts(self) -> list[str]:
@@ -61,7 +62,9 @@ class Cluster(t.NamedTuple):
 
     @property
     def has_majority(self) -> bool:
-        return sum(node.is_voter for node in self.nodes) >= self.needed
+        """Whether the voters that answer can elect a leader, and the others cannot, as they can with spare nodes."""
+        answering = sum(node.is_voter for node in self.nodes)
+        return answering >= self.needed > self.voters - answering
 
 
 class Wish(t.NamedTuple):

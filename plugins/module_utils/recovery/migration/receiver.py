@@ -154,6 +154,8 @@ class Receiver:
         if not self._owner:
             raise ServiceError("this run has not stopped and held the node", where=self.config)
         holds.require_own(self.config, self._owner)
+        if not os.path.exists(self.config):  # the hold outlasts playbook remove
+            raise ServiceError("the node has been removed since this run began", where=self.config)
         gate.require_unused(self.db)
 
     def require_copy(self) -> Record:

@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_ty
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import INVALID, UNCHANGED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 SOURCE = "eventstore_migrate_from"
 # With these, a node runs that a stop of the planned services would not end, or that would lose its events by it.
@@ -76,13 +77,18 @@ def describe_host(host: str, plan: Plan, group: str, look: HostState) -> tuple[l
     nodes = []
     for planned in plan["hosts"][host]["nodes"]:
         name, found = f"{host}/{planned['name']}", deployed.pop(planned["name"], None)
+        hold = states.get(planned["name"], {}).get("hold") or {}
         if not found or not found["db"] or not found["service"]:
-            problems.append(_report_unmanaged(name, group, found["unknown"] if found else "", look))
+            if hold.get("operation") == holds.MIGRATE:
+                is_new = hold.get("arguments", {}).get(GROUP) == group
+                problems.append(_report_removed(name, planned["config"], plan["cluster_name"], is_new=is_new))
+            else:
+                problems.append(_report_unmanaged(name, group, found["unknown"] if found else "", look))
             continue
         if found["version"] not in (None, plan["version"]):
             text = f"it has {found['version']}, and the inventory has {plan['version']}"
             problems.append(Problem(INVALID, text, f"{UNCHANGED}. Correct eventstore_version", name))
-        options, hold = found["options"] or {}, states.get(planned["name"], {}).get("hold") or {}
+        options = found["options"] or {}
         node = Node(
             name,
             found["config"],
@@ -101,6 +107,20 @@ def describe_host(host: str, plan: Plan, group: str, look: HostState) -> tuple[l
     for name in deployed:
         problems.append(Problem(INVALID, "this node is not in the inventory", f"{UNCHANGED}. Add it", f"{host}/{name}"))
     return nodes, [problem.facts() for problem in problems]
+
+
+def _report_removed(name: str, config: str, cluster: str, *, is_new: bool) -> Problem:
+    """Report a node that has been removed without its data. Its hold makes playbook site refuse it."""
+    text = "this node has been removed, and its data are still held"
+    if is_new:
+        remove = Playbook("remove", {"stop_cluster": cluster, "database_remove_data": cluster})
+        anew = Remedy("To begin with an empty cluster", remove, Playbook("site"), discards=f"all data of {cluster}")
+        return Problem(INVALID, text, UNCHANGED, name, [anew])
+    hint = (
+        f"{UNCHANGED}. If most old nodes remain, name the removed hosts in lost. Otherwise switch the new hosts off "
+        f"for good, delete {config}{holds.HOLD_SUFFIX} on each old host, and deploy the old group with playbook site"
+    )
+    return Problem(INVALID, text, hint, name)
 
 
 def _report_unmanaged(name: str, group: str, reason: str, look: HostState) -> Problem:

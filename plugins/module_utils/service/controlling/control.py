@@ -244,7 +244,6 @@ class Control:
         if self._check_mode:
             return
         for place in places:
-            holds.pass_to_removal(place.config)
             if place.config and not place.in_memory and not data.noted(place.config) and data.find(place.db):
                 data.note(place.config, os.path.realpath(place.db))
 

@@ -73,6 +73,17 @@ def test_a_node_of_another_service_has_to_be_taken_over() -> None:
     assert "eventstore.cluster.take_over -e eventstore_inventory_group=old" in problem["hint"]
 
 
+@pytest.mark.parametrize(
+    ("group", "said"), [("new", "-e database_remove_data=new"), ("old", "database.yaml.hold on each old host")]
+)
+def test_a_removed_node_is_not_sent_to_site_which_refuses_its_hold(group: str, said: str) -> None:
+    hold = holds.Hold("migrate", "me@here:1:old1", "now", {"eventstore_inventory_group": "new", "stop_cluster": "old"})
+    look: t.Any = {"deployed": {"nodes": []}, "nodes": [{"name": "database", "hold": hold._asdict()}]}
+    _nodes, (problem,) = survey.describe_host(f"{group}1", make_plan(group, "4.1.4"), group, look)
+    assert said in problem["hint"]
+    assert "database_remove_data=old" not in problem["hint"]
+
+
 def make_situation(old: dict[str, t.Any], **of_node: t.Any) -> Situation:
     def list_nodes(name: str, **more: t.Any) -> list[Node]:
         return [Node(f"{name}{it}/database", "", "", "", **{"size": 3, **more}) for it in (1, 2, 3)]
@@ -98,6 +109,14 @@ def test_a_switch_is_refused(old: dict[str, t.Any], of_node: dict[str, t.Any], s
     decided = decision.decide(make_situation(old, **of_node), Wish("old"))
     assert not decided.steps
     assert said in decided.problems[0].text
+
+
+def test_lost_nodes_must_be_too_few_to_elect_a_leader_even_if_the_cluster_has_spare_ones() -> None:
+    silent = {"old4": "no route", "old5": "no route"}
+    decided = decision.decide(make_situation({"silent": silent, "voters": 5}), Wish("old", lost=list(silent)))
+    assert (decided.steps, decided.problems[0].code) == ((), "machine-unreachable")
+    one_spare = make_situation({"silent": {"old4": "no route"}, "voters": 4})
+    assert decision.decide(one_spare, Wish("old", lost=["old4"])).steps
 
 
 def test_the_way_back_does_not_release_the_holds_of_another_migration() -> None:
@@ -162,8 +181,16 @@ def test_an_unreadable_record_is_not_taken_for_none(tmp_path: Path, text: str) -
 def test_the_files_of_a_node_that_has_started_are_never_cut(tmp_path: Path, owner: str, said: str) -> None:
     config, chunk = str(tmp_path / "node.yaml"), tmp_path / "chunk-000000.000000"
     chunk.write_bytes(b"events")
+    Path(config).touch()
     holds.acquire(config, holds.MIGRATE, "me")
     record.write(config, record.Record(record.STARTED, fork=1))
     with pytest.raises(ServiceError, match=said):
         Receiver(config, str(tmp_path), "index", owner).cut([], 0)
     assert chunk.exists()
+
+
+def test_a_migration_ends_when_its_new_node_has_been_removed(tmp_path: Path) -> None:
+    config = str(tmp_path / "node.yaml")
+    holds.acquire(config, holds.MIGRATE, "me")
+    with pytest.raises(ServiceError, match="has been removed"):
+        Receiver(config, str(tmp_path), "index", "me").require_copy()

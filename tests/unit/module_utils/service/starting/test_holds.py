@@ -71,18 +71,6 @@ def test_no_operator_releases_the_nodes_that_a_promotion_has_stopped_together() 
     assert "release_hold" not in problem.hint + holds.explain(PROMOTION, "database", "es1").hint
 
 
-def test_only_the_hold_of_a_migration_outlasts_the_service_and_can_then_be_released(tmp_path: Path) -> None:
-    migrated, patched, free = (str(tmp_path / name) for name in ("migrated", "patched", "free"))
-    holds.acquire(migrated, "migrate", "ann@laptop:17:es1", arguments={"stop_cluster": "orders"})
-    holds.acquire(patched, "patch", "ann@laptop:17:es1")
-    assert holds.find_holds({"es1/database": holds.read(migrated).facts()}, released=["es1"])
-    for config in (migrated, patched, free):
-        holds.pass_to_removal(config)
-    assert [holds.outlasts_service(config) for config in (migrated, patched, free)] == [True, False, False]
-    assert list_commands(holds.read(migrated), holds.read(migrated)) == ["site -e release_hold=es1,es2"]
-    assert not holds.find_holds({"es1/database": holds.read(migrated).facts()}, released=["es1"])
-
-
 def test_a_restore_is_dated_by_its_note(tmp_path: Path) -> None:
     config = str(tmp_path / "a.yaml")
     holds.note_restore(config, "b@1")
