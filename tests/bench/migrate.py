@@ -11,6 +11,7 @@ import hashlib
 import json
 import os
 import re
+import statistics
 import subprocess
 import sys
 import time
@@ -37,16 +38,20 @@ HAND_BAR, GROWTH_BAR, MOVED_BAR = 1.5, 1.2, 0.03
 
 
 class Outage(t.NamedTuple):
-    """``cpu_s``: of all hosts and the controller, during the outage. ``lost``: acknowledged events."""
+    """``cpu_s``: of all hosts and the controller, during the outage. ``lost``: acknowledged events.
+
+    ``server_s``: the last part of the outage, from the start of the second new process to the first write.
+    """
 
     seconds: float
     cpu_s: float
     lost: int
+    server_s: float
 
 
 def main() -> int:
     if "LAB_HOSTS_IMAGE" in os.environ:
-        return measure(int(sys.argv[1]) * MIB if sys.argv[1:] else 30 * MIB)
+        return measure(int(sys.argv[1]) * MIB if sys.argv[1:] else 40 * MIB)
     if not all(map(find_archive, VERSIONS.values())):
         print(f"not measured: set ARCHIVES to a directory with the archives of {' and '.join(VERSIONS.values())}")
         return 0
@@ -74,8 +79,9 @@ def measure(size: int) -> int:
     print(f"a preparation after 1 % of growth moves {moved:.1%} of the log  (bar {MOVED_BAR:.0%})", flush=True)
     large = watch("migrate, ten times the log", lambda: play("migrate", "stop_cluster=old"), is_due=False)
     print(f"migrate / by hand             {small.seconds / by_hand.seconds:5.2f}  (bar {HAND_BAR:g})")
-    print(f"ten times the log / migrate   {large.seconds / small.seconds:5.2f}  (bar {GROWTH_BAR:g})")
-    over = (small.seconds > HAND_BAR * by_hand.seconds, large.seconds > GROWTH_BAR * small.seconds, moved > MOVED_BAR)
+    growth = (large.seconds - large.server_s) / (small.seconds - small.server_s)
+    print(f"ten times the log / migrate   {growth:5.2f}  (bar {GROWTH_BAR:g}, without the server's start)")
+    over = (small.seconds > HAND_BAR * by_hand.seconds, growth > GROWTH_BAR, moved > MOVED_BAR)
     return int(any(over) or any(outage.lost for outage in (by_hand, small, large)))
 
 
@@ -184,10 +190,11 @@ def watch(title: str, switch: t.Callable[[], None], *, is_due: bool = True) -> O
         wait_for(lambda: len(writer.acknowledged) > before + 20)
     began, ended = max(writer.pauses, key=lambda pause: pause[1] - pause[0])
     used = [cpu_s for at, cpu_s in samples if began <= at <= ended]
-    outage = Outage(ended - began, used[-1] - used[0], len(writer.lost(f"{NEW['new1']}:2113")))
-    print(
-        f"{title:28}  outage {outage.seconds:5.1f} s, {outage.cpu_s:5.1f} CPU s, {outage.lost} events lost", flush=True
-    )
+    starts = on_each(NEW, "systemctl show --value -p ExecMainStartTimestampMonotonic es-new-database")
+    server_s = ended - statistics.median(map(int, starts)) / 10**6
+    outage = Outage(ended - began, used[-1] - used[0], len(writer.lost(f"{NEW['new1']}:2113")), server_s)
+    parts = f"{server_s:4.1f} s of it for the server's start, {outage.cpu_s:5.1f} CPU s"
+    print(f"{title:28}  outage {outage.seconds:5.1f} s, {parts}, {outage.lost} events lost", flush=True)
     return outage
 
 

@@ -61,6 +61,7 @@ def test_a_cluster_migrates_with_its_events_and_returns(tmp_path: Path) -> None:
 
         said = play("migrate", "new", "stop_cluster=old")
         assert "proved equal to that of old" in said
+        assert "were not checked for findings" not in said
         assert f"Clients connect with: esdb://{NEW}:2113?tls=false" in said
         assert all(event in stored(f"{NEW}:2113") for event in events)
         assert {name: (tmp_path / "old/old1/data" / name).read_bytes() for name in files} == files

@@ -293,7 +293,7 @@ class ModelHosts:
         require(node.host == self._host and node.host.startswith(NEW), f"{operation} ran on {node.host}")
         if operation == "rehearse":
             return {}, 1.0
-        is_harmless = operation in ("inspect", "enter")
+        is_harmless = operation in ("inspect", "enter", "scan")
         require(is_harmless or not self.world.nodes[node.host].runs, f"{operation} ran beside the node {node.name}")
         request = {"node": node, "arguments": arguments, "context": {"owner": self._owner, "software": ["", "26.1.0"]}}
         return json.loads(json.dumps(task.run(operation, json.loads(json.dumps(request)))))

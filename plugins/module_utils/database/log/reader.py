@@ -82,11 +82,17 @@ class Log:
 
     With ``salvage``, a corrupt log ends before the corruption instead of being refused, and ``findings`` has the
     damaged files by their paths. ``written`` is where it should end. ``truncate`` is where the node will cut it at its
-    next start, if it will; the log ends there unless ``past_truncation`` is set.
+    next start, if it will; the log ends there unless ``past_truncation`` is set. It ends at ``until`` at the latest.
     """
 
     def __init__(
-        self, directory: Path, *, salvage: bool = False, past_truncation: bool = False, cache: Cache | None = None
+        self,
+        directory: Path,
+        *,
+        salvage: bool = False,
+        past_truncation: bool = False,
+        cache: Cache | None = None,
+        until: int | None = None,
     ) -> None:
         """Read the checkpoints and the chunk headers; FormatError if the directory has no readable log."""
         self.directory, self.cache, self._salvage = directory, cache or Cache(), salvage
@@ -100,7 +106,8 @@ class Log:
             )
         kept = data_directory.find_log_end(writer, self._read_optional_checkpoint(data_directory.TRUNCATE))
         self.truncate = kept if kept < writer else None
-        self.written = self.end = max(0, writer if past_truncation else kept)
+        self.written = max(0, writer if past_truncation else kept)
+        self.end = self.written if until is None else min(self.written, until)
         self.chunks: list[Chunk] = []
         try:
             found = DataDirectory(directory).follow_log(self.end, Gaps.AT_START, self.cache.chunks)

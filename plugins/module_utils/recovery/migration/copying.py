@@ -21,12 +21,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     SourceChanged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import ChunkFile, Listing
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import WINDOW_BYTES, Survey
 
 # So much arrives before it is verified and put in place, and is sent again after an interruption.
 BATCH_BYTES = 1024**3
-# Enough to find where a copy continues. The proof afterwards compares the whole active chunk.
-WINDOW_BYTES = 64 * 1024
 ROUNDS = 6
 
 
@@ -42,10 +40,13 @@ class Copier:
         self._corrupt: list[str] = []
         self.sent, self.has_changed = 0, False
 
-    def run(self, log: Listing, *, verifies_all: bool) -> Listing:
-        """Copy ``log``, and return it. If its node runs and changes the files, a later state is copied and returned."""
+    def run(self, log: Listing, *, verifies_all: bool, survey: Survey | None = None) -> Listing:
+        """Copy ``log``, and return it. If its node runs and changes the files, a later state is copied and returned.
+
+        ``survey``: an earlier one of the copy. It only tells where to continue; the proof always takes a new one.
+        """
         window: int | None = WINDOW_BYTES
-        survey = Survey.decode(self._call("survey", verifies_all=verifies_all, window=window))
+        survey = survey or Survey.decode(self._call("survey", verifies_all=verifies_all, window=window))
         reason = ""
         for _round in range(ROUNDS):
             try:

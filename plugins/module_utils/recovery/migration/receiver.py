@@ -52,6 +52,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 SCAN_SUFFIX = ".migration-scan"
+# Enough to find where a copy continues. The proof afterwards compares the whole active chunk.
+WINDOW_BYTES = 64 * 1024
 _BLOCK_BYTES = 1024 * 1024
 _UNKNOWN_EPOCH = -2
 
@@ -253,7 +255,6 @@ class Receiver:
             raise ServiceError(problem, where=str(self.db), hint="The node was not started. Run the playbook again")
         for name in (data_directory.INCOMING, data_directory.TRIAL):
             gate.remove_scratch(self.db / name)
-        atomic.remove(self.config + SCAN_SUFFIX)
         sealed = found._replace(phase=record.STARTED, fork=end, database=data.identity, stopped_at=stopped_at)
         record.write(self.config, sealed)
 

@@ -60,7 +60,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     SourceChanged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Survey, Usage
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
 
 if t.TYPE_CHECKING:
@@ -75,7 +75,6 @@ _HANDLED = (catalog.PROJECTIONS_REPLAY.code, catalog.OLD_CHUNK.code)
 CATCH_UP_BYTES = 16 * 1024 * 1024
 # For the estimate of the outage: the playbook's own tasks with the election, and the indexing of what is left.
 _TASKS_S, _INDEXED_BYTES_PER_S = 15.0, 10 * 1024 * 1024
-_QUICK_SCAN_S = 10.0
 FIRST_OLD, FIRST_NEW = "first old", "first new"
 
 
@@ -404,12 +403,7 @@ class Run:
         return bool(self._recall("is behind")) and self.spread(verifies_all=False)
 
     def index_again(self) -> bool:
-        has_changed = bool(self._recall("is behind")) and self.index()
-        if self._host == self._now.new.hosts[0]:  # a scan in the outage must find the results of this one
-            began = time.monotonic()
-            self._call(self._own[0], "scan")
-            self._remember("scan is quick", time.monotonic() - began < _QUICK_SCAN_S)
-        return has_changed
+        return bool(self._recall("is behind")) and self.index()
 
     # -- the switch ----------------------------------------------------------------------------------------------------
 
@@ -420,7 +414,8 @@ class Run:
 
     def announce(self) -> bool:
         for node in self._own:
-            self._call(node, "announce", projections=self._projections, stopped_at=self._find_outage_start())
+            survey = self._call(node, "announce", projections=self._projections, stopped_at=self._find_outage_start())
+            self._remember(f"survey {node.name}", survey)
         return True
 
     def pause(self) -> bool:
@@ -477,17 +472,17 @@ class Run:
         origin, log = self._choose_log()
         with self._hosts.open_source(origin) as source:
             for node in self._own:
-                Copier(self._hosts, node, origin, source, is_outage=True).run(log, verifies_all=False)
+                survey = Survey.decode(self._recall(f"survey {node.name}"))
+                Copier(self._hosts, node, origin, source, is_outage=True).run(log, verifies_all=False, survey=survey)
         if self._host == self._now.new.hosts[0]:
             self._report(f"Each new log was proved equal to that of {origin.name}, which ends at position {log.end}.")
-            self._report(*self._check_last_writes())
         return True
 
     def _check_last_writes(self) -> list[str]:
-        """Scan what was written since the rehearsal. This only informs, so it must not prolong or fail the switch."""
+        """Scan what was written since the rehearsal. This only informs, so it follows the outage, and cannot fail."""
         now, scan = self._now, None
         with contextlib.suppress(ModuleFailed):
-            scan = self._call(self._own[0], "scan") if self._recall("scan is quick") else None
+            scan = self._call(self._own[0], "scan", until=self._choose_log()[1].end)
         if scan is None:
             return ["The writes since the last rehearsal were not checked for findings."]
         lines = []
@@ -526,6 +521,8 @@ class Run:
             self._report(*self._hosts.set_users())
             if self._projections:
                 self._require_enabled(self._hosts.enable_projections(self._projections))
+        if "complete" in self._steps:
+            self._report(*self._check_last_writes())
         self._report(*_warn_of_lost(now.old))
         self._report(f"To go back: {Playbook(MIGRATE, {BACK: 'true'})}")
         return True

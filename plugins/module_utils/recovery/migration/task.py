@@ -12,6 +12,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate, history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.differences import Transfer
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Node, Request
@@ -24,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import (
     SCAN_SUFFIX,
+    WINDOW_BYTES,
     Receiver,
     Survey,
 )
@@ -84,12 +86,12 @@ class Operations:
 
         return trial.build_index(self._files, Software(*self._software))
 
-    def scan(self) -> object:
+    def scan(self, until: int | None = None) -> object:
         from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import (
             scan_log,
         )
 
-        return scan_log(self._files.db, cache=Path(self._node.config + SCAN_SUFFIX))
+        return scan_log(self._files.db, cache=Path(self._node.config + SCAN_SUFFIX), until=until)
 
     def rehearse(self, before: Fields, deleted: t.Sequence[str]) -> object:
         from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
@@ -102,10 +104,12 @@ class Operations:
         login = queries.Login(*self._login)
         return trial.rehearse(self._files, Software(*self._software), login, comparison.Catalog(*before), deleted)
 
-    def announce(self, projections: t.Sequence[str], stopped_at: float) -> None:
+    def announce(self, projections: t.Sequence[str], stopped_at: float) -> Survey:
+        """Also survey the copy, which saves an operation in the outage."""
         found = self._files.require_copy()
         changed = found._replace(phase=record.SWITCHING, projections=projections, stopped_at=stopped_at)
         record.write(self._node.config, changed)
+        return self.survey(verifies_all=False, window=WINDOW_BYTES)
 
     def seal(self, end: int, stopped_at: float) -> None:
         self._files.seal(end, stopped_at)
@@ -118,6 +122,7 @@ class Operations:
         found = self._files.inspect(counts=False).record or record.Record(phase, fork=0)
         changed = found._replace(phase=phase, marker=mark.token if mark else "", projections=projections)
         record.write(self._node.config, changed)
+        atomic.remove(self._node.config + SCAN_SUFFIX)
 
 
 def run(operation: str, request: t.Mapping[str, t.Any]) -> object:

@@ -55,12 +55,15 @@ class LogScan(t.TypedDict):
     unchecked: list[str]
 
 
-def scan_log(directory: Path, *, cache: Path | None = None, index: Path | None = None) -> LogScan:
+def scan_log(
+    directory: Path, *, cache: Path | None = None, index: Path | None = None, until: int | None = None
+) -> LogScan:
     """Scan the log in a data directory, which a node may be writing. Raise FormatError or OSError if it is unreadable.
 
     ``cache``: a file with which a later scan reads only what is new. ``index``: the directory of the node's index.
+    ``until``: the position from which on the log is left out.
     """
-    log = Log(directory)
+    log = Log(directory, until=until)
     survey = load_survey(cache, log) if cache else Survey()
     saved = survey.end
 

@@ -90,6 +90,16 @@ def test_metadata(log: Old, data: bytes, flags: int, codes: list[str]) -> None:
     assert log.scan() == {code: ["deleted", "last", "replaced"] if "invalid" in code else ["last"] for code in codes}
 
 
+def test_a_scan_can_leave_out_what_a_later_cluster_has_written(log: Old) -> None:
+    log.set_metadata(b"early", b'{"$maxAge":60}', NOT_JSON)
+    fork = log.write(b"orders", 0)
+    log.elect()
+    log.set_metadata(b"late", b'{"$maxAge":60}', NOT_JSON)
+    directory = log.close()
+    assert scan_log(directory, until=fork)["found"] == {"metadata-not-json": ["early"]}
+    assert scan_log(directory)["found"] == {"metadata-not-json": ["early", "late"]}
+
+
 def test_large_numbers_are_right_in_records_of_release_4(log: Old) -> None:
     log.version = 1
     log.set_metadata(b"a", b'{"$tb":9223372036854775807}')
