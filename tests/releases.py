@@ -24,6 +24,7 @@ COMMITS = {
     "2.8.0": "c9d26eb4",
     "2.9.0": "b0934dbd",
 }
+_PARTS = ("es_manager", "galaxy.yml", "meta", "playbooks", "plugins", "roles")
 
 
 def read_files(release: str, *folders: str) -> dict[str, bytes]:
@@ -45,6 +46,18 @@ def write_files(release: str, target: Path, *folders: str) -> None:
     for name, content in read_files(release, *folders).items():
         (target / name).parent.mkdir(parents=True, exist_ok=True)
         (target / name).write_bytes(content)
+
+
+def list_parts(release: str) -> list[str]:
+    """Return the files and folders that make up the collection of a release."""
+    command = ["git", "ls-tree", "--name-only", COMMITS.get(release, release), *_PARTS]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+    return done.stdout.split() or list(_PARTS)  # read_files says why there are none
+
+
+def write_collection(release: str, collections: Path) -> None:
+    """Install the collection of a release in a directory of ANSIBLE_COLLECTIONS_PATH."""
+    write_files(release, collections / "ansible_collections/eventstore/cluster", *list_parts(release))
 
 
 def list_changes(path: str) -> list[str]:

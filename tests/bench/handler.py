@@ -49,9 +49,7 @@ def inside() -> int:
     )
     spelt_out["vars"] = {"eventstore_admin_password": "changeit"}
     former = Path("/run/baseline")
-    releases.write_files(
-        BASELINE, former / "ansible_collections/eventstore/cluster", "galaxy.yml", "meta", "plugins", "roles"
-    )
+    releases.write_collection(BASELINE, former)
     forms = {
         BASELINE: cluster.make_task("restarted"),
         "handler": cluster.make_task("restarted"),

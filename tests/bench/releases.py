@@ -73,8 +73,7 @@ def compare(rounds: int, baseline: str) -> None:
         os.environ.pop(name, None)
     os.environ.update(ANSIBLE_PIPELINING="1", ANSIBLE_CONNECTION_PLUGINS=str(HOSTS / "connection_plugins"))
     run(sys.executable, ROOT / "lab/build", f"--version={SERVER}", "--output=archive", "--python=/usr/bin/python3")
-    folders = ("galaxy.yml", "meta", "playbooks", "plugins", "roles")
-    releases.write_files(baseline, BOX / "baseline/ansible_collections/eventstore/cluster", *folders)
+    releases.write_collection(baseline, BOX / "baseline")
     clusters = Cluster(1, BOX / "baseline"), Cluster(2, ROOT / "collections")
     for playbook in ("site", "status"):
         pairs = [[cluster.measure(playbook) for cluster in clusters] for _round in range(rounds)]

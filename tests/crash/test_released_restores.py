@@ -100,7 +100,7 @@ class Scene:
 def code(release: str, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The collection of a release, which its tests share so that it is compiled once."""
     folder = tmp_path_factory.mktemp("release")
-    releases.write_files(release, folder / "ansible_collections/eventstore/cluster", "plugins", "roles", "meta")
+    releases.write_collection(release, folder)
     return folder
 
 

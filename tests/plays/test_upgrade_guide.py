@@ -150,7 +150,7 @@ def test_a_run_that_is_killed_at_each_step_is_finished_by_the_next(deploy: Deplo
 def upgrade_one_host_with(release: str, site: Site, folder: Path) -> None:
     """Run the playbook of an earlier release, with a hook that fails before the second host."""
     collection = folder / "ansible_collections/eventstore/cluster"
-    releases.write_files(release, collection, "galaxy.yml", "meta", "playbooks", "plugins", "roles")
+    releases.write_collection(release, folder)
     hook = folder / "once.yml"
     hook.write_text(json.dumps([{"ansible.builtin.command": f"mkdir {folder}/first"}]))
     given = {"eventstore_turn": {"before": [str(hook)]}, "ansible_python_interpreter": sys.executable}

@@ -75,9 +75,8 @@ def cluster() -> t.Iterator[Cluster]:
     releases.read_files(PREVIOUS, "galaxy.yml")  # skips the test in a shallow clone
     box = Box()
     try:
-        archive = (
-            f"git -C {ROOT} archive {releases.COMMITS[PREVIOUS]} collections galaxy.yml meta playbooks plugins roles"
-        )
+        parts = " ".join(releases.list_parts(PREVIOUS))
+        archive = f"git -C {ROOT} archive {releases.COMMITS[PREVIOUS]} collections {parts}"
         box(f"mkdir {EARLIER_TREE} && {archive} | tar -x -C {EARLIER_TREE}")
         box(f"{MACHINE} create one=192.168.1.11")
         box(f"python3 {ROOT}/lab/build --version={VERSION} --output=/run/lab-hosts/archive --python=/usr/bin/python3")
