@@ -16,5 +16,6 @@ bugfixes:
   - es_urlacl - keep the permissions of other accounts that share a URL with ``user``, and warn when a URL is taken from
     an account. The option ``sddl`` still sets the exact descriptor.
   - es_watchdog - do not answer a relative path with advice for Windows.
+  - Use ``ansible_shell_type`` and ``ansible_shell_executable`` of a host also where a task of another host logs in to it.
 minor_changes:
   - es_config - warn of one port for two listeners, and of ``GossipSeed`` while ``DiscoverViaDns`` is true.

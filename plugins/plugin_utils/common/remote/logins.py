@@ -76,6 +76,8 @@ class Login:
         context.port = self.variable("ansible_port") or keywords["port"]
         context.remote_user = self.variable("ansible_user") or keywords["remote_user"]
         context.connection = self.plugin
+        context.shell = self.variable("ansible_shell_type")
+        context.executable = self.variable("ansible_shell_executable") or constants.DEFAULT_EXECUTABLE
         connection = self._scope.load_connection(self.plugin)
         if connection is None:
             raise LookupError(f"there is no connection plugin {self.plugin}")

@@ -133,3 +133,11 @@ def test_a_login_has_the_ssh_of_ansible_also_under_mitogen(plugin: str, monkeypa
     connection = Login("es1", {"es1": {"ansible_connection": plugin, "ansible_port": 2201}}).connection()
     assert ansible_internals.is_openssh(connection)
     assert connection.get_option("port") == 2201
+
+
+@pytest.mark.parametrize(("shell", "family"), [(None, "sh"), ("powershell", "powershell"), ("cmd", "cmd")])
+def test_a_login_over_ssh_has_the_shell_of_its_host(shell: str | None, family: str) -> None:
+    variables = {"ansible_connection": "ssh", "ansible_shell_type": shell, "ansible_shell_executable": "/bin/bash"}
+    connection = Login("es1", {"es1": variables}).connection()
+    assert family == ansible_internals.find_shell(connection).SHELL_FAMILY
+    assert ansible_internals.find_shell(connection).executable == "/bin/bash"
