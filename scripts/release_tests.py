@@ -43,6 +43,7 @@ NEEDS_NETWORK = (
     "tests/integration/hosts/",
     "tests/integration/lab/test_newcomer.py",
     "tests/integration/test_old_python.py",
+    "tests/plays/test_readme.py",
 )
 # Any other skip fails its job, because it means that this computer lacks a tool or a right.
 EXPECTED_SKIPS = (
