@@ -9,6 +9,7 @@ lead to the same files.
 
 from __future__ import annotations
 
+import fcntl
 import shutil
 import subprocess
 import sys
@@ -44,5 +45,13 @@ def copy(name: str, *, without: tuple[str, ...] = ()) -> Path:
     return tree
 
 
+def main() -> int:
+    name = Path(sys.argv[1]).name
+    (ROOT / ".cache").mkdir(exist_ok=True)
+    with open(ROOT / ".cache" / f"{name}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # tests that run at the same time share the copy
+        return subprocess.call(sys.argv[1:], cwd=copy(name))
+
+
 if __name__ == "__main__":
-    sys.exit(subprocess.call(sys.argv[1:], cwd=copy(Path(sys.argv[1]).name)))
+    sys.exit(main())
