@@ -77,7 +77,7 @@ class Login:
         context.remote_user = self.variable("ansible_user") or keywords["remote_user"]
         context.connection = self.plugin
         context.shell = self.variable("ansible_shell_type")
-        context.executable = self.variable("ansible_shell_executable") or constants.DEFAULT_EXECUTABLE
+        context.executable = self.variable("ansible_shell_executable") or context.executable
         connection = self._scope.load_connection(self.plugin)
         if connection is None:
             raise LookupError(f"there is no connection plugin {self.plugin}")
