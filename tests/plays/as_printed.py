@@ -180,7 +180,7 @@ def follow_deployment_guide(venv: str) -> None:
     run("git", "clone", "--quiet", "--depth=1", ROOT.as_uri(), HOME / "clone")
     run("chown", "-R", OPERATOR, HOME / "clone")
     run("rm", "-r", HOME / ".ansible/collections")
-    commands = [command.replace("git+URL", f"git+file://{HOME}/clone") for command in read_commands(DEPLOY)]
+    commands = [command.replace("/path/to/clone", f"{HOME}/clone") for command in read_commands(DEPLOY)]
     outputs = {command: reader.enter(command) for command in commands}
     (site,) = (command for command in commands if ".site " in command and "--check" not in command)
     check_deployment(outputs[site])
