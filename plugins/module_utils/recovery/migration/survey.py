@@ -81,7 +81,7 @@ def describe_host(host: str, plan: Plan, group: str, look: HostState) -> tuple[l
         if not found or not found["db"] or not found["service"]:
             if hold.get("operation") == holds.MIGRATE:
                 is_new = hold.get("arguments", {}).get(GROUP) == group
-                problems.append(_report_removed(name, planned["config"], plan["cluster_name"], is_new=is_new))
+                problems.append(_report_removed(name, planned["config"], plan["cluster_name"], group, is_new=is_new))
             else:
                 problems.append(_report_unmanaged(name, group, found["unknown"] if found else "", look))
             continue
@@ -109,18 +109,19 @@ def describe_host(host: str, plan: Plan, group: str, look: HostState) -> tuple[l
     return nodes, [problem.facts() for problem in problems]
 
 
-def _report_removed(name: str, config: str, cluster: str, *, is_new: bool) -> Problem:
+def _report_removed(name: str, config: str, cluster: str, group: str, *, is_new: bool) -> Problem:
     """Report a node that has been removed without its data. Its hold makes playbook site refuse it."""
     text = "this node has been removed, and its data are still held"
     if is_new:
         remove = Playbook("remove", {"stop_cluster": cluster, "database_remove_data": cluster})
         anew = Remedy("To begin with an empty cluster", remove, Playbook("site"), discards=f"all data of {cluster}")
         return Problem(INVALID, text, UNCHANGED, name, [anew])
-    hint = (
-        f"{UNCHANGED}. If most old nodes remain, name the removed hosts in lost. Otherwise switch the new hosts off "
-        f"for good, delete {config}{holds.HOLD_SUFFIX} on each old host, and deploy the old group with playbook site"
-    )
-    return Problem(INVALID, text, hint, name)
+    by_hand = f"Or switch the new hosts off for good, delete {config}{holds.HOLD_SUFFIX} on each old host, and then"
+    remedies = [
+        Remedy("If only this host was removed", Again({"lost": name.partition("/")[0]})),
+        Remedy(by_hand, Playbook("site", {GROUP: group})),
+    ]
+    return Problem(INVALID, text, UNCHANGED, name, remedies)
 
 
 def _report_unmanaged(name: str, group: str, reason: str, look: HostState) -> Problem:
