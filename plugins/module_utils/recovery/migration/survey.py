@@ -79,7 +79,7 @@ def describe_host(host: str, plan: Plan, group: str, look: HostState) -> tuple[l
         name, found = f"{host}/{planned['name']}", deployed.pop(planned["name"], None)
         hold = states.get(planned["name"], {}).get("hold") or {}
         if not found or not found["db"] or not found["service"]:
-            if hold.get("operation") == holds.MIGRATE:
+            if not found and hold.get("operation") == holds.MIGRATE:
                 is_new = hold.get("arguments", {}).get(GROUP) == group
                 problems.append(_report_removed(name, planned["config"], plan["cluster_name"], group, is_new=is_new))
             else:

@@ -84,6 +84,15 @@ def test_a_removed_node_is_not_sent_to_site_which_refuses_its_hold(group: str, s
     assert "database_remove_data=old" not in problem["hint"]
 
 
+def test_a_held_node_whose_configuration_is_unreadable_is_not_called_removed() -> None:
+    hold = holds.Hold("migrate", "me@here:1:new1", "now", {"eventstore_inventory_group": "new"})
+    node = {"name": "database", "is_ours": True, "db": "", "service": "es-new", "unknown": "line 3 is not YAML"}
+    look: t.Any = {"deployed": {"nodes": [node]}, "nodes": [{"name": "database", "hold": hold._asdict()}]}
+    _nodes, (problem,) = survey.describe_host("new1", make_plan("new", "4.1.4"), "new", look)
+    assert problem["text"] == "line 3 is not YAML"
+    assert "database_remove_data" not in problem["hint"]
+
+
 def make_situation(old: dict[str, t.Any], **of_node: t.Any) -> Situation:
     def list_nodes(name: str, **more: t.Any) -> list[Node]:
         return [Node(f"{name}{it}/database", "", "", "", **{"size": 3, **more}) for it in (1, 2, 3)]
