@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import DeployedServer, HostState
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import INVALID, UNCHANGED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Node
@@ -88,25 +88,28 @@ def describe_host(host: str, plan: Plan, group: str, look: HostState) -> tuple[l
         if found["version"] not in (None, plan["version"]):
             text = f"it has {found['version']}, and the inventory has {plan['version']}"
             problems.append(Problem(INVALID, text, f"{UNCHANGED}. Correct eventstore_version", name))
-        options = found["options"] or {}
-        node = Node(
-            name,
-            found["config"],
-            found["db"],
-            str(found["index"]),
-            str(found["address"]),
-            size=int(options.get("ClusterSize", 1)),
-            is_voter=found["role"] == "voting",
-            is_running=found["running"],
-            options=options,
-            hold=hold.get("operation", ""),
-            holder=hold.get("owner", ""),
-            group=hold.get("arguments", {}).get(GROUP, ""),
-        )
-        nodes.append(node)
+        nodes.append(_describe_node(name, found, hold))
     for name in deployed:
         problems.append(Problem(INVALID, "this node is not in the inventory", f"{UNCHANGED}. Add it", f"{host}/{name}"))
     return nodes, [problem.facts() for problem in problems]
+
+
+def _describe_node(name: str, found: DeployedServer, hold: t.Mapping[str, t.Any]) -> Node:
+    options = found["options"] or {}
+    return Node(
+        name,
+        found["config"],
+        str(found["db"]),
+        str(found["index"]),
+        str(found["address"]),
+        size=int(options.get("ClusterSize", 1)),
+        is_voter=found["role"] == "voting",
+        is_running=found["running"],
+        options=options,
+        hold=hold.get("operation", ""),
+        holder=hold.get("owner", ""),
+        group=hold.get("arguments", {}).get(GROUP, ""),
+    )
 
 
 def _report_removed(name: str, config: str, cluster: str, group: str, *, is_new: bool) -> Problem:
