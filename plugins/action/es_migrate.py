@@ -115,7 +115,8 @@ class ActionModule(Action):
             if not may_be_lost:
                 raise
             found = {"silent": str(failure)}
-        if may_be_lost and found.get("problems") and not any(node.is_running for node in found["nodes"]):
+        is_broken = found.get("problems") and not any(node.is_running for node in found["nodes"])
+        if may_be_lost and is_broken and not found.get("needs_hold"):
             found = {"silent": found["problems"][0]["text"]}
         notes.store(f"migrate host {self.host}", found)
         return {"changed": False}
@@ -127,10 +128,13 @@ class ActionModule(Action):
         result = require_success(self.run_step("es_preflight", arguments))
         known = HostState.__annotations__.keys() - {"warnings"}
         look = t.cast("HostState", {key: value for key, value in result.items() if key in known})
-        nodes, problems = survey.describe_host(self.host, plan, self._group if is_new else self._source, look)
+        side = survey.Side(self._group if is_new else self._source, self._group, wish.lost)
+        nodes, problems = survey.describe_host(self.host, plan, side, look)
         hosts = AnsibleHosts(self, plans, self._group, windows_migration.open_source)
         usage = {node.name: hosts.call(node, "inspect", {"counts": wish.is_back}) for node in nodes if is_new}
-        return {"look": look, "nodes": nodes, "problems": problems, "usage": usage}
+        # The way back accepts a lost majority, which a later site must not be able to start beside the old cluster.
+        needs_hold = is_new and wish.is_back and survey.could_be_started(look)
+        return {"look": look, "nodes": nodes, "problems": problems, "usage": usage, "needs_hold": needs_hold}
 
     def _recall_situation(self) -> tuple[Situation, AnsibleHosts]:
         """Return what this run has found on all hosts at its beginning, and the way to them."""

@@ -69,6 +69,11 @@ def test_a_cluster_migrates_with_its_events_and_returns(tmp_path: Path) -> None:
         assert [curl(f"http://{ip}:2113/info")[0] for ip in OLD_NODES] == [0, 0, 0]
 
         assert append(f"{NEW}:2113", late := str(uuid.uuid4())) == 201
+        play("remove", "new", "stop_cluster=new")  # it has no hold, so site could start it beside the old cluster
+        assert "not deployed" in play(
+            "migrate", "new", "migrate_back=true", "stop_cluster=new", "lost=new1", fails=True
+        )
+        play("site", "new")
         assert "have written 1 event to new" in play("migrate", "new", "migrate_back=true", "stop_cluster=new")
         assert curl(f"http://{NEW}:2113/info")[0] == 0
         assert log_in(OLD, OLD_PASSWORD) == 200

@@ -291,6 +291,7 @@ class ModelHosts:
 
     def call(self, node: hosts.Node, operation: str, arguments: t.Mapping[str, object]) -> t.Any:
         require(node.host == self._host and node.host.startswith(NEW), f"{operation} ran on {node.host}")
+        self.world.happen(f"call {operation}")
         if operation == "rehearse":
             return {}, 1.0
         is_harmless = operation in ("inspect", "enter", "scan")

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import Wish
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import Situation, Wish
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.run import Refusal
 from tests.simulation import oracle, reader
@@ -349,6 +349,30 @@ def test_no_new_node_starts_without_a_majority_of_readable_logs(world: Migration
     with pytest.raises(ServiceError, match="only 1 old logs can be read"):
         list(tasks)
     assert not world.new.running
+
+
+def test_a_spare_node_needs_one_more_readable_log(world: Migration, monkeypatch: pytest.MonkeyPatch) -> None:
+    inspect = world._inspect
+
+    def add_a_lost_spare(wish: Wish) -> Situation:
+        now = inspect(wish)
+        return now._replace(old=now.old._replace(voters=4, silent={"old4": "no route"}))
+
+    monkeypatch.setattr(world, "_inspect", add_a_lost_spare)
+    tasks = world.list_tasks(SWITCH._replace(lost=["old4"]))
+    next(task for task in tasks if task.startswith("pause"))
+    world.old.stop(world.old.nodes[0])
+    write_in_place(f"{world.old.nodes[0].db}/truncate.chk", (5).to_bytes(8, "little"))
+    with pytest.raises(ServiceError, match="only 2 old logs can be read, and 3 are needed"):
+        list(tasks)
+    assert not world.new.running
+
+
+def test_a_switch_that_is_finished_by_a_second_run_checks_the_last_writes(world: Migration) -> None:
+    next(task for task in world.list_tasks(SWITCH) if task == "start on new3")
+    world.meanwhile["call scan"] = lambda: None
+    world.play(SWITCH)
+    assert not world.meanwhile
 
 
 def test_a_switch_and_a_return_at_once_start_one_cluster_at_most(tmp_path: Path) -> None:

@@ -50,8 +50,9 @@ class Inspection(es_migrate.ActionModule):
         ({"nodes": [], "problems": PROBLEMS}, ["two"], ""),
         ({"nodes": [NODE._replace(is_running=True)], "problems": PROBLEMS}, ["one"], ""),
         ({"nodes": [NODE], "problems": []}, ["one"], ""),
+        ({"nodes": [], "problems": PROBLEMS, "needs_hold": True}, ["one"], ""),
     ],
-    ids=["dead disk", "reinstalled", "not declared", "its node runs", "intact"],
+    ids=["dead disk", "reinstalled", "not declared", "its node runs", "intact", "site could start it"],
 )
 def test_which_host_is_left_out(monkeypatch: pytest.MonkeyPatch, found: t.Any, lost: list[str], silent: str) -> None:
     stored: dict[str, t.Any] = {}

@@ -57,14 +57,18 @@ class Cluster(t.NamedTuple):
 
     @property
     def needed(self) -> int:
-        """The number of voters that have every acknowledged event among them, and without which none is elected."""
+        """The number of voters that can elect a leader and acknowledge a write."""
         return quorum(max((node.size for node in self.nodes), default=1))
+
+    @property
+    def enough(self) -> int:
+        """The number of voters that have every acknowledged event among them. Each spare node adds one."""
+        return max(self.needed, self.voters - self.needed + 1)
 
     @property
     def has_majority(self) -> bool:
         """Whether the voters that answer can elect a leader, and the others cannot, as they can with spare nodes."""
-        answering = sum(node.is_voter for node in self.nodes)
-        return answering >= self.needed > self.voters - answering
+        return sum(node.is_voter for node in self.nodes) >= self.enough
 
 
 class Wish(t.NamedTuple):
@@ -221,8 +225,12 @@ def _check_holds(now: Situation) -> t.Iterator[Problem]:
             if node.hold not in ("", MIGRATE):
                 yield Problem(HELD, f"it is held by playbook {node.hold}", UNCHANGED, node.name, [see])
             elif node.hold and node.group != now.new.group:
-                hint = f"{UNCHANGED}. Run the playbook with that group, which may be taking writes"
-                yield Problem(HELD, f"it is held by a migration to the group {node.group}", hint, node.name)
+                yield report_other_migration(node.name, node.group)
+
+
+def report_other_migration(node: str, group: str) -> Problem:
+    hint = f"{UNCHANGED}. Run the playbook with that group, which may be taking writes"
+    return Problem(HELD, f"it is held by a migration to the group {group}", hint, node)
 
 
 def _check_reached(cluster: Cluster, lost: t.Sequence[str], *, may_lose: bool = True) -> t.Iterator[Problem]:
@@ -230,7 +238,8 @@ def _check_reached(cluster: Cluster, lost: t.Sequence[str], *, may_lose: bool = 
     silent = [host for host in cluster.silent if host not in lost]
     if not cluster.has_majority or (silent and not may_lose):
         reasons = _list_silent(cluster) or f"its nodes have a ClusterSize that needs {cluster.needed} in the inventory"
-        needed = "a majority of the nodes" if may_lose else "all hosts"
+        some = "a majority of the nodes" if cluster.enough == cluster.needed else f"{cluster.enough} nodes"
+        needed = some if may_lose else "all hosts"
         text = f"this step needs {needed} of {cluster.name}: {reasons}"
         yield Problem("machine-unreachable", text, f"{UNCHANGED}. Bring them back, and run the playbook again")
     elif silent:

@@ -458,9 +458,9 @@ class Run:
         """Return the log that an election would choose. Any majority has one with every acknowledged event."""
         stored = {name: self._recall(f"log {name}") for name in self._old}
         logs = {name: Listing.decode(log) for name, log in stored.items() if log}
-        if len(logs) < self._now.old.needed:
+        if len(logs) < self._now.old.enough:
             raise ServiceError(
-                f"only {len(logs)} old logs can be read, and {self._now.old.needed} are needed to have every event",
+                f"only {len(logs)} old logs can be read, and {self._now.old.enough} are needed to have every event",
                 hint="No new node was started",
                 remedies=[Remedy("To start the old cluster again", Playbook(MIGRATE, {BACK: "true"}))],
             )
@@ -478,11 +478,17 @@ class Run:
             self._report(f"Each new log was proved equal to that of {origin.name}, which ends at position {log.end}.")
         return True
 
+    def _find_old_end(self) -> int:
+        """Return the position at which the old log ends, as this run or an interrupted one has found it."""
+        if "complete" in self._steps:
+            return self._choose_log()[1].end
+        return max(each.fork or 0 for each in self._now.records)
+
     def _check_last_writes(self) -> list[str]:
         """Scan what was written since the rehearsal. This only informs, so it follows the outage, and cannot fail."""
         now, scan = self._now, None
         with contextlib.suppress(ModuleFailed):
-            scan = self._call(self._own[0], "scan", until=self._choose_log()[1].end)
+            scan = self._call(self._own[0], "scan", until=self._find_old_end())
         if scan is None:
             return ["The writes since the last rehearsal were not checked for findings."]
         lines = []
@@ -501,15 +507,14 @@ class Run:
 
     def start(self) -> bool:
         if "complete" in self._steps:
-            end, unsealed = self._choose_log()[1].end, self._own
+            unsealed = self._own
         elif self._is_down():  # all copies were proved before the first one was sealed
-            end = max(each.fork or 0 for each in self._now.records)
             phases = {name: usage.record and usage.record.phase for name, usage in self._now.usage.items()}
             unsealed = [node for node in self._own if phases[node.name] == record.SWITCHING]
         else:
             return False
         for node in unsealed:
-            self._call(node, "seal", end=end, stopped_at=self._find_outage_start())
+            self._call(node, "seal", end=self._find_old_end(), stopped_at=self._find_outage_start())
         return self._hosts.start_services()
 
     def conclude(self) -> bool:
@@ -521,7 +526,6 @@ class Run:
             self._report(*self._hosts.set_users())
             if self._projections:
                 self._require_enabled(self._hosts.enable_projections(self._projections))
-        if "complete" in self._steps:
             self._report(*self._check_last_writes())
         self._report(*_warn_of_lost(now.old))
         self._report(f"To go back: {Playbook(MIGRATE, {BACK: 'true'})}")

@@ -19,13 +19,25 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import DeployedServer, HostState
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import INVALID, UNCHANGED
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+    INVALID,
+    UNCHANGED,
+    report_other_migration,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Node
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 SOURCE = "eventstore_migrate_from"
 # With these, a node runs that a stop of the planned services would not end, or that would lose its events by it.
 _OUT_OF_CONTROL = ("port-taken", "other-cluster", "log-deleted", "not-root", "python-old", "no-yaml")
+
+
+class Side(t.NamedTuple):
+    """The ``group`` of a host, that of the new cluster, and the hosts that the operator has declared ``lost``."""
+
+    group: str
+    new_group: str
+    lost: t.Sequence[str] = ()
 
 
 def check_source(source: str, group: str, groups: t.Mapping[str, t.Sequence[str]]) -> t.Iterator[Problem]:
@@ -67,7 +79,7 @@ def check_plans(old: Plan, new: Plan, in_play: t.Collection[str], lost: t.Sequen
         yield Problem("lost-unknown", text, f"{UNCHANGED}. Use the names of the inventory, with commas")
 
 
-def describe_host(host: str, plan: Plan, group: str, look: HostState) -> tuple[list[Node], list[ProblemFacts]]:
+def describe_host(host: str, plan: Plan, side: Side, look: HostState) -> tuple[list[Node], list[ProblemFacts]]:
     """Return the deployed nodes of a host, and the reasons why they cannot take part in a migration."""
     problems = [read_problem(each) for each in look.get("problems", ()) if each["code"] in _OUT_OF_CONTROL]
     if look.get("has_other_node") is False:  # another program has a port, which only keeps a node from starting
@@ -79,11 +91,10 @@ def describe_host(host: str, plan: Plan, group: str, look: HostState) -> tuple[l
         name, found = f"{host}/{planned['name']}", deployed.pop(planned["name"], None)
         hold = states.get(planned["name"], {}).get("hold") or {}
         if not found or not found["db"] or not found["service"]:
-            if not found and hold.get("operation") == holds.MIGRATE:
-                is_new = hold.get("arguments", {}).get(GROUP) == group
-                problems.append(_report_removed(name, planned["config"], plan["cluster_name"], group, is_new=is_new))
+            if hold.get("operation") != holds.MIGRATE or not _is_removed(found, look):
+                problems.append(_report_unmanaged(name, side.group, found["unknown"] if found else "", look))
             else:
-                problems.append(_report_unmanaged(name, group, found["unknown"] if found else "", look))
+                problems.append(_report_removed(name, planned["config"], plan["cluster_name"], side, hold))
             continue
         if found["version"] not in (None, plan["version"]):
             text = f"it has {found['version']}, and the inventory has {plan['version']}"
@@ -112,23 +123,43 @@ def _describe_node(name: str, found: DeployedServer, hold: t.Mapping[str, t.Any]
     )
 
 
-def _report_removed(name: str, config: str, cluster: str, group: str, *, is_new: bool) -> Problem:
+def could_be_started(look: HostState) -> bool:
+    """Tell whether a host has data without a hold, on which playbook site would start a node."""
+    return any(node.get("has_data") and not node.get("hold") for node in look.get("nodes", ()))
+
+
+def _is_removed(found: DeployedServer | None, look: HostState) -> bool:
+    """Tell whether a node has been removed. An interrupted removal leaves the configuration without its service."""
+    return not found or not (found["service"] or found["unknown"] or _has_other_service(look))
+
+
+def _has_other_service(look: HostState) -> bool:
+    return bool(look.get("others") or look.get("has_other_node"))
+
+
+def _report_removed(name: str, config: str, cluster: str, side: Side, hold: t.Mapping[str, t.Any]) -> Problem:
     """Report a node that has been removed without its data. Its hold makes playbook site refuse it."""
-    text = "this node has been removed, and its data are still held"
-    if is_new:
+    holding_group = hold.get("arguments", {}).get(GROUP, "")
+    if holding_group != side.new_group:
+        return report_other_migration(name, holding_group)
+    lost = Again({"lost": ",".join(dict.fromkeys([*side.lost, name.partition("/")[0]]))})
+    if side.group == side.new_group:
         remove = Playbook("remove", {"stop_cluster": cluster, "database_remove_data": cluster})
-        anew = Remedy("To begin with an empty cluster", remove, Playbook("site"), discards=f"all data of {cluster}")
-        return Problem(INVALID, text, UNCHANGED, name, [anew])
-    by_hand = f"Or switch the new hosts off for good, delete {config}{holds.HOLD_SUFFIX} on each old host, and then"
-    remedies = [
-        Remedy("If only this host was removed", Again({"lost": name.partition("/")[0]})),
-        Remedy(by_hand, Playbook("site", {GROUP: group})),
-    ]
-    return Problem(INVALID, text, UNCHANGED, name, remedies)
+        purpose = "If no client has written to this cluster, to begin again"
+        anew = Remedy(purpose, remove, Playbook("site"), discards=f"all data of {cluster}")
+        remedies = [Remedy("If the new cluster has been started, to go on without this host", lost), anew]
+    else:
+        purpose = (
+            "Or export the new events, switch the new hosts off for good, "
+            f"delete {config}{holds.HOLD_SUFFIX} on each old host, and start the old cluster with its projections off"
+        )
+        by_hand = Remedy(purpose, Playbook("site", {GROUP: side.group}), discards="the new cluster's events")
+        remedies = [Remedy("If only this host was removed", lost), by_hand]
+    return Problem(INVALID, "this node has been removed, and its data are still held", UNCHANGED, name, remedies)
 
 
 def _report_unmanaged(name: str, group: str, reason: str, look: HostState) -> Problem:
-    if look.get("others") or look.get("has_other_node"):
+    if _has_other_service(look):
         remedy = Remedy("To move it to a service of this collection", Playbook("take_over", {GROUP: group}))
         text = "another service runs this node, and would start it again after a reboot"
         return Problem(INVALID, text, UNCHANGED, name, [remedy])

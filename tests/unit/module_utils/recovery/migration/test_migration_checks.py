@@ -68,7 +68,7 @@ def test_two_clusters_must_fit(changes: dict[str, t.Any], said: str) -> None:
 
 def test_a_node_of_another_service_has_to_be_taken_over() -> None:
     look: t.Any = {"deployed": {"nodes": []}, "others": {"database": "eventstore"}}
-    nodes, (problem,) = survey.describe_host("old1", make_plan("old", "4.1.4"), "old", look)
+    nodes, (problem,) = survey.describe_host("old1", make_plan("old", "4.1.4"), survey.Side("old", "new"), look)
     assert not nodes
     assert "eventstore.cluster.take_over -e eventstore_inventory_group=old" in problem["hint"]
 
@@ -79,16 +79,48 @@ def test_a_node_of_another_service_has_to_be_taken_over() -> None:
 def test_a_removed_node_is_not_sent_to_site_which_refuses_its_hold(group: str, said: str) -> None:
     hold = holds.Hold("migrate", "me@here:1:old1", "now", {"eventstore_inventory_group": "new", "stop_cluster": "old"})
     look: t.Any = {"deployed": {"nodes": []}, "nodes": [{"name": "database", "hold": hold._asdict()}]}
-    _nodes, (problem,) = survey.describe_host(f"{group}1", make_plan(group, "4.1.4"), group, look)
+    _nodes, (problem,) = survey.describe_host(f"{group}1", make_plan(group, "4.1.4"), survey.Side(group, "new"), look)
     assert said in problem["hint"]
     assert "database_remove_data=old" not in problem["hint"]
+
+
+def report_removed(side: survey.Side, *deployed: t.Any) -> t.Any:
+    """Return the problem of the first host of a group, which a migration to the group new holds."""
+    hold = holds.Hold("migrate", "me@here:1:old1", "now", {"eventstore_inventory_group": "new"})
+    look: t.Any = {"deployed": {"nodes": deployed}, "nodes": [{"name": "database", "hold": hold._asdict()}]}
+    _nodes, (problem,) = survey.describe_host(f"{side.group}1", make_plan(side.group, "4.1.4"), side, look)
+    return problem
+
+
+@pytest.mark.parametrize("group", ["old", "new"])
+def test_the_first_advice_for_a_removed_node_loses_nothing_and_the_second_says_what_it_loses(group: str) -> None:
+    first, second = report_removed(survey.Side(group, "new", lost=["old3"]))["remedies"]
+    assert (first["discards"], first["commands"][0]["variables"]) == ("", {"lost": f"old3,{group}1"})
+    assert second["discards"]
+
+
+def test_a_node_whose_removal_was_interrupted_is_not_sent_to_site_either() -> None:
+    node = {"name": "database", "is_ours": True, "db": "/data", "service": "", "unknown": ""}
+    assert "has been removed" in report_removed(survey.Side("new", "new"), node)["text"]
+
+
+def test_a_removed_node_of_a_renamed_group_is_not_taken_for_an_old_one() -> None:
+    assert report_removed(survey.Side("later", "later"))["text"] == "it is held by a migration to the group new"
+
+
+@pytest.mark.parametrize(
+    ("node", "expected"),
+    [({"has_data": True}, True), ({"has_data": False}, False), ({"has_data": True, "hold": {"owner": "me"}}, False)],
+)
+def test_site_could_start_a_node_that_has_data_and_no_hold(node: t.Any, expected: bool) -> None:
+    assert survey.could_be_started({"nodes": [node]}) == expected
 
 
 def test_a_held_node_whose_configuration_is_unreadable_is_not_called_removed() -> None:
     hold = holds.Hold("migrate", "me@here:1:new1", "now", {"eventstore_inventory_group": "new"})
     node = {"name": "database", "is_ours": True, "db": "", "service": "es-new", "unknown": "line 3 is not YAML"}
     look: t.Any = {"deployed": {"nodes": [node]}, "nodes": [{"name": "database", "hold": hold._asdict()}]}
-    _nodes, (problem,) = survey.describe_host("new1", make_plan("new", "4.1.4"), "new", look)
+    _nodes, (problem,) = survey.describe_host("new1", make_plan("new", "4.1.4"), survey.Side("new", "new"), look)
     assert problem["text"] == "line 3 is not YAML"
     assert "database_remove_data" not in problem["hint"]
 
@@ -124,6 +156,7 @@ def test_lost_nodes_must_be_too_few_to_elect_a_leader_even_if_the_cluster_has_sp
     silent = {"old4": "no route", "old5": "no route"}
     decided = decision.decide(make_situation({"silent": silent, "voters": 5}), Wish("old", lost=list(silent)))
     assert (decided.steps, decided.problems[0].code) == ((), "machine-unreachable")
+    assert "needs 4 nodes of old" in decided.problems[0].text
     one_spare = make_situation({"silent": {"old4": "no route"}, "voters": 4})
     assert decision.decide(one_spare, Wish("old", lost=["old4"])).steps
 
