@@ -114,10 +114,9 @@ class ActionModule(Action):
         except ModuleFailed as failure:
             if not may_be_lost:
                 raise
-            found = {"silent": str(failure)}
-        is_broken = found.get("problems") and not any(node.is_running for node in found["nodes"])
-        if may_be_lost and is_broken and not found.get("needs_hold"):
-            found = {"silent": found["problems"][0]["text"]}
+            found = {"silent": str(failure), "could_start": True}
+        if may_be_lost and found.get("problems") and not any(node.is_running for node in found["nodes"]):
+            found = {"silent": found["problems"][0]["text"], "could_start": survey.could_be_started(found["look"])}
         notes.store(f"migrate host {self.host}", found)
         return {"changed": False}
 
@@ -132,9 +131,7 @@ class ActionModule(Action):
         nodes, problems = survey.describe_host(self.host, plan, side, look)
         hosts = AnsibleHosts(self, plans, self._group, windows_migration.open_source)
         usage = {node.name: hosts.call(node, "inspect", {"counts": wish.is_back}) for node in nodes if is_new}
-        # The way back accepts a lost majority, which a later site must not be able to start beside the old cluster.
-        needs_hold = is_new and wish.is_back and survey.could_be_started(look)
-        return {"look": look, "nodes": nodes, "problems": problems, "usage": usage, "needs_hold": needs_hold}
+        return {"look": look, "nodes": nodes, "problems": problems, "usage": usage}
 
     def _recall_situation(self) -> tuple[Situation, AnsibleHosts]:
         """Return what this run has found on all hosts at its beginning, and the way to them."""
@@ -157,6 +154,7 @@ class ActionModule(Action):
                 gossip=Gossip(*gossip[cluster]),
                 problems=[read_problem(problem) for each in own for problem in each.get("problems", ())],
                 voters=len(list_voting_nodes(plan)),
+                startable=[host for host in plan["hosts"] if found[host].get("could_start")],
             )
 
         usage = {

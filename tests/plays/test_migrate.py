@@ -70,7 +70,7 @@ def test_a_cluster_migrates_with_its_events_and_returns(tmp_path: Path) -> None:
 
         assert append(f"{NEW}:2113", late := str(uuid.uuid4())) == 201
         play("remove", "new", "stop_cluster=new")  # it has no hold, so site could start it beside the old cluster
-        assert "not deployed" in play(
+        assert "without a hold" in play(
             "migrate", "new", "migrate_back=true", "stop_cluster=new", "lost=new1", fails=True
         )
         play("site", "new")

@@ -46,19 +46,19 @@ class Inspection(es_migrate.ActionModule):
     ("found", "lost", "silent"),
     [
         (DEAD_DISK, ["one"], "Input/output error"),
-        ({"nodes": [], "problems": PROBLEMS}, ["one"], "this node is not deployed"),
+        ({"look": {}, "nodes": [], "problems": PROBLEMS}, ["one"], "this node is not deployed"),
         ({"nodes": [], "problems": PROBLEMS}, ["two"], ""),
         ({"nodes": [NODE._replace(is_running=True)], "problems": PROBLEMS}, ["one"], ""),
         ({"nodes": [NODE], "problems": []}, ["one"], ""),
-        ({"nodes": [], "problems": PROBLEMS, "needs_hold": True}, ["one"], ""),
     ],
-    ids=["dead disk", "reinstalled", "not declared", "its node runs", "intact", "site could start it"],
+    ids=["dead disk", "reinstalled", "not declared", "its node runs", "intact"],
 )
 def test_which_host_is_left_out(monkeypatch: pytest.MonkeyPatch, found: t.Any, lost: list[str], silent: str) -> None:
     stored: dict[str, t.Any] = {}
     monkeypatch.setattr(notes, "store", stored.__setitem__)
     Inspection(found, lost)._inspect()
     assert stored["migrate host one"]["silent"] == silent
+    assert bool(stored["migrate host one"].get("could_start")) == (found is DEAD_DISK)  # whose data are unknown
 
 
 @pytest.mark.parametrize(("lost", "runs"), [([], False), (["one"], True)], ids=["not declared", "its node runs"])

@@ -31,6 +31,7 @@ class Cluster(t.NamedTuple):
     """One of the two clusters. ``nodes``: those of the hosts that have answered. ``silent``: why the others have not.
 
     ``problems``: why the services of its hosts cannot be stopped or started. ``voters``: those of the inventory.
+    ``startable``: hosts that answer although they are declared lost, and may have data without a hold.
     """
 
     name: str
@@ -41,6 +42,7 @@ class Cluster(t.NamedTuple):
     gossip: Gossip = Gossip()
     problems: t.Sequence[Problem] = ()
     voters: int = 0
+    startable: t.Sequence[str] = ()
 
     @property
     def hosts(self) -> list[str]:
@@ -205,6 +207,12 @@ def _check_new_can_be_stopped(now: Situation, wish: Wish) -> t.Iterator[Problem]
     elif new.gossip.leader or new.gossip.followers:
         text = f"too few hosts of {new.name} answer to keep it from taking writes: {_list_silent(new)}"
         yield Problem("machine-unreachable", text, f"{UNCHANGED}. Bring one of them back, or switch them off for good")
+    elif new.startable:
+        text = f"these hosts may have data without a hold, so they could start beside {now.old.name}"
+        hint = f"{UNCHANGED}. Switch them off for good, and run the same command again"
+        site = Playbook("site", limit=new.startable)
+        remedies = [] if now.old.free else [Remedy("Or deploy them again, to keep their events", site, Again())]
+        yield Problem("machine-unreachable", text, hint, ", ".join(new.startable), remedies)
     elif wish.stop_cluster != new.name:
         text = f"a majority of {new.name} is lost, so its events cannot be counted, and it cannot be kept down"
         again = Remedy("If these hosts never return", Again({"stop_cluster": new.name}), discards="their events")
@@ -238,7 +246,8 @@ def _check_reached(cluster: Cluster, lost: t.Sequence[str], *, may_lose: bool = 
     silent = [host for host in cluster.silent if host not in lost]
     if not cluster.has_majority or (silent and not may_lose):
         reasons = _list_silent(cluster) or f"its nodes have a ClusterSize that needs {cluster.needed} in the inventory"
-        some = "a majority of the nodes" if cluster.enough == cluster.needed else f"{cluster.enough} nodes"
+        has_spares = cluster.nodes and cluster.enough > cluster.needed
+        some = f"{cluster.enough} nodes" if has_spares else "a majority of the nodes"
         needed = some if may_lose else "all hosts"
         text = f"this step needs {needed} of {cluster.name}: {reasons}"
         yield Problem("machine-unreachable", text, f"{UNCHANGED}. Bring them back, and run the playbook again")

@@ -145,9 +145,12 @@ def _report_removed(name: str, config: str, cluster: str, side: Side, hold: t.Ma
     lost = Again({"lost": ",".join(dict.fromkeys([*side.lost, name.partition("/")[0]]))})
     if side.group == side.new_group:
         remove = Playbook("remove", {"stop_cluster": cluster, "database_remove_data": cluster})
-        purpose = "If no client has written to this cluster, to begin again"
+        purpose = "If you need none of this cluster's events, to begin again"
         anew = Remedy(purpose, remove, Playbook("site"), discards=f"all data of {cluster}")
-        remedies = [Remedy("If the new cluster has been started, to go on without this host", lost), anew]
+        remedies = [
+            Remedy("To go back without this host, or to finish a switch that has started the others", lost),
+            anew,
+        ]
     else:
         purpose = (
             "Or export the new events, switch the new hosts off for good, "

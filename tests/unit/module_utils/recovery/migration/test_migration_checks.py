@@ -161,6 +161,20 @@ def test_lost_nodes_must_be_too_few_to_elect_a_leader_even_if_the_cluster_has_sp
     assert decision.decide(one_spare, Wish("old", lost=["old4"])).steps
 
 
+@pytest.mark.parametrize("is_old_down", [True, False])
+def test_the_way_back_refuses_a_lost_majority_that_could_be_started(is_old_down: bool) -> None:
+    now = make_situation({}, hold="migrate", group="new", is_running=not is_old_down)
+
+    def go_back(*lost: str) -> decision.Decision:
+        nodes = [node for node in now.new.nodes if node.host not in lost]
+        new = now.new._replace(nodes=nodes, silent=dict.fromkeys(lost, "not deployed"), startable=lost)
+        return decision.decide(now._replace(new=new), Wish("new", is_back=True, lost=lost))
+
+    assert go_back("new1").steps
+    (problem,) = go_back("new1", "new2").problems
+    assert (problem.where, bool(problem.remedies)) == ("new1, new2", is_old_down)
+
+
 def test_the_way_back_does_not_release_the_holds_of_another_migration() -> None:
     decided = decision.decide(make_situation({}, hold="migrate", group="other"), Wish("new", is_back=True))
     assert (decided.steps, decided.problems[0].code) == ((), "held")
