@@ -342,6 +342,218 @@ releases:
         name: es_take_over
         namespace: null
     release_date: '2026-12-26'
+  2.10.0:
+    changes:
+      bugfixes:
+      - '**If you have already upgraded a cluster from 3.x, rebuild its indexes.**
+        For one host after the other, run ``stop --limit HOST``, delete the file ``indexmap``
+        in the node''s index directory, run ``start --limit HOST``, and wait until
+        ``status`` shows the node in sync. Events that were appended to a hard-deleted
+        stream since are hidden afterwards. See "Rebuilding the indexes" in the upgrade
+        guide.'
+      - The examples of a condition for followers could run on the leader if the inventory
+        did not tell the nodes' hosts, and failed in a cluster without a leader. If
+        you have copied ``master.host != inventory_hostname``, replace it with the
+        condition in the README.
+      - Use ``ansible_shell_type`` and ``ansible_shell_executable`` of a host also
+        where a task of another host logs in to it.
+      - adopt - an inventory with a variable that must be corrected lacked the servers'
+        other options. Problems of the plan are now those of the finished inventory,
+        with their remedies. A stopped manager on Windows is reported, and no longer
+        left out.
+      - adopt - for managers on Windows, the inventory could lack options, a default
+        ``Db``, or nodes at a second address, and ``site`` then removed them. It now
+        has the options from files, system variables, watchdog lines and defaults,
+        however their paths are spelled.
+      - backup_import - a later copy of the same log was stored in full again. Imports
+        now share their complete chunks as hard links.
+      - es_config - accept the section ``LdapsAuth`` before 24.6, and do not warn
+        that the server skips it.
+      - 'es_gossip_facts, es_service - ask the nodes that a manager lists at their
+        internal address if they have ``GossipOnExt: false``. Before, a healthy cluster
+        seemed to have lost its quorum.'
+      - es_preflight - on Windows, it now returns ``unreached_peers``, ``absent_user``,
+        ``absent_group`` and ``absent_home``, as documented.
+      - es_service - ``reloaded`` accepts a new CA or common name under ``serial``
+        again. A refusal says that the node would load the files at its next start,
+        and prints the command that reloads all nodes.
+      - es_service - ``started`` only warns of a node that ran before the play and
+        makes no progress, so that a later task can repair it.
+      - es_service - a leader whose data were copied to another directory is no longer
+        stopped for having another database.
+      - es_service - a node that becomes a cluster of one is also stopped if its start
+        script writes the configuration.
+      - es_service - a property that ``systemctl set-property`` has set is no longer
+        reported as a pending restart.
+      - es_service - a rolling restart fails once a majority of the nodes has restarted
+        without finding a leader.
+      - es_service - a single node is restarted if it hangs and its configuration
+        has changed, or if it uses the Kontrol Plane.
+      - es_service - after a rollback, the error no longer says that the failed version
+        "was left running".
+      - es_service - do not take a manager's node for a single one while gossip lists
+        it as a live member of a cluster.
+      - es_service - on Linux, a node whose data were last used by another version
+        now rebuilds an index that it would misread, also outside an upgrade. Examples
+        are a start with ``preflight_last_version``, and a data directory that was
+        copied back from before an upgrade.
+      - es_service - on Windows, a restart no longer changes the start type "Automatic"
+        to "Automatic (Delayed Start)".
+      - es_service - on Windows, accept relative paths in ``WatchdogConfig`` and in
+        the watchdog file.
+      - es_service - on Windows, read the options in the system's environment variables
+        and in the watchdog file. With ``ClusterSize`` in a variable, all nodes could
+        be stopped without a quorum check.
+      - es_service - on Windows, refuse a restart with one address for two listeners,
+        as on Linux.
+      - es_service - on Windows, refuse a restart with which a node would leave the
+        database that it has open. Before, the first restart of a service that was
+        set up by hand could start an empty database.
+      - es_service - on Windows, refuse a stop while a dependent service runs, and
+        restore the start type after a failed stop. Before, the service kept running,
+        but was disabled.
+      - es_service - the wait for a starting node now counts processor time as progress,
+        and goes on when the node restarts to truncate its log. On a slow host, ``restore``
+        and the upgrades gave up on a node that was indexing cached chunks. A switchover
+        also waits longer for a node that it sees restart.
+      - es_service - without ``executable``, a task could succeed on an empty database,
+        which accepts the default password. It now recognises a database by its content,
+        and fails after a mount over the data or a wrong ``Db``, also if ``stopped``
+        or a package has stopped the node.
+      - es_service and the playbooks - with systemd 243 to 247, as on Debian 11, a
+        node was stopped although systemd would refuse its unit. Newer versions did
+        not judge a drop-in that the task was about to write.
+      - 'es_service, site - refuse a PKCS #12 file with an RSA key and the root certificate,
+        and a PKCS #8 key before 23.6. The node was stopped, and could not start.'
+      - es_service, site, rolling_upgrade - refuse a certificate that nodes reject
+        from 23.10 on, because it has no subject or its common name is not a valid
+        DNS name, such as ``orders_node``. Before 23.10, ``site`` warns with ``certificate-common-name``.
+      - es_urlacl - keep the permissions of other accounts that share a URL with ``user``,
+        and warn when a URL is taken from an account. The option ``sddl`` still sets
+        the exact descriptor.
+      - es_watchdog - do not answer a relative path with advice for Windows.
+      - full_stop_upgrade - the commands that it prints to go back after a failure
+        now work with the inventory of the upgrade. For this, ``start`` and ``site``
+        accept ``upgrade_abandon``. The error is plain text, and its commands name
+        the inventory.
+      - preflight - for running managers on Windows, the advice no longer leads from
+        ``no-manager`` to ``take_over``, which cannot replace them.
+      - restore - if a server before 22.10 had scavenged a log before its import,
+        each later restore to a point rebuilt the index.
+      - restore - the restore of an import made each node rebuild its whole index.
+        A node now keeps its index for the part of the log that it already has.
+      - restore, clone - the index of a backup or of a node's old data was used even
+        by a version that misreads it, so that hard-deleted streams of 3.x could come
+        back on 4.0. The node now rebuilds such an index.
+      - rolling_upgrade - the search of the log before a rollback now shows its progress.
+      - rolling_upgrade, full_stop_upgrade - an upgrade from a version before 3.9.3
+        could make a subscription group skip one event in silence. The run now names
+        the group and the event.
+      - rolling_upgrade, full_stop_upgrade - nodes now rebuild their index when they
+        leave 3.8 or earlier, when they go from 3.x to 4.0, and before 21.10 or later
+        if they still have an index table of 3.8 or earlier. With the old index, 3.9
+        and 4.0 could lose streams, hard-deleted streams came back from 4.0 on, and
+        22.10 did not start. The dry run estimates the time and the disk space.
+      - site - accepts a key file that begins with a byte order mark, as the server
+        does.
+      - site - on Windows, URL reservations that let the service's account listen
+        are kept, and missing ones are made for that account. They were all given
+        to LOCAL SERVICE, so that a manager with another account could not start again.
+        Such an account can now also run the version that an upgrade installs.
+      - site - on Windows, a ``Db`` that would leave the data behind is also refused
+        if the node has it from a default, a variable or its watchdog line. An inventory
+        that lacks the password of a node's certificate or of its LDAP section is
+        refused (``secret-missing``).
+      - site - with ``preflight_last_version``, a host that goes back to a version
+        with managers loses the stopped service of the newer node. That service started
+        at the next boot, and made a second ``full_stop_upgrade`` fail with ``no-quorum``.
+      - site, start - on Windows, an inventory of 5.x or earlier was accepted for
+        stopped nodes that had been upgraded to a later version, so the old server
+        could start on their data. It is now refused, as on Linux.
+      - site, start, restore - a drop-in that lets the node write to another directory
+        no longer causes ``not-writable-in-unit``. ``restore``, ``repair`` and ``patch``
+        make that check before they stop a node.
+      - upgrade_plan - the plan did not say that ``insecure`` ends users and ACLs,
+        that old TCP clients cannot discover later versions, or that TCP needs a licence
+        from 24.2 on. It wrongly said that 24.10 does not start with an index of 3.8
+        or older.
+      known_issues:
+      - backup_verify, migrate - the temporary node runs as root if root owns the
+        host's database.
+      - migrate - a new cluster of 5.x has no TLS, so the old cluster's password reaches
+        it unencrypted. The playbook warns of that.
+      - migrate - on real servers, it has run only from 3.4.0 to 5.0.11 on Linux.
+        Later versions and Windows have run with a stand-in. Read the result of its
+        rehearsal before you switch.
+      major_changes:
+      - The new playbook ``migrate`` brings a cluster of 3.4 to 5.0, on Linux or Windows,
+        to a later version on new Linux hosts in one step. It copies and indexes the
+        log while the old cluster runs, rehearses with a trial node, switches with
+        a short outage, and can go back.
+      minor_changes:
+      - The rules for restarts with ``es_service`` now stand in one chapter, "Restarting
+        with the handler". The chapter on managers has examples of several nodes on
+        one host, and of two network interfaces.
+      - Windows - ``eventstore_program_dirs``, ``eventstore_manager_config``, ``eventstore_watchdog_config``,
+        ``eventstore_start_at_boot``, and the keys ``config`` and ``arguments`` of
+        ``eventstore_nodes`` describe managers that were installed by hand. ``adopt``
+        sets them, so such a cluster can be restarted and upgraded without the archive
+        of its running version.
+      - adopt - with ``eventstore_inventory_group``, the cluster is written as that
+        child group of ``eventstore``, so that the file can be used unchanged in an
+        inventory with several clusters.
+      - es_config - warn of one port for two listeners, and of ``GossipSeed`` while
+        ``DiscoverViaDns`` is true.
+      - restore, clone - an import that has recorded an earlier server version can
+        be restored on any later one. It was refused unless one upgrade led there.
+      - rolling_upgrade, full_stop_upgrade - a hop from 5.x or earlier makes the same
+        checks. It refuses to begin if events would be lost, unless ``accept_loss``
+        has the code of that finding.
+      - site - certificates that the collection issues cover ``eventstore_cluster_dns``,
+        so that clients can discover the cluster by that name. Existing certificates
+        get it at their next renewal.
+      - upgrade_plan - for 5.x and earlier, it now reads the log of a follower and
+        asks every node. It names the streams, subscription groups, projections and
+        TCP clients that later versions treat differently, with the cure, and recommends
+        ``migrate``. ``eventstore_report`` writes the full lists as HTML.
+      release_summary: This release is for owners of a cluster of 3.4 to 5.0. The
+        new playbook ``migrate`` brings such a cluster to a supported server in one
+        step, with a way back, and ``adopt`` keeps the settings of managers that were
+        installed by hand. If you have upgraded a cluster from 3.x, rebuild its indexes;
+        if you have used ``remove``, delete the private keys that it left. Both are
+        described below.
+      security_fixes:
+      - backup_verify - the test node ran as root if root owned the backup's files,
+        as after ``cp -r``. It now runs as the owner of the host's data. If only root
+        can work in the backup directory, as on an SMB share without ``uid=``, ``backup_verify``
+        and ``clone`` use a copy on the data disk.
+      - remove - left the node's private key on the host, which gives full access
+        to the cluster until its certificate expires, and saved copies of configuration
+        files with their secrets. It now deletes them, and names the secrets that
+        it keeps because the controller cannot replace them. On hosts that you removed
+        earlier, delete ``.certs-*`` and ``*~`` in the configuration directory, by
+        default ``/etc/eventstore``.
+    fragments:
+    - 2.10.0.yml
+    - adopt-keeps-everything.yml
+    - certificate-forms.yml
+    - handler-database.yml
+    - index-of-another-version.yml
+    - later-imports.yml
+    - manual.yml
+    - migrate.yml
+    - old-index.yml
+    - preflight-results.yml
+    - remove-secrets.yml
+    - upgrade-checks.yml
+    - wait-for-indexing.yml
+    - way-back-from-the-full-stop.yml
+    - windows-by-hand.yml
+    modules:
+    - description: Internal \- Run one step of the migration to a new cluster
+      name: es_migrate
+      namespace: ''
+    release_date: '2027-01-03'
   2.2.0:
     changes:
       release_summary: 'Most playbooks now work on simulated Windows hosts; none has
@@ -1208,26 +1420,26 @@ releases:
         for a single node, and be stopped without the quorum check.
       - es_service - a restart is no longer refused because a process that the node
         has just started has the database open.
-      - es_service - several fixes for units. A restart applies a unit's first drop-in,
-        lets stop commands and slow dependent units finish, and starts indirect dependants
-        again. It accepts a harmless change beside a start script. ``started`` accepts
-        a node that ``stopped`` has stopped, and waits for one that systemd has started
-        at boot. A task can again keep a former unit disabled, or remove a variable
-        or an argument, and no longer drops a manager's ``--node-executable``.
       - es_service - asking KurrentDB 26 for its version could delete the node's old
         log files, also in check mode.
+      - es_service - clearer messages. Refusals name ``cluster.override`` correctly,
+        and suggest only playbooks that the inventory can run. The progress of a restart
+        omits healthy nodes, and a restart warns if it keeps another version than
+        the inventory names.
       - es_service - it accepts comments and trailing commas in ``config/*.json``,
         Red Hat's ``ca-bundle.trust.crt`` among the CAs, and arguments such as ``--KurrentDB:Section:Name``.
         With ``DisableTls``, it says that the option is unsupported instead of asking
         for a certificate.
       - es_service - on Windows, ``state=absent`` refuses a missing ``executable``
         before it stops the manager.
-      - es_service - clearer messages. Refusals name ``cluster.override`` correctly,
-        and suggest only playbooks that the inventory can run. The progress of a restart
-        omits healthy nodes, and a restart warns if it keeps another version than
-        the inventory names.
       - es_service - refuses a restart into a series that has removed an option of
         the file, and accepts KurrentDB on ``/var/lib/eventstore`` without ``Db``.
+      - es_service - several fixes for units. A restart applies a unit's first drop-in,
+        lets stop commands and slow dependent units finish, and starts indirect dependants
+        again. It accepts a harmless change beside a start script. ``started`` accepts
+        a node that ``stopped`` has stopped, and waits for one that systemd has started
+        at boot. A task can again keep a former unit disabled, or remove a variable
+        or an argument, and no longer drops a manager's ``--node-executable``.
       - es_service and the playbooks - a node is no longer stopped if systemd would
         refuse its unit, or if a file, directory or account that the unit names is
         missing.
