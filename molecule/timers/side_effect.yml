@@ -103,7 +103,7 @@
 
     - name: Make the cluster a copy of another one, from the backup that was taken away
       ansible.builtin.shell: |
-        cd /run && {{ timers_play }}/clone.yml -e eventstore_backup_schedule= -e "backup_name=$(machine exec node1 ls /srv/away)" \
+        cd /run && {{ timers_play }}/clone.yml -e eventstore_backup_schedule= -e "backup_name=$(machine exec node1 ls /srv/away | head -n 1)" \
           -e eventstore_clone_of=orders -e clone_password=changeit -e eventstore_admin_password=of-staging -e stop_cluster=cluster1 \
           -e restore_again=cluster1
       changed_when: true
