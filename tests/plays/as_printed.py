@@ -9,14 +9,9 @@ supplies only what a document cannot: the package, its checksum, the passwords, 
 
 from __future__ import annotations
 
-import contextlib
 import json
-import os
-import pty
 import re
-import subprocess
 import sys
-import textwrap
 import uuid
 from datetime import datetime, timezone
 
@@ -24,7 +19,6 @@ import yaml
 
 from tests.doubles.hosts.company import (
     ADDRESSES,
-    DOMAIN,
     HERE,
     HOME,
     JUMP,
@@ -37,24 +31,11 @@ from tests.doubles.hosts.company import (
     run,
     serve_storage,
 )
+from tests.plays.reader import PASSWORDS, Reader, read_blocks, read_commands
 
 DEPLOY = (ROOT / "docs/docsite/rst/guide_deploy.rst").read_text(encoding="utf-8")
 REPOSITORY = (ROOT / "docs/docsite/rst/guide_repository.rst").read_text(encoding="utf-8")
 UNDO = (ROOT / "docs/docsite/rst/guide_undo.rst").read_text(encoding="utf-8")
-PASSWORDS = {"admin": "secret-of-admin", "ops": "secret-of-ops"}
-VAULT_KEY = "secret-of-the-vault"
-PROMPTS = {b"Vault password: ": VAULT_KEY, b"password for user 'admin':": PASSWORDS["admin"]}
-
-
-def read_blocks(guide: str, language: str) -> list[str]:
-    """Return the code blocks of a guide that are in one language."""
-    found = re.findall(rf"^( *)\.\. code-block:: {language}\n((?:\1 +.*\n|\n)+)", guide, re.MULTILINE)
-    return [textwrap.dedent(block).strip() for _indent, block in found]
-
-
-def read_commands(guide: str) -> list[str]:
-    """Return the shell commands of a guide, with their continuation lines and without sample output."""
-    return re.findall(r"^\$ (.*(?:\n +.*)*)", "\n".join(read_blocks(guide, "console")), re.MULTILINE)
 
 
 def read_inventory() -> str:
@@ -65,65 +46,11 @@ def read_repository_variables() -> dict[str, object]:
     return dict(yaml.safe_load(read_blocks(REPOSITORY, "yaml")[0]))
 
 
-class Reader:
-    """An operator who can log in to three empty hosts, and has saved the inventory and the package."""
-
-    def __init__(self, inventory: str, venv: str) -> None:
-        company = Company()
-        company.firewall("accept")
-        self.write = company.write
-        logins = [f"Host {ip}\nHostKeyAlias {name}.{DOMAIN}\n" for name, ip in {**ADDRESSES, "jump": JUMP}.items()]
-        self.write(".ssh/config", "User deploy\n" + "".join(logins))
-        self.write("sudo-password", SUDO_PASSWORD)
-        self.write("vault-password", VAULT_KEY)
-        self.write("ansible.cfg", "[defaults]\nbecome_password_file = sudo-password\n")
-        for program in ("ansible", "ansible-galaxy", "ansible-playbook", "ansible-vault"):
-            self.write(f"bin/{program}", f'#!/bin/sh\nexec {venv}/bin/python {venv}/bin/{program} "$@"\n')
-            (HOME / "bin" / program).chmod(0o755)
-        _path, checksum = company.package(
-            yaml.safe_load(inventory)["eventstore"]["vars"]["eventstore_version"], "files"
-        )
-        self.write("hosts.yml", inventory.replace("sha256:…", checksum))
-        (vault,) = (block for block in read_blocks(DEPLOY, "yaml") if block.startswith("vault_"))
-        self.write("typed", re.sub(r'(vault_(\w+)_password: ")…', lambda found: found[1] + PASSWORDS[found[2]], vault))
-        self.environment = {
-            "HOME": str(HOME),
-            "TMPDIR": str(HOME),
-            "PATH": f"{HOME}/bin:/usr/bin:/bin",
-            "LANG": "C.UTF-8",
-            "ANSIBLE_NOCOLOR": "1",
-            "EDITOR": "cp typed",
-        }
-
-    def enter(self, command: str) -> str:
-        """Run a command, answer its prompts, and return its output. It must succeed and reveal no password."""
-        print(f"$ {command}", flush=True)
-        keyboard, terminal = pty.openpty()
-        output = b""
-        with subprocess.Popen(
-            ["/usr/bin/setsid", "--ctty", "bash", "-ec", command],
-            cwd=HOME,
-            env=self.environment,
-            user=OPERATOR,
-            group=OPERATOR,
-            extra_groups=[],
-            stdin=terminal,
-            stdout=terminal,
-            stderr=terminal,
-        ) as shell:
-            os.close(terminal)
-            with contextlib.suppress(OSError):  # Linux reports a closed terminal as EIO
-                while piece := os.read(keyboard, 65536):
-                    output += piece
-                    for prompt, answer in PROMPTS.items():
-                        if output.endswith(prompt):
-                            os.write(keyboard, f"{answer}\n".encode())
-        os.close(keyboard)
-        text = output.decode().replace("\r", "")
-        print(text, flush=True)
-        assert shell.returncode == 0, command
-        assert re.findall(r"secret-of-|REDACTED|DEPRECATION|reserved name", text) == [], command
-        return text
+def prepare_reader(venv: str) -> Reader:
+    reader = Reader(Company(), venv)
+    reader.save_inventory("hosts.yml", read_inventory())
+    reader.type_passwords(read_blocks(DEPLOY, "yaml")[1])
+    return reader
 
 
 def request(node: str, path: str, *arguments: str, login: str = f"admin:{PASSWORDS['admin']}") -> tuple[int, str]:
@@ -176,7 +103,7 @@ def check_leftovers(*with_secrets: str) -> None:
 
 def follow_deployment_guide(venv: str) -> None:
     """Install the last commit from a fresh clone, and deploy."""
-    reader = Reader(read_inventory(), venv)
+    reader = prepare_reader(venv)
     run("git", "clone", "--quiet", "--depth=1", ROOT.as_uri(), HOME / "clone")
     run("chown", "-R", OPERATOR, HOME / "clone")
     run("rm", "-r", HOME / ".ansible/collections")
@@ -232,7 +159,7 @@ def deploy(reader: Reader) -> str:
 
 def follow_repository_guide(venv: str) -> None:
     """Deploy, and add the guide's backup repository, on storage in the box."""
-    reader = Reader(read_inventory(), venv)
+    reader = prepare_reader(venv)
     site = deploy(reader)
     for host in ADDRESSES:
         install = f"{HERE}/machine exec {host} sh -c 'cat >/usr/bin/rclone; chmod 755 /usr/bin/rclone'"
@@ -248,7 +175,7 @@ def follow_repository_guide(venv: str) -> None:
 
 def follow_undo_guide(venv: str) -> None:
     """Deploy, make a mistake, and undo it in each way."""
-    reader = Reader(read_inventory(), venv)
+    reader = prepare_reader(venv)
     deploy(reader)
 
     reader.environment |= {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # as the quick start advises
