@@ -8,8 +8,8 @@ import os
 import time
 import typing as t
 from datetime import datetime
+from pathlib import Path
 
-from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
@@ -30,7 +30,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade 
     encryption,
     way_back,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import Search
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import (
+    Search,
+    find_new_appends,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import (
     SUFFIX,
     Note,
@@ -39,6 +42,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import assessment
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import REGISTERED
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import locate_data
 from ansible_collections.eventstore.cluster.plugins.modules.es_upgrade import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
@@ -49,7 +53,6 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.own_group import add_group_to_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import read_given
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_checks import Rollback, Upgrade
@@ -280,14 +283,11 @@ class ActionModule(HostAction):
         machine = self.plan["hosts"][host]
         if machine["platform"] == "windows":
             return Search(unknown="the log of a Windows host cannot be searched")
-        data = [locate_data(node).db for node in machine["nodes"] if node["name"] == node_name]
+        data = next(locate_data(node).db for node in machine["nodes"] if node["name"] == node_name)
         try:
-            with visit_host(self, host) as visitor:
-                visitor.shows_progress = True
-                result = visitor.run_module({"step": "search", "data": data, "position": position})
-        except AnsibleError as error:
-            result = {"msg": error.message}
-        return Search(**result["search"]) if "search" in result else Search(unknown=f"{host}: {result.get('msg')}")
+            return upgrade_scan.call_on(self, host, find_new_appends, Path(data), position)
+        except ModuleFailed as error:
+            return Search(unknown=f"{host}: {error}")
 
     def _list_old_hosts(self) -> list[str]:
         """Return the hosts with a voting node that this run has yet to upgrade."""

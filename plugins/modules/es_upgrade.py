@@ -25,11 +25,8 @@ options:
       - V(finish) makes the checks at the end, once for all hosts.
       - V(forget) removes the note from this host, and the indexes that the upgrade has set aside.
       - V(plan) reports what the upgrade in the variable C(upgrade_plan) will meet, once for all hosts.
-      - V(search) and V(checkpoints) read the log of this host from O(position) on, V(scan) reads all of it, and
-        V(ask) queries a node of this host. Other steps use them.
     type: str
-    required: true
-    choices: [inspect, review, note, turn, finish, forget, plan, search, checkpoints, scan, ask]
+    choices: [inspect, review, note, turn, finish, forget, plan]
   hosts:
     description: The hosts that change their version next.
     type: list
@@ -39,7 +36,7 @@ options:
     description: The C(cluster) of the plan with which the nodes run now, if that is not C(preflight_plan).
     type: dict
   path:
-    description: The file of the note, or the cache of a scan. The action plugin sets it.
+    description: The file of the note. The action plugin sets it.
     type: path
   content:
     description: The text of the note. The action plugin sets it.
@@ -55,19 +52,8 @@ options:
     type: list
     elements: path
     default: []
-  position:
-    description: Where the search of the log begins. The action plugin sets it.
-    type: int
-    default: 0
-  question:
-    description: The node to query, and what to ask it. The action plugin sets it.
-    type: dict
-  user:
-    description: The user of the database for O(question). The action plugin sets it.
-    type: str
-    default: ""
-  password:
-    description: The password of O(user). The action plugin sets it.
+  call:
+    description: A function to run on the host, in place of a O(step). The action plugin sets it.
     type: str
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -94,74 +80,40 @@ paused:
   type: bool
 """
 
-import os
 import time
 import typing as t
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.chunks import read_chunk
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import find_new_appends
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import scan_log
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
-    ask_own_node,
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import new_appends
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import (
+    log_checks,
+    node_checks,
+    survey,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.survey import (
-    list_checkpoints_at_elections,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish
 
-NICE = 10  # the server comes first
+CALLED_FILES = (log_checks, new_appends, node_checks, survey)  # Ansible sends only what is imported
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
-    "step": {
-        "type": "str",
-        "required": True,
-        "choices": [
-            "inspect",
-            "review",
-            "note",
-            "turn",
-            "finish",
-            "forget",
-            "plan",
-            "search",
-            "checkpoints",
-            "scan",
-            "ask",
-        ],
-    },
+    "step": {"type": "str", "choices": ["inspect", "review", "note", "turn", "finish", "forget", "plan"]},
     "hosts": {"type": "list", "elements": "str", "default": []},
     "cluster": {"type": "dict"},
     "path": {"type": "path"},
     "content": {"type": "str", "default": ""},
     "data": {"type": "list", "elements": "path", "default": []},
     "indexes": {"type": "list", "elements": "path", "default": []},
-    "position": {"type": "int", "default": 0},
-    "question": {"type": "dict"},
-    "user": {"type": "str", "default": ""},
-    "password": {"type": "str", "no_log": True},
+    "call": {"type": "str", "no_log": True},
 }
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
-    if params["step"] == "scan":
-        os.nice(NICE)
-        cache = Path(params["path"]) if params["path"] else None
-        index = Path(params["indexes"][0]) if params["indexes"] else None
-        return {"changed": False, "scan": scan_log(Path(params["data"][0]), cache=cache, index=index)}
-    if params["step"] == "ask":
-        admin = Admin(None, params["user"], params["password"] or "")
-        return {"changed": False, "answers": ask_own_node(params["question"], admin)}
-    if params["step"] == "checkpoints":
-        found = list_checkpoints_at_elections(Log(Path(params["data"][0])), params["position"])
-        return {"changed": False, "checkpoints": found}
-    if params["step"] == "search":
-        return {"changed": False, "search": find_new_appends(Path(params["data"][0]), params["position"])._asdict()}
+    if params.get("call"):
+        return calls.serve(params["call"], check_mode=check)
     path = Path(params["path"])
     stored = path.read_text("utf-8", "replace") if path.exists() else ""
     if params["step"] == "inspect":
@@ -190,7 +142,7 @@ def _read_chunk_size(directory: Path) -> int:
 
 
 def main() -> None:
-    module = DiscreetModule(argument_spec=ARGUMENTS, supports_check_mode=True)
+    module = DiscreetModule(argument_spec=ARGUMENTS, required_one_of=[("step", "call")], supports_check_mode=True)
     finish(module, lambda: run(module.params, check=module.check_mode))
 
 

@@ -6,15 +6,17 @@ from __future__ import annotations
 
 import hashlib
 import typing as t
+from pathlib import Path
 
 from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import MASTERS
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import transport
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog, survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
     Assessment,
     Finding,
@@ -23,12 +25,16 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import (
     LogScan,
     name_skipped_event,
+    scan_running_log,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
     NodeAnswers,
     Question,
     ask_node,
+    ask_own_node,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import locate_data
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
@@ -40,7 +46,8 @@ if t.TYPE_CHECKING:
         MemberFacts,
     )
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import NodePlan, Plan
-    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Arguments, Result
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host.calls import P, R
+    from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action
 
 MODULE = "eventstore.cluster.es_upgrade"
 CACHE = "~/.cache/eventstore.cluster"
@@ -81,9 +88,13 @@ def ask_nodes(action: Action, plan: Plan, gossip: ClusterFacts, scan: LogScan | 
             tcp_port=int(options.get("ExtTcpPort") or _TCP_PORT),
             log=node.planned["log"],
         )
-        arguments = {"step": "ask", "question": question, "user": operator.user, "password": operator.password or None}
-        result = {} if node.is_on_windows else _run_on(action, member["host"], arguments)
-        answers.append(result.get("answers") or _ask_from_here(node, question, str(result.get("msg"))))
+        if node.is_on_windows:
+            answers.append(_ask_from_here(node, question, ""))
+            continue
+        try:
+            answers.append(call_on(action, member["host"], ask_own_node, question, operator.user, operator.password))
+        except ModuleFailed as error:
+            answers.append(_ask_from_here(node, question, str(error)))
     return answers
 
 
@@ -93,14 +104,16 @@ def describe_skipped_events(action: Action, plan: Plan, gossip: ClusterFacts, po
     for node in _list_nodes(plan, gossip):
         if position is None or node.is_on_windows:
             continue
-        arguments = {"step": "checkpoints", "data": [locate_data(node.planned).db], "position": position}
-        result = _run_on(action, node.member["host"], arguments)
-        if "checkpoints" in result:
-            names = [name_skipped_event(group, number) for group, number in result["checkpoints"]]
-            problem = Finding(catalog.SUBSCRIPTION_SKIPS, names, len(names)).problem()
-            advice = "Check that the consumers have handled these events"
-            return [f"Checkpoints have moved during the upgrade, in {problem.text}. {advice}"] if names else []
-        reason = f"{node.member['host']}: {result.get('msg')}"
+        host, data = node.member["host"], Path(locate_data(node.planned).db)
+        try:
+            checkpoints = call_on(action, host, survey.list_checkpoints_at_elections, data, position)
+        except ModuleFailed as error:
+            reason = f"{host}: {error}"
+            continue
+        names = [name_skipped_event(group, number) for group, number in checkpoints]
+        problem = Finding(catalog.SUBSCRIPTION_SKIPS, names, len(names)).problem()
+        advice = "Check that the consumers have handled these events"
+        return [f"Checkpoints have moved during the upgrade, in {problem.text}. {advice}"] if names else []
     return [
         "A subscription group that wrote a checkpoint during the upgrade may have skipped the event at that "
         f"checkpoint. The log since the upgrade began was not checked for that: {reason}"
@@ -120,20 +133,20 @@ def _list_nodes(plan: Plan, gossip: ClusterFacts) -> list[_Node]:
 
 
 def _scan_one_log(action: Action, nodes: t.Sequence[_Node]) -> tuple[LogScan | None, list[str]]:
-    """Return the scan of the first log that can be read, and why those before it could not."""
+    """Return the scan of the first log that can be read, or else why none could."""
     reasons: list[str] = []
     for node in nodes:
         if node.is_on_windows or not node.member["in_sync"]:  # it may lack the latest metadata
             continue
         place, host = locate_data(node.planned), node.member["host"]
-        arguments: Arguments = {"step": "scan", "data": [place.db], "indexes": [place.index]}
+        cache = None
         if (node.member["writer_checkpoint"] or 0) > CACHED_BYTES:
-            arguments["path"] = f"{CACHE}/scan-{hashlib.sha256(place.db.encode()).hexdigest()[:16]}"
+            cache = Path(CACHE, f"scan-{hashlib.sha256(place.db.encode()).hexdigest()[:16]}")
         show(f"Checking the log of {node.member['name']}")
-        result = _run_on(action, host, arguments)
-        if "scan" in result:
-            return result["scan"], reasons
-        reasons.append(f"{host}: {result.get('msg')}")
+        try:
+            return call_on(action, host, scan_running_log, Path(place.db), index=Path(place.index), cache=cache), []
+        except ModuleFailed as error:
+            reasons.append(f"{host}: {error}")
     return None, reasons
 
 
@@ -163,10 +176,14 @@ def _ask_from_here(node: _Node, question: Question, failure: str) -> NodeAnswers
     return answers
 
 
-def _run_on(action: Action, host: str, arguments: Arguments) -> Result:
+def call_on(action: Action, host: str, function: t.Callable[P, R], /, *arguments: P.args, **keywords: P.kwargs) -> R:
+    """Run a function that es_upgrade ships on any Linux host of the inventory, or raise ModuleFailed."""
     try:
         with visit_host(action, host) as visitor:
             visitor.shows_progress = True
-            return t.cast("Result", visitor.run_module(arguments, module_name=MODULE))
+            result = visitor.run_module({"call": calls.pack(function, arguments, keywords)}, module_name=MODULE)
     except AnsibleError as error:
-        return {"msg": " ".join(error.message.split())}
+        result = {"msg": " ".join(error.message.split())}
+    if "answer" not in result:
+        raise ModuleFailed(result)
+    return t.cast("R", transport.decode(result["answer"]))

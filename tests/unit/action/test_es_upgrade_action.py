@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.pla
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note
 from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade as module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_checks
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_checks, upgrade_scan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_nodes import Leader
 from tests.advice import read_advice
 from tests.doubles.logs import Writer
@@ -129,8 +129,8 @@ class Cluster:
 @pytest.fixture
 def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Cluster:
     made = Cluster(tmp_path, WaitedTime(monkeypatch))
-    visitor = SimpleNamespace(run_module=lambda arguments: module.run(arguments, check=False))
-    monkeypatch.setattr(es_upgrade, "visit_host", lambda *_given: contextlib.nullcontext(visitor))
+    visitor = SimpleNamespace(run_module=lambda arguments, **_how: module.run(arguments, check=False))
+    monkeypatch.setattr(upgrade_scan, "visit_host", lambda *_given: contextlib.nullcontext(visitor))
     monkeypatch.setattr(HostAction, "act", lambda self: module.run(self._task.args, check=self._task.check_mode))
     monkeypatch.setattr(HostAction, "is_on_windows", False)
     for each in (es_upgrade, upgrade_checks):

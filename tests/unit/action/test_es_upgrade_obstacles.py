@@ -15,10 +15,11 @@ import pytest
 from ansible.errors import AnsibleConnectionFailure
 
 from ansible_collections.eventstore.cluster.plugins.action import es_upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import transport
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note, format_note
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients, log_checks
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade as module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
@@ -53,7 +54,8 @@ class Cluster:
     def visit(self, _action: object, host: str) -> t.Iterator[SimpleNamespace]:
         def run_module(arguments: dict[str, t.Any], module_name: str) -> dict[str, t.Any]:
             assert module_name.endswith(".es_upgrade")
-            self.calls.append((arguments["step"], host))
+            function = transport.find_definition(json.loads(arguments["call"])[0])
+            self.calls.append((function.__name__.partition("_")[0], host))
             defaults = {name: option.get("default") for name, option in module.ARGUMENTS.items()}
             try:
                 return dict(json.loads(json.dumps(module.run({**defaults, **arguments}, check=False))))
@@ -114,7 +116,7 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[Clust
         monkeypatch.setattr(upgrade_scan, "visit_host", made.visit)
         monkeypatch.setattr(es_upgrade, "show", made.shown.append)
         monkeypatch.setattr(es_upgrade, "Display", lambda: SimpleNamespace(warning=made.shown.append))
-        monkeypatch.setattr(module, "NICE", 0)
+        monkeypatch.setattr(log_checks, "NICE", 0)
         monkeypatch.setattr(procfs, "connections", list)
         yield made
 

@@ -14,15 +14,22 @@ import pytest
 from ansible.errors import AnsibleConnectionFailure
 
 from ansible_collections.eventstore.cluster.plugins.action import es_upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import transport
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import (
+    Search,
+    find_new_appends,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import (
     Note,
     format_note,
     parse_note,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import File
 from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade as module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files
 
 OLD, NEW = "24.10.14", "26.0.4"
@@ -216,13 +223,16 @@ def test_only_a_cluster_that_has_gained_tls_may_lack_the_password(
 
 def test_the_leaders_log_is_searched_or_else_unknown(play: Play, monkeypatch: pytest.MonkeyPatch) -> None:
     visitor = Mock()
-    visitor.run_module.side_effect = [{"search": {"end": 9}}, {"msg": "no sudo"}, AnsibleConnectionFailure("no route")]
-    monkeypatch.setattr(es_upgrade, "visit_host", lambda _action, host: contextlib.nullcontext({"es2": visitor}[host]))
+    answer = {"answer": transport.encode(Search(end=9))}
+    visitor.run_module.side_effect = [answer, {"msg": "no sudo"}, AnsibleConnectionFailure("no route")]
+    monkeypatch.setattr(
+        upgrade_scan, "visit_host", lambda _action, host: contextlib.nullcontext({"es2": visitor}[host])
+    )
     nodes = [{**PLAN["hosts"]["es2"]["nodes"][0], "name": name, "options": {"Db": f"/{name}"}} for name in "ab"]
     play.plan["hosts"] = {"es2": {"platform": "linux", "nodes": nodes}, "es3": {"platform": "windows"}}
     search = play.make("turn")._search_log
     assert [search("es2/b", 7).unknown for _answer in range(3)] == ["", "es2: no sudo", "es2: no route"]
-    visitor.run_module.assert_called_with({"step": "search", "data": ["/b"], "position": 7})
+    assert visitor.run_module.call_args.args == ({"call": calls.pack(find_new_appends, (Path("/b"), 7), {})},)
     assert "Windows" in search("es3/a", 7).unknown
 
 

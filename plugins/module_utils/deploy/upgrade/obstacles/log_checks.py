@@ -6,9 +6,11 @@ from __future__ import annotations
 
 import contextlib
 import math
+import os
 import re
 import time
 import typing as t
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.javascript import extract_code
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import contents
@@ -29,9 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     extend_survey,
 )
 
-if t.TYPE_CHECKING:
-    from pathlib import Path
-
+NICE = 10  # the server comes first
 SAMPLE = 100  # of the hard-deleted streams
 SAVE_BYTES = 16 * 1024**3  # an interrupted scan loses at most so much work
 LARGEST_OLD = LARGEST_NUMBERS[0]
@@ -91,6 +91,12 @@ def scan_log(
         ],
         unchecked=list(_list_unchecked(survey, log)),
     )
+
+
+def scan_running_log(directory: Path, *, index: Path, cache: Path | None) -> LogScan:
+    """Scan the log of a node of this host, at a low priority."""
+    os.nice(NICE)
+    return scan_log(directory, cache=Path(os.path.expanduser(cache)) if cache else None, index=index)
 
 
 def name_skipped_event(group: str, number: int) -> str:

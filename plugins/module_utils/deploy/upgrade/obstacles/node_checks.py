@@ -10,6 +10,7 @@ from pathlib import Path
 from urllib.parse import quote
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projections
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
@@ -25,7 +26,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
 )
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Result
 
 GONE = 410
@@ -81,9 +81,10 @@ def ask_node(
     return NodeAnswers(clients=clients, found=found, unchecked=list(dict.fromkeys(node.unchecked)))
 
 
-def ask_own_node(question: Question, admin: Admin) -> NodeAnswers:
+def ask_own_node(question: Question, user: str, password: str) -> NodeAnswers:
     """Ask a node of this host, and add the clients that the host's sockets and the node's text logs show."""
     target = Target(Endpoint.parse(question["address"], names=True), question["name"])
+    admin = Admin(None, user, password)
     deleted, groups, log = question["deleted"], question["groups"], question["log"]
     answers = ask_node(
         target, admin, question["version"], deleted=deleted, groups=groups, is_leader=question["is_leader"]

@@ -12,6 +12,7 @@ import itertools
 import re
 import typing as t
 from dataclasses import dataclass, field
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
@@ -114,12 +115,12 @@ def extend_survey(survey: Survey, log: Log, after_range: t.Callable[[], object])
     _find_quiet_streams(survey, log)
 
 
-def list_checkpoints_at_elections(log: Log, start: int) -> list[tuple[str, int]]:
+def list_checkpoints_at_elections(directory: Path, start: int) -> list[tuple[str, int]]:
     """List the groups that have written a checkpoint since a position, with the one that each new leader found."""
     current: dict[str, int] = {}
     found: set[tuple[str, int]] = set()
     with meter.step("reading the checkpoints of subscriptions", read_only=True):
-        for record in log.walk(start):
+        for record in Log(directory).walk(start):
             if record.kind == EPOCH:
                 found.update(current.items())
             elif record.stream < _AFTER_SYSTEM and (checkpoint := _read_checkpoint(record)):

@@ -11,7 +11,6 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import log_checks, survey
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import assess
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import scan_log
@@ -137,7 +136,7 @@ def test_the_checkpoints_that_a_new_leader_found(log: Old) -> None:
     log.checkpoint(b"s::g", 8)
     log.elect()
     log.checkpoint(b"s::g", 20)
-    assert survey.list_checkpoints_at_elections(Log(log.close()), start) == [("s::g", 8)]
+    assert survey.list_checkpoints_at_elections(log.close(), start) == [("s::g", 8)]
 
 
 def test_transactions(log: Old) -> None:
