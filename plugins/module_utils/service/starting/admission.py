@@ -91,6 +91,7 @@ class Admission:
             keeps_down=files.keeps_down,
             operation=peers.hold if peers else "",
             hold_owner=peers.hold_owner if peers else "",
+            hold_arguments=peers.hold_arguments if peers else {},
             release_hold=bool(peers and peers.release_hold),
             start_empty=start_empty,
             is_check=check_mode,

@@ -113,7 +113,7 @@ class StartContext:
 
     ``size_before``: the ClusterSize with which it runs until its stop. ``keeps_down``: it is a built-in manager, which
     can start some nodes and keep others down. ``operation``: the playbook of the task, if that holds nodes.
-    ``hold_owner``: set if this run has held the nodes.
+    ``hold_owner``: set if this run has held the nodes. ``hold_arguments``: those of the operation.
     """
 
     service: str
@@ -127,6 +127,7 @@ class StartContext:
     keeps_down: bool = False
     operation: str = ""
     hold_owner: str = ""
+    hold_arguments: t.Mapping[str, str] = field(default_factory=dict)
     release_hold: bool = False
     start_empty: bool = False
     is_check: bool = False
@@ -261,6 +262,8 @@ def _is_held_by_no_other(case: StartContext) -> Problems:
         is_released = case.release_hold and node.hold and node.hold.may_be_released
         if node.hold and not is_released and node.hold.operation != case.operation:
             yield holds.explain(node.hold, node.place.name, case.machine)
+        elif problem := holds.check_same_migration(node.hold, case.hold_arguments, node.place.name):
+            yield problem
 
 
 def _can_run(case: StartContext) -> Problems:

@@ -223,6 +223,15 @@ def test_a_foreign_service_starts_no_unfit_data_even_with_start_empty(host: Host
         host.admit(empty=True).refuse_foreign_start(is_stopped=True)
 
 
+@pytest.mark.parametrize("occasion", [StartReason.START, StartReason.HOLD])
+def test_a_migration_to_another_cluster_neither_starts_nor_takes_a_held_node(host: Host, occasion: StartReason) -> None:
+    migration = holds.Migration("new", "orders", "orders26")
+    holds.acquire(host.add().config, "migrate", "ann", arguments=migration.to_arguments())
+    host.decide(occasion, hold="migrate", hold_arguments=migration.to_arguments())
+    with pytest.raises(ServiceError, match="held by a migration to orders26 of the group new"):
+        host.decide(occasion, hold="migrate", hold_arguments=migration._replace(new="trial26").to_arguments())
+
+
 def test_a_refused_stop_takes_back_only_the_holds_that_it_made(host: Host) -> None:
     held, free = host.add(2), host.add(3)
     for given in ({"check": True}, {"alone": True}):
