@@ -405,6 +405,7 @@ FILES = [path for path in FILES if "heartbeat" not in path.parts]  # see test_st
 FILES = [path for path in FILES if "downloaded-log" not in path.parts]  # see test_stored_downloaded_log.py
 FILES = [path for path in FILES if path.parent.name not in ("rolled-back", "restoring")]  # see test_stored_rollback.py
 FILES = [path for path in FILES if "old-index" not in path.parts]  # see test_stored_old_index.py
+FILES = [path for path in FILES if "migration-hold" not in path.parts]  # see test_stored_migration_hold.py
 FILES.remove(STORED / "2.5.0/restored/log-history")  # has its own test
 
 
