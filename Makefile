@@ -35,7 +35,7 @@ test-plays: # Of those, the playbooks, each on a whole cluster
 	@scripts/venv dev
 	@.venv/bin/python scripts/test.py plays machines
 
-test-slow: # Before a release: all tests and scenarios that CI leaves out; SHARD=2 runs one part, ARGS=--help tells more
+test-slow: # Before a release: all tests and scenarios that CI leaves out; PLAYBOOK=restore or SHARD=2 selects some, ARGS=--help tells more
 	@scripts/venv dev
 	@scripts/release_tools
 	@.venv/bin/python scripts/release_tests.py $(ARGS)

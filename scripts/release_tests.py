@@ -3,6 +3,7 @@
 
 A job is the slow tests of one file, one molecule scenario, one file of tests/rolling, or the previous release's tests.
 SHARD=2 runs only the second part, and SHARD=2/12 the second of 12.
+PLAYBOOK=restore repeats the jobs that run that playbook, and those for which that is unknown.
 """
 
 from __future__ import annotations
@@ -24,6 +25,7 @@ from xml.etree import ElementTree
 ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
+from scripts import playbook_record  # noqa: E402 -- needs the path
 from scripts.test import APART, BIN, CI_SCENARIOS  # noqa: E402 -- needs the path
 
 DURATIONS = ROOT / "tests/durations.json"
@@ -144,11 +146,13 @@ class Progress:
         self.directory, self._file, self._lock = directory, directory / "passed.json", threading.Lock()
         directory.mkdir(parents=True, exist_ok=True)
         self.passed: dict[str, Pass] = json.loads(self._file.read_text()) if self._file.exists() else {}
+        self.played = playbook_record.read_entries(directory / "playbooks.json")
 
     def save(self) -> None:
         temporary = self._file.with_suffix(".new")
         temporary.write_text(json.dumps(self.passed, indent=1))
         temporary.replace(self._file)
+        playbook_record.write_entries(self.directory / "playbooks.json", self.played)
 
     def run(self, job: Job, commit: str) -> bool:
         """Run a job, print one line about it, and return whether it has passed."""
@@ -157,6 +161,9 @@ class Progress:
         command = [*job.command, f"--junitxml={report}"] if job.is_pytest else job.command
         environment = {**os.environ, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}", "LAB_HOSTS_REQUIRED": "1"}
         environment.pop("PYTHONDONTWRITEBYTECODE", None)
+        played, digest = log.with_suffix(".played"), playbook_record.compute_digest(job.name)
+        played.write_text("")
+        environment["PLAYED_PLAYBOOKS"] = str(played)
         began = time.monotonic()
         with log.open("w") as output:
             status = subprocess.call(
@@ -170,6 +177,7 @@ class Progress:
             print(f"{'FAILED' if faults else 'passed'} {seconds:5d} s  {job.name}", *faults, sep="\n    ", flush=True)
             if not faults:
                 self.passed[job.name] = {"commit": commit, "seconds": seconds}
+                self.played[job.name] = {"digest": digest, "playbooks": sorted(set(played.read_text().split()))}
                 self.save()
         return not faults
 
@@ -187,8 +195,36 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("names", nargs="*", metavar="TEXT", help="run only the jobs whose names contain such a text")
     parser.add_argument("--list", action="store_true", help="show the parts and what has passed, and run nothing")
     parser.add_argument("--again", action="store_true", help="also repeat the chosen jobs that have passed")
-    parser.add_argument("--record", action="store_true", help=f"write the passed jobs' durations to {DURATIONS.name}")
-    return parser.parse_args()
+    parser.add_argument("--known", action="store_true", help="with PLAYBOOK, leave out the jobs that have no record")
+    parser.add_argument("--record", action="store_true", help="store the passed jobs' durations and playbooks")
+    options = parser.parse_args()
+    options.playbook = os.environ.get("PLAYBOOK", "")
+    if options.playbook:
+        playbook_record.check_name(options.playbook)
+        options.again = True  # a pass from before the playbook's change says nothing
+    elif options.known:
+        raise SystemExit("--known needs PLAYBOOK, as in: make test-slow PLAYBOOK=restore ARGS=--known")
+    return options
+
+
+def choose_jobs(
+    names: t.Iterable[str], options: argparse.Namespace, played: t.Mapping[str, playbook_record.Entry]
+) -> set[str]:
+    """Return the jobs that the options select. Exit if there is none, because an empty run would pass."""
+    wanted = {name for name in names if not options.names or any(text in name for text in options.names)}
+    if not wanted:
+        raise SystemExit(f"No job has {' or '.join(options.names)} in its name. To list the jobs, pass only --list")
+    if not options.playbook:
+        return wanted
+    known, unknown = playbook_record.select_jobs(options.playbook, wanted, played)
+    print(f"Jobs that are known to run {options.playbook}: {len(known)}")
+    if unknown:
+        treatment = "are left out" if options.known else "are included; ARGS=--known leaves them out"
+        print(f"Jobs that have no current record, and may run it: {len(unknown)}, which {treatment}")
+    wanted = known if options.known else known | unknown
+    if not wanted:
+        raise SystemExit(f"No job is known to run {options.playbook}. make test-plays runs the playbook tests of CI")
+    return wanted
 
 
 def run_part(title: str, jobs: t.Sequence[Job], progress: Progress) -> list[bool]:
@@ -201,6 +237,12 @@ def run_part(title: str, jobs: t.Sequence[Job], progress: Progress) -> list[bool
     return results
 
 
+def write_records(jobs: list[str], seconds: t.Mapping[str, int], played: t.Mapping[str, playbook_record.Entry]) -> None:
+    """Store the durations and the playbooks of the jobs that still exist."""
+    DURATIONS.write_text(json.dumps({name: seconds[name] for name in jobs if name in seconds}, indent=1) + "\n")
+    playbook_record.write_entries(playbook_record.RECORD, {name: played[name] for name in jobs if name in played})
+
+
 def main() -> int:
     options = parse_options()
     chosen_part, count = parse_shard(os.environ.get("SHARD", ""))
@@ -208,18 +250,18 @@ def main() -> int:
     progress = Progress(ROOT / ".cache/release-tests" / version)
     jobs = {job.name: job for job in list_jobs(collect("-m", "slow"))}
     recorded = json.loads(DURATIONS.read_text())
+    played = playbook_record.read_entries(playbook_record.RECORD) | progress.played
     if options.record:
         recorded |= {name: passed["seconds"] for name, passed in progress.passed.items()}
-        kept = {name: recorded[name] for name in sorted(jobs) if name in recorded}
-        DURATIONS.write_text(json.dumps(kept, indent=1) + "\n")
+        write_records(sorted(jobs), recorded, played)
         return 0
-    seconds = {name: recorded.get(name, job.estimate_s) for name, job in jobs.items()}
+    wanted = choose_jobs(jobs, options, played)
+    # A playbook's jobs get parts of their own, so that two always run at once.
+    divided = wanted if options.playbook and not chosen_part else jobs.keys()
+    seconds = {name: recorded.get(name, jobs[name].estimate_s) for name in divided}
     parts = divide(seconds, count)
     if chosen_part > len(parts):
         raise SystemExit(f"SHARD is {chosen_part}, but there are {len(parts)} parts")
-    wanted = {name for name in jobs if not options.names or any(text in name for text in options.names)}
-    if not wanted:
-        raise SystemExit(f"No job has {' or '.join(options.names)} in its name. To list the jobs, pass only --list")
     results = []
     for number, part in enumerate(parts, 1):
         if chosen_part not in (0, number):

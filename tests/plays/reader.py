@@ -10,6 +10,7 @@ import re
 import subprocess
 import textwrap
 
+from tests.doubles.callback_plugins.played import record_playbooks
 from tests.doubles.hosts.company import ADDRESSES, DOMAIN, HOME, JUMP, OPERATOR, ROOT, SUDO_PASSWORD, Company
 
 PASSWORDS = {"admin": "secret-of-admin", "ops": "secret-of-ops"}
@@ -89,6 +90,7 @@ class Reader:
     def enter(self, command: str, status: int = 0) -> str:
         """Run a command, answer its prompts, check its exit status, and return its output, which has no password."""
         print(f"$ {command}", flush=True)
+        record_playbooks(command)
         keyboard, terminal = pty.openpty()
         output = b""
         with subprocess.Popen(
