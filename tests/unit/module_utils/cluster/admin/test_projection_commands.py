@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projection_commands
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projections import Projection
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import projection_commands
 
 FAULTED = "Faulted (Enabled)"
 
