@@ -19,6 +19,7 @@ import yaml
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from scripts import vendor
+from tests.doubles.callback_plugins.played import record_playbooks
 
 ROOT = pathlib.Path(__file__).parents[1]
 BIN = pathlib.Path(sys.executable).parent
@@ -193,6 +194,7 @@ class Site:
             "ANSIBLE_CONFIG": str(ROOT / "ansible.cfg"),
             "ANSIBLE_HOME": str(self.folder / controller),
         }
+        record_playbooks(playbook)  # a site without the caches has no callback plugins
         program = str(BIN / "ansible-playbook")
         command = [*within, program, str(ROOT / playbook), "-i", str(self.inventory), *arguments]
         return subprocess.Popen(
