@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""What concerns the clients of the new cluster, and is not among the deployed options of its nodes."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+from pathlib import Path
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.checks import is_valid_for
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import Certificates
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import CLIENT_TCP_PORT
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Login
+
+
+class ClientSettings(t.NamedTuple):
+    """``name``: the DNS name that the operator moves to the new hosts. ``ca``: its directory on the controller.
+
+    ``passwords``: the users for whom the switch sets a password that is not known to be their old one.
+    """
+
+    name: str = ""
+    ca: str = ""
+    passwords: t.Sequence[str] = ()
+
+
+def read_inventory(plan: Plan, old: Login, users: t.Iterable[t.Mapping[str, t.Any]]) -> ClientSettings:
+    """Return the settings of the new cluster. ``users``: the entries for es_user that the switch applies."""
+    passwords = []
+    for user in users:
+        if user.get("password") and (user.get("name"), str(user["password"])) != old:
+            passwords.append(str(user.get("name")))
+    return ClientSettings(plan.get("client_name", ""), (plan["tls"] or {}).get("ca", ""), sorted(passwords))
+
+
+def find_plugin_port(found: settings.Settings) -> int:
+    """Return the port of the licensed TCP plugin; 0 if the plugin is known to be off."""
+    if found.is_on("TcpPlugin.EnableExternalTcp") is False:
+        return 0
+    for name in ("NodeTcpPortAdvertiseAs", "NodeTcpPort"):
+        port = found.find(f"TcpPlugin.{name}")
+        if isinstance(port, settings.Found) and port.value.isdecimal() and int(port.value):
+            return int(port.value)
+    return CLIENT_TCP_PORT
+
+
+def read_plugin_port(config: str, software: Software) -> int:
+    """Do as ``find_plugin_port``, with the files of a node on this host."""
+    home = os.path.dirname(software.executable)
+    return find_plugin_port(settings.read_settings(software.version, config, software.environment, home=home))
+
+
+def lacks_name(certificate: str, name: str) -> bool:
+    """Tell whether a certificate file of this host is known not to cover a name. Only PEM can be read."""
+    try:
+        leaf = Certificates({}, Path(certificate).read_text(encoding="ascii", errors="replace")).leaf
+    except OSError:
+        return False
+    return leaf is not None and not is_valid_for(leaf, name)
