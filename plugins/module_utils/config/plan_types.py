@@ -162,6 +162,7 @@ class Cluster(t.TypedDict):
 
 class _OfPlaybook(t.TypedDict, total=False):
     is_unmanaged: bool  # only if eventstore_managed is false
+    client_name: str  # internal; only if eventstore_cluster_dns is set although the nodes use seeds
     lost: list[str]  # the machines that the playbook leaves out
     sets_upgrade_pause: bool  # internal; only if another source than the command line has that option
     deployed_for: str  # the playbook for which directories, addresses and roles were taken from the machines

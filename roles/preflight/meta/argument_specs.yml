@@ -58,7 +58,7 @@ argument_specs:
         choices: [dns, seeds]
         default: dns
       eventstore_cluster_dns:
-        description: DNS name of the cluster.
+        description: DNS name of the cluster. With discovery by seeds, set it to the name that clients use, so that new certificates cover it.
         default: cluster1.eventstore.local
       eventstore_nameservers:
         description: Name servers to use instead of the system resolver, as IP or IP:PORT. Used up to 5.x.

@@ -69,8 +69,9 @@ def test_a_certificate_without_that_name_stays(root):
     assert folder.is_current("es1.example.test", folder.certificates("es1.example.test", older.certificate), 30)
 
 
-def test_the_name_of_the_cluster_comes_with_the_next_renewal(root):
-    folder = open_folder(root, "es1", eventstore_discovery="dns", eventstore_cluster_dns="orders.example.test")
+@pytest.mark.parametrize("discovery", ["dns", "seeds"])
+def test_the_name_of_the_cluster_comes_with_the_next_renewal(root, discovery):
+    folder = open_folder(root, "es1", eventstore_discovery=discovery, eventstore_cluster_dns="orders.example.test")
     assert list_names(folder.sign("es1").certificate) == ["10.0.0.1", "es1", "orders.example.test"]
     older = folder.certificates("es1", open_folder(root, "es1").sign("es1").certificate)
     assert (folder.is_current("es1", older, 30), folder.is_current("es1", older, 400)) == (True, False)
