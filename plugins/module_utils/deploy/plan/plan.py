@@ -57,6 +57,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.ser
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import (
     MODERN,
     PACKAGE,
+    VARIABLES,
     HostVariables,
     check_cluster_wide_variables,
     read_machine,
@@ -146,6 +147,8 @@ def _fill(made: Plan, inventory: list[HostVariables], problems: list[Problem], w
     discovered_kind = "manager" if made["mode"] == "managers" else "database"
     known = [server for server in staying if server.kind == discovered_kind]
     made["dns"] = _plan_dns(inventory[0], known)
+    if not made["dns"] and inventory[0]["cluster_dns"] != VARIABLES["eventstore_cluster_dns"]["default"]:
+        made["client_name"] = inventory[0]["cluster_dns"].rstrip(".")
     for variables in inventory:
         running = planned[variables.host] if with_leaving or not variables["leaving"] else []
         made["hosts"][variables.host] = _plan_machine(made, variables, running, known)
