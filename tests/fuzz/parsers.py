@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import io
 import json
 import pathlib
@@ -12,10 +13,16 @@ import tarfile
 import tempfile
 import typing as t
 import zipfile
+from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import parse_group
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import members
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import quantities, secret, untrusted_input
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import (
+    quantities,
+    secret,
+    transport,
+    untrusted_input,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import certificate, client, server
@@ -31,6 +38,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.integrity import (
     last_verification as verification,
 )
@@ -196,6 +204,10 @@ def parsers() -> dict[str, Parser]:
     return {
         "access": Parser(lambda text: (acl.is_for_local_service(text), acl.may_local_service_change(text)), [SDDL]),
         "archive": Parser(_archive, [_zip(), _tar(), _deb()]),
+        "call": Parser(
+            functools.partial(transport.decode, records=transport.find_records(Finding)),
+            [transport.encode({1: (Finding("chunk", Kind.MISSING), Path("/db"))})],
+        ),
         "claim": Parser(Claim.parse, [Claim("a", 1, {("b", 2, "c"): 3}, frozenset({("b", 2, "*")})).to_bytes()]),
         "first chunk": Parser(
             lambda raw: identity.read_database_id(raw, 5000), [bytes(identity.HEADER_BYTES) + FIRST_EPOCH]
