@@ -24,7 +24,6 @@ options:
       - V(choose) chooses a log from the surveys in O(registered). Deprecated, will be removed in 4.0.0.
       - V(compare) says what the restore of O(offer) drops of the log in the first directory of O(data).
       - V(list_applied) lists the deletions that O(offer) applies again after O(shared). Private to the playbooks.
-      - V(review) describes the logs that the restore O(history) has put aside. Private to the playbooks.
       - V(describe) lists the files of O(backup), or of the first intact log in O(offers). Private to the playbooks.
       - V(derive) makes the backup of O(offer) in O(path).
       - V(remove) removes the backups that V(derive) has made for O(target).
@@ -35,12 +34,15 @@ options:
       - V(list_stored) lists the backups in O(repository). Private to the playbooks.
       - V(check_stored) does what V(list_stored) does, and checks their files and times. Private to the playbooks.
       - V(check_protection) compares O(repository) with the newest log in O(registered). Private to the playbooks.
-      - V(describe_stored) lists the files and the last event of O(backup) in O(repository). Private to the playbooks.
-      - V(find_stored_point) looks for O(until) in the segments of O(repository). Private to the playbooks.
+      - V(call) runs O(call). Private to the playbooks.
     type: str
     required: true
-    choices: [survey, choose, compare, list_applied, review, describe, derive, remove, advise, find_spans, show_spans,
-      list_stored, check_stored, check_protection, describe_stored, find_stored_point, list_ends]
+    choices: [survey, choose, compare, list_applied, describe, derive, remove, advise, find_spans, show_spans,
+      list_stored, check_stored, check_protection, list_ends, call]
+  call:
+    description: Private to the playbooks. A function to run on the host, with its arguments.
+    type: str
+    version_added: 2.11.0
   cluster:
     description: The name of the cluster whose backups are read.
     type: str
@@ -162,6 +164,7 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import store
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import blueprint
@@ -169,10 +172,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
 
 STEPS = ["survey", "choose", "compare", "describe", "derive", "remove", "advise", "find_spans", "show_spans"]
-STEPS += ["list_applied", "review", "list_stored", "describe_stored", "find_stored_point"]
-STEPS += ["check_stored", "check_protection", "list_ends"]
+STEPS += ["list_applied", "list_stored", "check_stored", "check_protection", "list_ends", "call"]
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "step": {"type": "str", "required": True, "choices": STEPS},
+    "call": {"type": "str"},
     "cluster": {"type": "str", "required": True},
     "target": {"type": "str", "default": ""},
     "path": {"type": "path", "default": store.DIRECTORY},
@@ -203,14 +206,14 @@ RULES: dict[str, t.Any] = {
         ("step", "list_stored", ["repository"]),
         ("step", "check_stored", ["repository"]),
         ("step", "check_protection", ["repository", "registered"]),
-        ("step", "describe_stored", ["repository"]),
-        ("step", "find_stored_point", ["repository", "until"]),
     ]
 }
 
 
 def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
     """Do one of the steps that run on a machine, and return the result of the module."""
+    if params["step"] == "call":
+        return calls.serve(params["call"], check_mode=check)
     if params["step"] == "describe":
         with store.leave_unmarked(is_dry_run=check):
             return blueprint.describe(params)
@@ -218,10 +221,9 @@ def run(params: t.Mapping[str, t.Any], *, check: bool) -> dict[str, t.Any]:
         return cut_task.derive(params, check=check)
     if params["step"] == "remove":
         return cut_task.remove(params, check=check)
-    reading = (cut_task.survey, cut_task.compare, cut_task.list_applied, cut_task.review, cut_task.find_spans)
-    stored = (stored_task.list_stored, stored_task.describe_stored, stored_task.find_stored_point)
-    checks = (stored_task.check_stored, stored_task.check_protection, cut_task.list_ends)
-    return {step.__name__: step for step in (*reading, *stored, *checks)}[params["step"]](params)
+    reading = (cut_task.survey, cut_task.compare, cut_task.list_applied, cut_task.list_ends, cut_task.find_spans)
+    stored = (stored_task.list_stored, stored_task.check_stored, stored_task.check_protection)
+    return {step.__name__: step for step in (*reading, *stored)}[params["step"]](params)
 
 
 def main() -> None:

@@ -27,7 +27,7 @@ class NewHost(RestoredNode):
         self.site, disks = site, site.disks
         asked = {"repository": str(site.settings), "cluster": "orders", "target": "orders"}
         self.backup_name = stored_task.list_stored(asked)["stored"]["latest"]
-        self._packed = stored_task.describe_stored({**asked, "backup": self.backup_name})["description"]["blueprint"]
+        self._packed = stored_task.describe_stored(asked, self.backup_name)["blueprint"]
         self.db, self.index, self.backups = (disks.add(name) for name in ("new-data", "new-index", "backups"))
         self.config = site.settings.with_name("node.yaml")
         self.old = NodeFiles(self.db, self.index).write(1)

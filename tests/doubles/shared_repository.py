@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.reposi
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
 from tests.doubles import directory_rclone, logs
+from tests.doubles.calls import call_here
 
 
 class Bucket:
@@ -69,6 +70,10 @@ class Bucket:
     def ask(self, step: str, **given: object) -> t.Any:
         """Return the main value in the result of a step of es_cut."""
         params = {"repository": self.settings, "cluster": "orders", "target": "orders", **given}
+        if step == "describe_stored":
+            return call_here(stored_task.describe_stored, params, given["backup"])
+        if step == "find_stored_point":
+            return call_here(stored_task.find_stored_point, params, **given).at._asdict()
         return list(getattr(stored_task, step)(params).values())[1]
 
     def restore(self, name: str) -> list[str]:

@@ -13,7 +13,6 @@ from ansible.errors import AnsibleError
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import MASTERS
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
-from ansible_collections.eventstore.cluster.plugins.module_utils.common import transport
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog, survey
@@ -186,4 +185,4 @@ def call_on(action: Action, host: str, function: t.Callable[P, R], /, *arguments
         result = {"msg": " ".join(error.message.split())}
     if "answer" not in result:
         raise ModuleFailed(result)
-    return t.cast("R", transport.decode(result["answer"]))
+    return calls.unpack(host, function, result)

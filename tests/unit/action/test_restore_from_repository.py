@@ -252,7 +252,7 @@ def test_a_clone_tells_an_unmounted_share_from_an_original_without_a_repository(
     shutil.rmtree(original.root)
     assert "there is no repository" in stored_task.list_stored(params)["stored"]["error"]["text"]
     with pytest.raises(StorageError):
-        stored_task.find_stored_point({**params, "until": "100", "backup": ""})
+        stored_task.find_stored_point(params, "100")
 
 
 def test_a_misspelt_original_of_a_clone_is_named(cluster: Cluster, original: Original) -> None:
@@ -461,8 +461,8 @@ def test_a_damaged_backup_is_refused_with_the_same_log_from_an_earlier_one(
     name = list_stored(cluster)["latest"]
     same = name.replace(manifest.backup.name, older)
     with pytest.raises(CorruptionError, match=f"corrupt or missing.*backup_name={same}"):
-        stored_task.describe_stored({**params, "backup": name})
-    assert "event-8" in stored_task.describe_stored({**params, "backup": same})["description"]["lines"][1]
+        stored_task.describe_stored(params, name)
+    assert "event-8" in stored_task.describe_stored(params, same)["lines"][1]
 
 
 def test_a_log_that_ends_just_before_an_epoch_keeps_the_earlier_one(cluster: Cluster, original: Original) -> None:

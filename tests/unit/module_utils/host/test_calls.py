@@ -24,8 +24,10 @@ PLUGINS = Path(__file__).resolve().parents[4] / "plugins"
 PACKAGE = "ansible_collections.eventstore.cluster.plugins."
 # For each module, the files that make calls through it.
 CALLERS = {
+    "es_cut": ("module_utils/recovery/restore/steps/*.py",),
     "es_migrate": ("action/es_migrate.py", "module_utils/recovery/migration/*.py", "plugin_utils/*/migration*.py"),
     "es_repair": ("module_utils/recovery/repair/*.py",),
+    "es_upgrade": ("action/es_upgrade.py", "plugin_utils/deploy/upgrade_*.py"),
 }
 # The records whose methods are called.
 RECORDS = {"es_migrate": receiver.Receiver, "es_repair": task.CorruptNode}
@@ -53,12 +55,12 @@ def list_sent_files(module: str) -> list[Path]:
 
 
 def find_called(path: Path, record: object) -> t.Iterator[t.Any]:
-    """Yield the function of each call in a file. It is the first argument, or follows the host."""
+    """Yield the function of each call in a file. An action and a host can precede it."""
     names = vars(importlib.import_module(PACKAGE + ".".join(path.relative_to(PLUGINS).with_suffix("").parts)))
     for node in ast.walk(ast.parse(path.read_bytes())):
-        if not isinstance(node, ast.Call) or getattr(node.func, "attr", "") not in ("call", "_call"):
+        if not isinstance(node, ast.Call) or ast.unparse(node.func).split(".")[-1] not in ("call", "_call", "call_on"):
             continue
-        arguments = [ast.unparse(argument) for argument in node.args[:2]]
+        arguments = [ast.unparse(argument) for argument in node.args[:3]]
         found = []
         for argument in arguments:
             owner, _dot, name = argument.rpartition(".")

@@ -479,7 +479,7 @@ class RestoreCoordinator:
             return
         with run.update_report() as report:
             try:
-                report.review = self._run_es_cut("review")["review"]
+                report.review = run.call(cut_task.review, self._data_directories, run.plan.history)
             except ModuleFailed as failed:  # the restore itself has succeeded
                 unread: Survey = {"offers": [], "unread": [f"{run.host}: {failed}"], "ambiguous": [], "histories": []}
                 report.review = undo.Review(survey=unread, replaced=self._data_directories)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The steps of es_cut. Each takes the arguments of the module, and returns its result."""
+"""The steps of es_cut. Most take the arguments of the module, and return its result."""
 
 from __future__ import annotations
 
@@ -128,10 +128,9 @@ def list_applied(params: Params) -> Result:
     return {"changed": False, "lines": losses.format_applied(params["shared"], params["offer"]["kept"], sources)}
 
 
-def review(params: Params) -> Result:
+def review(data: list[str], history: str) -> undo.Review:
     """Describe the logs that restores have set aside on this machine, and say which are those of ``history``."""
-    sources = [source for source in list_sources(_open_store(params), params["data"]) if source.kind == ASIDE]
-    return {"changed": False, "review": undo.review(sources, params["data"], params["history"])}
+    return undo.review([source for source in list_node_sources(data) if source.kind == ASIDE], data, history)
 
 
 def derive(params: Params, *, check: bool) -> Result:

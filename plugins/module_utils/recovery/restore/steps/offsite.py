@@ -34,6 +34,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import blueprint
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import RestoreRun
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored import stored_task
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.point_search import (
     Action,
     Decision,
@@ -41,11 +42,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     Situation,
     has_intact_copy,
     refuse_early_end,
-)
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_task import (
-    AroundPoint,
-    Description,
-    FoundPoint,
 )
 
 if t.TYPE_CHECKING:
@@ -102,7 +98,7 @@ class Offsite:
             self.download_backup(name, is_stored=is_stored)
             run.store_plan(dataclasses.replace(run.plan, backup_hosts=(run.host,)))
 
-    def _cut_named_log(self, found: Result) -> FoundPoint | None:
+    def _cut_named_log(self, found: Result) -> stored_task.FoundPoint | None:
         """Find the point in the segments of the log that backup_name names; None if it has to be found elsewhere.
 
         If that log has a rival, an interrupted restore has begun with it, or in an earlier release with any log. The
@@ -111,7 +107,7 @@ class Offsite:
         plan, name, may_take_any = self._run.plan, found["name"], found.get("searches_all_logs")
         if not found.get("has_rival") or (may_take_any and not plan.is_resumed):
             return None
-        cut = AroundPoint.parse(self._read_repository("find_stored_point", until=self._request.until, backup=name)).at
+        cut = self._run.call(stored_task.find_stored_point, self._repository, str(self._request.until), name).at
         if may_take_any and cut.end != RestoreName.parse(plan.history).fork:
             return None
         if cut.problem:
@@ -200,13 +196,13 @@ class Offsite:
         """Choose among the logs of the hosts and of the controller."""
         return self._run.choose_target()
 
-    def look_around(self, _point: Point) -> AroundPoint:
+    def look_around(self, _point: Point) -> stored_task.AroundPoint:
         """Find what the repository has at and before the point. The module parses it from the typed text."""
-        return AroundPoint.parse(self._read_repository("find_stored_point", until=self._request.until))
+        return self._run.call(stored_task.find_stored_point, self._repository, str(self._request.until))
 
-    def describe(self, name: str) -> Description:
+    def describe(self, name: str) -> stored_task.Description:
         """List the files of a backup or a log of the repository, and read its last event."""
-        return t.cast(Description, self._read_repository("describe_stored", backup=name)["description"])
+        return self._run.call(stored_task.describe_stored, self._repository, name)
 
     # The storage
 
@@ -242,8 +238,8 @@ class Offsite:
 
     @functools.cached_property
     def _listing(self) -> Result | None:
-        """The backups of the repository, and its latest log."""
-        return self._read_repository("list_stored").get("stored")  # Windows has none
+        """The backups of the repository, and its latest log. None on Windows."""
+        return self._run.run_module("es_cut", {**self._repository, "step": "list_stored"}).get("stored")
 
     def _list_local_backups(self) -> list[str]:
         """List the names of the backups that any host had when the run began, or has got since."""
@@ -257,8 +253,9 @@ class Offsite:
         arguments = {"cluster": self._request.source_cluster, "command": self._request.list_command}
         return self._run.run_module("es_backup_info", arguments)
 
-    def _read_repository(self, step: str, **options: object) -> Result:
-        """Run a step of es_cut that reads the repository from this host."""
-        arguments = {"cluster": self._request.source_cluster, "target": self._request.cluster, "step": step}
-        arguments |= {"repository": self._run.repository_option, "location": self._request.repository}
-        return self._run.run_module("es_cut", {**arguments, "as_of": self._request.repository_as_of, **options})
+    @property
+    def _repository(self) -> Result:
+        """The options with which this host opens the repository."""
+        request = self._request
+        options = {"cluster": request.source_cluster, "target": request.cluster, "as_of": request.repository_as_of}
+        return {**options, "repository": self._run.repository_option, "location": request.repository}

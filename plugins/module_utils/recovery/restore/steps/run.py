@@ -13,6 +13,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, Remedy, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.explanations import explain
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import backup_manifest
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import target_choice
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
@@ -252,6 +253,11 @@ class RestoreRun:
         result = self.hosts.run(self.host, module, arguments, check=check)
         self.warnings += result.pop("warnings", ())
         return result
+
+    def call(self, function: t.Callable[calls.P, calls.R], /, *given: calls.P.args, **named: calls.P.kwargs) -> calls.R:
+        """Run a function on this host through es_cut, or raise ModuleFailed."""
+        options = {"step": "call", "cluster": self.request.source_cluster, "call": calls.pack(function, given, named)}
+        return calls.unpack(self.host, function, self.run_module("es_cut", options))
 
     @property
     def backup_option(self) -> Result:

@@ -127,12 +127,6 @@ class AroundPoint(t.NamedTuple):
     earlier: t.Sequence[FoundPoint] = ()
     backups: t.Sequence[Result] = ()
 
-    @classmethod
-    def parse(cls, result: Result) -> AroundPoint:
-        """Read the result of ``find_stored_point``."""
-        earlier = [FoundPoint(**each) for each in result.get("earlier", ())]
-        return cls(FoundPoint(**result["found"]), earlier, result.get("backups", ()))
-
 
 class Latest(t.NamedTuple):
     """The ``log`` that latest means, if any has events, and the ``doubt`` for which a restore would refuse it.
@@ -380,10 +374,10 @@ def _report_unreadable(unreadable: t.Iterable[storage.Unreadable], latest: Store
     return None
 
 
-def describe_stored(params: Params) -> Result:
+def describe_stored(params: Params, name: str) -> Description:
     """Return the blueprint and the preview of a backup or a log of the repository."""
-    _reader, description = describe_log(open_repository(params), params["backup"], params["target"])
-    return {"changed": False, "description": description}
+    _reader, description = describe_log(open_repository(params), name, params["target"])
+    return description
 
 
 def describe_log(repository: storage.Repository, name: str, target: str) -> tuple[StoredReader, Description]:
@@ -404,17 +398,14 @@ def describe_log(repository: storage.Repository, name: str, target: str) -> tupl
     return reader, {**description, "later": Branches(survey, reader.log).list_others(written or 0)}
 
 
-def find_stored_point(params: Params) -> Result:
+def find_stored_point(params: Params, until: str, backup: str = "") -> AroundPoint:
     """Look for restore_until in the segments of the repository, or only in the log that ``backup`` names."""
-    point = parse_point(params["until"], where="restore_until")
+    point = parse_point(until, where="restore_until")
     try:
         repository = open_repository(params)
     except _NoOriginal:
-        return {"changed": False, "found": {}}
-    if params.get("backup"):
-        return {"changed": False, "found": _find_in_named_log(repository, params["backup"], point)._asdict()}
-    found, earlier, backups = look_around(repository, point)
-    return {"changed": False, "found": found._asdict(), "backups": backups, "earlier": [it._asdict() for it in earlier]}
+        return AroundPoint()
+    return AroundPoint(_find_in_named_log(repository, backup, point)) if backup else look_around(repository, point)
 
 
 def _find_in_named_log(repository: storage.Repository, name: str, point: Point) -> FoundPoint:

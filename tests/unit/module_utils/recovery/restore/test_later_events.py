@@ -183,9 +183,9 @@ def test_a_backup_that_was_given_up_is_no_source_for_a_time(bucket: Bucket, site
     spare.back_up()
     site.claim()
     found = stored_task.find_stored_point(
-        {"repository": bucket.settings, "cluster": "orders", "target": "orders", "until": bucket.tell_time()}
+        {"repository": bucket.settings, "cluster": "orders", "target": "orders"}, bucket.tell_time()
     )
-    assert [("spare" in each["name"], each["version"]) for each in found["backups"]] == [(False, "26.1.0")]
+    assert [("spare" in each["name"], each["version"]) for each in found.backups] == [(False, "26.1.0")]
 
 
 def test_a_corrupt_segment_does_not_shorten_a_restore_on_bare_hosts(bucket: Bucket, site: Site) -> None:

@@ -11,6 +11,7 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action.es_restore_step import choose_coordinator
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import transport
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup_manifest import MANIFEST
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, Result, RunState
@@ -30,6 +31,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.run import (
     CONTROLLER,
     RestoreRun,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.stored.stored_task import (
+    AroundPoint,
+    FoundPoint,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.restore_transfers import RestoreTransfers
 
@@ -348,6 +353,8 @@ class Sources(Restore):
 
     def run(self, host: str, module: str, arguments: Result, *, check: bool = False) -> Result:
         step = arguments.get("step") or arguments.get("state") or module
+        if step == "call":
+            step = transport.decode(arguments["call"])[0].partition(":")[2]
         self.work.append((host, step))
         assert len(self.work) < 50, "the steps do not end"
         if step == "es_backup_receive" and arguments["backup"] == self.helpful:
@@ -363,7 +370,7 @@ class Sources(Restore):
             },
             "list_applied": {"lines": [f"deletions in the log of {host or 'the controller'}"]},
             "describe": {"blueprint": PACKED, "errors": []},
-            "describe_stored": {"description": {**STORED, "lines": [*STORED["lines"]]}},
+            "describe_stored": {"answer": transport.encode(STORED)},
             "list_stored": {"stored": {"backups": [{"name": BACKUP}]}},
         }
         return {**super().run(host, module, arguments, check=check), **self.answers.get(step, usual.get(step, {}))}
@@ -507,7 +514,7 @@ def test_an_off_site_backup_is_restored_whole_only_without_a_point(
 ) -> None:
     restore = begin(**REPOSITORY, **COMMANDS, **asked)
     restore.answers["es_backup_find"] |= {"is_away": True, "is_stored": True, **found}
-    restore.answers["find_stored_point"] = {"found": {}}  # the point is inside the backup
+    restore.answers["find_stored_point"] = {"answer": transport.encode(AroundPoint())}  # it is inside the backup
     restore.step("decide")
     plan = restore.open().plan
     assert ((plan.backup, plan.stored_log, plan.reads_sources), restore.list_downloads()) == (planned, downloads)
@@ -533,7 +540,10 @@ GAP = Problem("gap", "the repository has a gap", "").facts()
 def survey_without_point(begin: Begin, asked: Result, found: Result) -> Sources:
     """Return a restore whose local logs lack the point. ``found``: what the repository says about the point."""
     restore = begin(**{**POINT, **asked})
-    restore.answers |= {"find_stored_point": {"found": found}, "es_backup_info": {"away": [BACKUP]}}
+    restore.answers |= {
+        "find_stored_point": {"answer": transport.encode(AroundPoint(FoundPoint(**found)))},
+        "es_backup_info": {"away": [BACKUP]},
+    }
     restore.decide()
     restore.walk("survey")
     return restore
@@ -789,7 +799,7 @@ def test_an_undo_is_offered_only_for_old_logs_that_were_read(
     if reviewed:
         restore.remove_nodes("es1")
     restore.approve()
-    restore.answers["review"] = {"review": {"replaced": ["/old"]}}
+    restore.answers["review"] = {"answer": transport.encode({"replaced": ["/old"]})}
     restore.walk("review")
     with mock.patch.object(undo, "find", lambda reviews: undo.Undo("-".join(["old", *reviews]))):
         outcome = restore.step("advise")["outcome"]

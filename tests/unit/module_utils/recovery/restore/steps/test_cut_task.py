@@ -609,7 +609,7 @@ def test_an_undo_reads_the_set_aside_log_and_lists_what_comes_back(node: Node) -
     longer = node.writer.fork(node.db.with_name("longer"))
     longer.write(b"later")
     longer.close().rename(node.db / ASIDE)
-    assert [offer["kind"] for offer in run(node, "review")["review"]["survey"]["offers"]] == ["aside"]
+    assert [offer["kind"] for offer in cut_task.review([str(node.db)], "")["survey"]["offers"]] == ["aside"]
     with pytest.raises(ConfigError, match=f"restore_until={ASIDE}"):
         choose(node, until="2026-12-18T12:00:02Z")
     chosen = choose(node, until=ASIDE)

@@ -59,7 +59,7 @@ class Stored(Original):
     def describe(self, name: str = "") -> t.Any:
         name = name or self.list_stored()["latest"]
         self.gets.clear()
-        return stored_task.describe_stored({**self.params, "backup": name})["description"]
+        return stored_task.describe_stored(self.params, name)
 
     def plan(self, name: str = "") -> Blueprint:
         return Blueprint.unpack(self.describe(name)["blueprint"])

@@ -40,7 +40,7 @@ stored = test_stored_files.stored
 
 
 def find(stored: Stored, until: object) -> t.Any:
-    return stored_task.find_stored_point({**stored.params, "until": str(until)})["found"]
+    return stored_task.find_stored_point(stored.params, str(until)).at._asdict()
 
 
 def receive(stored: Stored, name: str) -> backup_manifest.Backup:
