@@ -12,7 +12,7 @@ _OF_A_PLAN = ("preflight_plan", "eventstore_version", "eventstore_cluster_name",
 
 
 def describe_reader(host: str, variables: t.Mapping[str, t.Any], *, becomes: bool) -> dict[str, object]:
-    """Return the option ``reader`` of es_service. ``variables``: those of the task."""
+    """Say how the operator who reads an error can run a module on this host, and whether the playbooks would work."""
     access = list(read_command_line().access)
     if "-i" not in access:
         for source in variables.get("ansible_inventory_sources", ()):

@@ -53,7 +53,8 @@ class Beacon:
     def done(self, ports: range = DONE) -> None:
         """Signal that the backup is finished, or with SKIPPED that none is needed.
 
-        The nodes are made to close first: their kernels then remember the signal for 60 s, for a timer that is late.
+        The message is a closed connection from one of these source ports. Each node is made to close it first, so that
+        its kernel lists the port for another 60 s, for a timer that is late.
         """
         self._signal(ports)
         time.sleep(HOLD_S if self._held else 0)
