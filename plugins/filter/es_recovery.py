@@ -78,17 +78,25 @@ def es_recovery(
             for name, content in seen.get("checkpoints", {}).items():
                 checkpoints.setdefault(host, {}).setdefault(str(seen["name"]), {})[str(name)] = str(content or "")
     replicas = [name for name, node in index_own_nodes(looks).items() if node["role"] not in (None, "voting")]
-    corrupt = {
-        f"{host}/{node['name']}": node["corruption"]
-        for host in looks
-        for node in (hostvars or {})[host].get("__recover_files", {}).get("nodes", ())
-        if node.get("corruption")
-    }
+    corrupt, numbers = {}, {}
+    for host in looks:
+        for node in (hostvars or {})[host].get("__recover_files", {}).get("nodes", ()):
+            if node.get("corruption"):
+                corrupt[f"{host}/{node['name']}"] = node["corruption"]
+            numbers[f"{host}/{node['name']}"] = node.get("epoch_number")
     given_up = [host for host in looks if host in parse_hosts((hostvars or {})[host].get("start_empty"))]
     emptied = [name for name, node in index_seen_nodes(looks).items() if node.get("is_data_missing")]
     excluded = [] if asked is None else _list_excluded(plan, asked)
     return recovery.plan_recovery(
-        gossip, plan, checkpoints, replicas, corrupt, given_up, excluded=excluded, emptied=emptied
+        gossip,
+        plan,
+        checkpoints,
+        replicas,
+        corrupt,
+        given_up,
+        excluded=excluded,
+        emptied=emptied,
+        epoch_numbers=numbers,
     )
 
 

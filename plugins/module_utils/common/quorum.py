@@ -16,6 +16,17 @@ def quorum(cluster_size: int) -> int:
     return cluster_size // 2 + 1
 
 
+def rate_logs(logs: t.Mapping[str, tuple[int | None, int, int]]) -> dict[str, tuple[int, int]]:
+    """Return sort keys by which the highest log wins, as in the server's ElectionsService: last epoch, then length.
+
+    ``logs``: the number and the position of each last epoch, and the end. Positions count only if a number is unknown,
+    because a deposed leader can have an older epoch at a later position.
+    """
+    if any(end and number is None for number, _position, end in logs.values()):
+        return {name: (position, end) for name, (_number, position, end) in logs.items()}
+    return {name: (number or 0, end) for name, (number, _position, end) in logs.items()}
+
+
 def count_common_nodes(cluster_sizes: t.Iterable[int]) -> int:
     """Return how many nodes any two groups that can each elect a leader must share; below 1 they may share none."""
     majorities = sorted(map(quorum, cluster_sizes))

@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import typing as t
+from pathlib import Path
+from unittest import mock
 
 import pytest
 from ansible.errors import AnsibleFilterError
@@ -11,7 +13,9 @@ from ansible.errors import AnsibleFilterError
 from ansible_collections.eventstore.cluster.plugins.filter.es_backup_node import es_backup_node
 from ansible_collections.eventstore.cluster.plugins.filter.es_recovery import es_recovery
 from ansible_collections.eventstore.cluster.plugins.filter.es_restore_step import es_restore_step
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.corruption import add_corruption
 from tests.advice import Command, read_advice
+from tests.doubles import logs
 from tests.unit.module_utils.deploy.reports.test_recovery import HOSTS, PLAN, checkpoints, gossip
 
 FILES = checkpoints(a=(10, 500), b=(10, 700), c=(10, 600))
@@ -38,6 +42,28 @@ def test_the_longest_log_starts_first_however_the_checkpoints_were_read() -> Non
         ]
     assert es_recovery(gossip(), MADE, results)["order"] == ["b", "c", "a"]
     assert recover()["order"] == recover(role=None)["order"] == ["b", "c", "a"]
+
+
+@pytest.mark.parametrize(("unreadable", "order"), [("", "bca"), ("a", "abc")])
+def test_a_deposed_leader_starts_last_although_its_epoch_begins_later(
+    tmp_path: Path, unreadable: str, order: str
+) -> None:
+    hostvars = {}
+    for host, events, elections in (("a", 20, 1), ("b", 2, 2), ("c", 1, 2)):
+        (tmp_path / host).mkdir()
+        writer = logs.Writer(tmp_path / host)
+        writer.elect()
+        for number in range(events):
+            writer.write(b"orders", number)
+        epoch = max(writer.elect() for _election in range(elections))
+        db = writer.close() / ("missing" if host == unreadable else "")
+        node = {"name": "database", "epoch": epoch, "log_end": writer.position}
+        node["checkpoints"] = checkpoints(a=(epoch, writer.position))["a"]["database"]
+        record: t.Any = {"nodes": [{"name": "database", "is_ours": True, "db": str(db)}]}
+        with mock.patch(f"{add_corruption.__module__}._diagnose_deployed", return_value=[]):
+            add_corruption([node], record)
+        hostvars[host] = {"preflight_look": {"nodes": [node]}, "__recover_files": {"nodes": [node]}}
+    assert es_recovery(gossip(), MADE, dict.fromkeys(HOSTS, ()), hostvars)["order"] == list(order)
 
 
 def recover_with_lost_disks(asked: str, emptied: str, lost: str = "") -> dict[str, t.Any]:

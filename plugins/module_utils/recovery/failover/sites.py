@@ -10,6 +10,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import rate_logs
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 
 if t.TYPE_CHECKING:
@@ -51,19 +52,9 @@ def divide(nodes: t.Sequence[Node], given_up: t.Container[str]) -> Sites:
 
 
 def rank(nodes: t.Sequence[Node]) -> list[Node]:
-    """Sort nodes as an election does, by the number of the last epoch and then by length.
-
-    Intact logs win ties, and then planned voters. Where a log cannot be read, the positions of the epochs
-    stand for their numbers.
-    """
-    are_readable = all(node.log["epoch_number"] is not None for node in nodes if node.log["end"])
-
-    def rate(node: Node) -> tuple[int, int, bool, bool]:
-        """Return the sort key of a node: its last epoch, its end, whether it is intact, and whether it is to vote."""
-        epoch = node.log["epoch_number"] if are_readable else node.log["epoch"]
-        return -1 if epoch is None else epoch, node.log["end"], not node.is_corrupt, node.is_to_vote
-
-    return sorted(nodes, key=rate, reverse=True)
+    """Sort nodes as an election does. Intact logs win ties, and then planned voters."""
+    rates = rate_logs({node.host: (node.log["epoch_number"], node.log["epoch"], node.log["end"]) for node in nodes})
+    return sorted(nodes, key=lambda node: (rates[node.host], not node.is_corrupt, node.is_to_vote), reverse=True)
 
 
 def list_returned(sites: Sites) -> list[Node]:
