@@ -129,7 +129,7 @@ MUTATIONS = [
     (UPGRADE, "self.disk.copy(kept, path)", "pass"),
     (RECOVERY, " or len(full) < needed:", " or not full:"),
     (RECOVERY, "        return self.writer > 0", "        return True"),
-    (RECOVERY, "(-position.epoch, -position.writer, position.name)", "(-position.writer, position.name)"),
+    (RECOVERY, "rates[position.name], reverse", "position.writer, reverse"),
     (RECOVERY, 'if gossip["has_quorum"]:', "if False:"),
     # A test removes each condition of a start by itself; these are their parts that decide.
     (START, " and not node.last.is_vouched_for", ""),

@@ -354,7 +354,9 @@ class Sources(Restore):
     def run(self, host: str, module: str, arguments: Result, *, check: bool = False) -> Result:
         step = arguments.get("step") or arguments.get("state") or module
         if step == "call":
-            step = transport.decode(arguments["call"])[0].partition(":")[2]
+            function, (first, *_others), _keywords = transport.decode(arguments["call"])
+            step = function.partition(":")[2]
+            arguments = first if isinstance(first, dict) else arguments  # the options of the repository
         self.work.append((host, step))
         assert len(self.work) < 50, "the steps do not end"
         if step == "es_backup_receive" and arguments["backup"] == self.helpful:
