@@ -118,7 +118,17 @@ class Applications(t.NamedTuple):
         lines = [f"TCP clients of {self.old.name}: {_name_clients(self.seen)}."] if self.seen else []
         if warnings := self.list_warnings():
             lines += [f"Clients that {self.new.name} does not serve:", *(f"- {text}" for text in warnings)]
+            lines.append(str(_APPLY))
         return lines
+
+    def advise_on_switch(self, switch: Playbook) -> list[str]:
+        """Return the last lines of a rehearsal that has found no reason to refuse the switch."""
+        if not self.list_warnings():
+            return [f"No finding prevents the switch. To switch: {switch}"]
+        return [
+            f"The data are ready, but {self.new.name} does not serve every kind of client: see above.",
+            f"If no application depends on that, to switch: {switch}",
+        ]
 
     def _list_old_kinds(self) -> set[bool]:
         """Return whether each kind of TCP port of the old cluster has TLS."""

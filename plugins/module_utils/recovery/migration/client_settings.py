@@ -32,10 +32,8 @@ class ClientSettings(t.NamedTuple):
 
 def read_inventory(plan: Plan, old: Login, users: t.Iterable[t.Mapping[str, t.Any]]) -> ClientSettings:
     """Return the settings of the new cluster. ``users``: the entries for es_user that the switch applies."""
-    passwords = []
-    for user in users:
-        if user.get("password") and (user.get("name"), str(user["password"])) != old:
-            passwords.append(str(user.get("name")))
+    logins = {(str(user.get("name")), str(user["password"])) for user in users if user.get("password")}
+    passwords = [name for name, _password in logins - {old}]
     return ClientSettings(plan.get("client_name", ""), (plan["tls"] or {}).get("ca", ""), sorted(passwords))
 
 
