@@ -1159,6 +1159,12 @@ codes:
       Write the intended metadata as JSON through the old server: `{}` keeps all events, and the same limit hides them
       at once. To accept the loss, add `-e accept_loss=metadata-not-json`.
 
+  migration-clients:
+    severity: [refusal]
+    meaning: The old cluster of playbook `migrate` has TCP clients that the new one cannot serve.
+    remedy: >-
+      Set the options that the message names, and run `site`. If these clients change at the switch, add
+      `-e accept_loss=migration-clients`.
   migration-differs:
     severity: [refusal]
     meaning: >-
