@@ -20,9 +20,9 @@ DOCSITE = Path(__file__).resolve().parents[1] / "docs/docsite"
 def convert_links(text: str) -> str:
     """Return a page whose links to other pages and to plugins lead to their HTML files.
 
-    The site lacks the files beside the changelog, so a link to one becomes its path.
+    The site lacks the other files of the source, such as the examples, so a link to one becomes its path.
     """
-    text = re.sub(r"`([^`<]+) <\.\./\.\./\.\./(changelogs/\S+)>`__", r"\1 (``\2`` in the collection)", text)
+    text = re.sub(r"`([^`<]+) <\.\./\.\./\.\./(?!plugins/)(\S+)>`__", r"\1 (``\2`` in the source)", text)
     text = re.sub(r"<([\w/]+)\.rst(#[\w-]+)?>`__", r"<\1.html\2>`__", text)
     return re.sub(r"<\.\./\.\./\.\./plugins/(\w+?)s?/(\w+)\.py>`__", r"<../\2_\1.html>`__", text)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Writes the page of metrics and alerts from the manager's table and the alert rules; --check compares it."""
+"""Writes the page of metrics from the manager's table; --check compares it."""
 
 from __future__ import annotations
 
@@ -7,21 +7,18 @@ import sys
 import typing as t
 from pathlib import Path
 
-import yaml
-
 ROOT = Path(__file__).resolve().parent.parent
 sys.path[:0] = [str(ROOT / "collections"), str(ROOT)]
 
 from es_manager.metrics import METRICS  # noqa: E402 -- needs the path
 
 PAGE = ROOT / "docs/docsite/rst/metrics.rst"
-RULES = ROOT / "examples/prometheus/alerts.yml"
 
 HEAD = """\
 ..
   SPDX-License-Identifier: GPL-3.0-or-later
 
-  Written by scripts/metrics.py from es_manager/metrics.py and examples/prometheus/alerts.yml.
+  Written by scripts/metrics.py from es_manager/metrics.py.
 
 .. _ansible_collections.eventstore.cluster.docsite.metrics:
 
@@ -108,23 +105,23 @@ with ``kurrentdb_``; alerts and dashboard find both.
      - 23.10
      - Longest time that a message has waited in a queue, in the last seconds.
 """
+ALERTS = """\
+Alerts
+------
+
+`alerts.yml <../../../examples/prometheus/alerts.yml>`__ has each alert's condition, and says what to do when it fires.
+"""
 
 
 def page() -> str:
-    """The page: a table of the metrics and one of the alerts."""
+    """The page: the tables of the metrics, and a link to the alerts."""
     metrics = [(f"``{each.name}``", each.kind, ", ".join(each.labels), each.servers, each.help) for each in METRICS]
-    (group,) = yaml.safe_load(RULES.read_text(encoding="utf-8"))["groups"]
-    alerts = [
-        (f"``{each['alert']}``", f"``{each['expr']}``", each["for"], each["annotations"]["description"])
-        for each in group["rules"]
-    ]
     parts = [
         HEAD,
         "Metrics\n-------\n",
         _table(("Name", "Type", "Labels", "Servers", "Meaning"), metrics),
         SERVED,
-        "Alerts\n------\n",
-        _table(("Name", "Condition", "For", "What to do"), alerts),
+        ALERTS,
     ]
     return "\n".join(parts)
 
@@ -141,7 +138,7 @@ def main() -> int:
     if sys.argv[1:] != ["--check"]:
         PAGE.write_text(text, encoding="utf-8")
     elif PAGE.read_text(encoding="utf-8") != text:
-        print(f"{PAGE.name}: not what table and rules say; run python scripts/metrics.py", file=sys.stderr)
+        print(f"{PAGE.name}: not what the table says; run python scripts/metrics.py", file=sys.stderr)
         return 1
     return 0
 

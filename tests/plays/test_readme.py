@@ -66,7 +66,7 @@ def test_the_collection_installs_and_its_playbooks_work_from_another_directory(t
 
     # README's machines do not exist, so its playbooks are only loaded. render connects to no machine.
     playbooks = {command[1]: command for command in find_commands("ansible-playbook") if ".cluster." in command[1]}
-    assert {name.rpartition(".")[2] for name in playbooks} == {"site", "adopt", "upgrade_plan", "migrate"}
+    assert {name.rpartition(".")[2] for name in playbooks} == {"site", "adopt", "upgrade_plan"}
     for command in playbooks.values():
         succeed([*command, "--syntax-check"], tmp_path)
     succeed(render, tmp_path)

@@ -15,7 +15,15 @@ from tests.releases import COMMITS
 
 ROOT = Path(__file__).resolve().parents[2]
 PAGES = sorted(ROOT.glob("docs/docsite/rst/*.rst"))
-OLDER_PORTING = ROOT / "changelogs/older_porting_guide.rst"
+OTHER_PAGES = [
+    ROOT / name
+    for name in (
+        "docs/docsite/index.rst",
+        "docs/server_advice.rst",
+        "changelogs/older_porting_guide.rst",
+        "tests/bench/README.rst",
+    )
+]
 MARKDOWN = sorted(
     [
         *ROOT.glob("*.md"),
@@ -90,7 +98,7 @@ def test_each_link_of_the_readme_to_a_section_has_its_heading() -> None:
     assert [(page, anchor) for page, anchor in links if anchor not in read_sections(page)] == []
 
 
-@pytest.mark.parametrize("page", [*PAGES, ROOT / "docs/docsite/index.rst", OLDER_PORTING], ids=lambda page: page.name)
+@pytest.mark.parametrize("page", [*PAGES, *OTHER_PAGES], ids=lambda page: page.name)
 def test_the_links_of_a_page_work_in_the_preview_of_a_code_host(page: Path) -> None:
     text = page.read_text(encoding="utf-8")
     assert re.findall(r":\w+:`[^`]+`", text) == [], "only Sphinx knows roles"
@@ -110,11 +118,11 @@ def test_the_site_gets_a_front_page_groups_and_links_to_built_pages(tmp_path: Pa
     subprocess.run([sys.executable, ROOT / "scripts/arrange_site.py", tmp_path], check=True)
     pages = {page.stem: page.read_text(encoding="utf-8") for page in tmp_path.rglob("*.rst")}
     assert pages["collection"] == "generated"
-    assert ":caption: Setting up\n\n   docsite/guide_safety\n" in pages["index"]
+    assert ":caption: Manual\n\n   docsite/guide_safety\n" in pages["index"]
     assert "<docsite/guide_undo.html#undo-a-deletion>" in pages["index"]
     assert "<../es_config_module.html>" in pages["modules"]
-    assert "(``changelogs/older_porting_guide.rst`` in the collection)" in pages["porting_guide"]
-    assert re.findall(r"<\S+\.(?:rst|py)\b\S*>`", "".join(pages.values())) == []
+    assert "(``changelogs/older_porting_guide.rst`` in the source)" in pages["porting_guide"]
+    assert re.findall(r"<\S+\.(?:rst|py|yml)\b\S*>`", "".join(pages.values())) == []
 
 
 @pytest.mark.parametrize(("task", "command"), INCIDENTS.items())

@@ -71,9 +71,8 @@ def test_git_takes_no_copy_of_the_database_and_no_package_from_the_sample() -> N
 
 
 def test_the_guide_leads_from_the_installation_to_a_changed_password() -> None:
-    commands = re.findall(
-        r"^ +\$ (ansible-galaxy|ansible-playbook \S+)", (ROOT / DEPLOY).read_text("utf-8"), re.MULTILINE
-    )
+    text = "".join((ROOT / name).read_text("utf-8") for name in ("docs/docsite/rst/guide_requirements.rst", DEPLOY))
+    commands = re.findall(r"^ +\$ (ansible-galaxy|ansible-playbook (?!\S+remove)\S+)", text, re.MULTILINE)
     steps = list(dict.fromkeys(command.rpartition(".")[2] for command in commands))
     assert steps[:4] == ["ansible-galaxy", "certificates", "site", "users"]
 
