@@ -3,6 +3,7 @@
 
 Each command is read from its document, and runs in a shell on a terminal, so password prompts are real. The reader
 supplies only what a document cannot: the package, its checksum, the passwords, and the times of the incident.
+A story that follows one of the six chapters of the manual takes them from a ``Chapter``, so that it can forget none.
 
 ``test_readme.py`` runs this in a box. Arguments: a story, and optionally a virtual environment with another Ansible.
 """
@@ -11,19 +12,19 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 import sys
 import uuid
+import zipfile
 from datetime import datetime, timezone
 
 import yaml
 
 from tests.doubles.hosts.company import (
     ADDRESSES,
-    HERE,
     HOME,
     JUMP,
     NODES,
-    OPERATOR,
     ROOT,
     SUDO_PASSWORD,
     Company,
@@ -31,11 +32,12 @@ from tests.doubles.hosts.company import (
     run,
     serve_storage,
 )
-from tests.plays.reader import PASSWORDS, Reader, read_blocks, read_commands
+from tests.plays.reader import PASSWORDS, Chapter, Reader, read_blocks, read_commands
 
 DEPLOY = (ROOT / "docs/docsite/rst/guide_deploy.rst").read_text(encoding="utf-8")
 REPOSITORY = (ROOT / "docs/docsite/rst/guide_repository.rst").read_text(encoding="utf-8")
 UNDO = (ROOT / "docs/docsite/rst/guide_undo.rst").read_text(encoding="utf-8")
+VAULT_FILE = {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # in place of -J, as the chapter on deploying advises
 
 
 def read_inventory() -> str:
@@ -44,13 +46,6 @@ def read_inventory() -> str:
 
 def read_repository_variables() -> dict[str, object]:
     return dict(yaml.safe_load(read_blocks(REPOSITORY, "yaml")[0]))
-
-
-def prepare_reader(venv: str) -> Reader:
-    reader = Reader(Company(), venv)
-    reader.save_inventory("hosts.yml", read_inventory())
-    reader.type_passwords(read_blocks(DEPLOY, "yaml")[1])
-    return reader
 
 
 def request(node: str, path: str, *arguments: str, login: str = f"admin:{PASSWORDS['admin']}") -> tuple[int, str]:
@@ -101,18 +96,98 @@ def check_leftovers(*with_secrets: str) -> None:
     assert [*HOME.glob(".ansible/tmp/*"), *HOME.glob("tmp*")] == []
 
 
-def follow_deployment_guide(venv: str) -> None:
-    """Install the last commit from a fresh clone, and deploy."""
-    reader = prepare_reader(venv)
-    run("git", "clone", "--quiet", "--depth=1", ROOT.as_uri(), HOME / "clone")
-    run("chown", "-R", OPERATOR, HOME / "clone")
-    run("rm", "-r", HOME / ".ansible/collections")
-    commands = [command.replace("/path/to/clone", f"{HOME}/clone") for command in read_commands(DEPLOY)]
-    outputs = {command: reader.enter(command) for command in commands}
-    (site,) = (command for command in commands if ".site " in command and "--check" not in command)
-    check_deployment(outputs[site])
+def install_collection(reader: Reader, chapter: Chapter) -> None:
+    """Install the pinned release from a fresh clone, and then the last commit in its place."""
+    run("git", "clone", "--quiet", ROOT, HOME / "clone")
+    reader.company.hand_over()
+    pinned = chapter.take("git+URL,").replace("URL", f"file://{HOME}/clone")
+    latest = chapter.take("git+file:").replace("/path/to/clone", f"{HOME}/clone")
+    for command in (pinned, latest):
+        run("rm", "-r", HOME / ".ansible/collections")
+        assert "was installed successfully" in reader.enter(command)
+
+
+def deploy(reader: Reader, chapter: Chapter, *, with_dry_run: bool = False) -> str:
+    """Follow the chapter on deploying until the cluster runs, and return the command that runs site."""
+    reader.save_inventory("hosts.yml", chapter.take("# hosts.yml"))
+    reader.type_passwords(chapter.take("vault_admin_password:"))
+    for words in ("mkdir", "ansible-vault create", "new_ca", "ansible-vault encrypt"):
+        reader.enter(chapter.take(words))
+    dry_run, site = chapter.take("--check"), chapter.take(".site ")
+    if with_dry_run:
+        reader.enter(dry_run)
+    check_deployment(reader.enter(site))
+    return site
+
+
+def read_node_pids() -> set[tuple[str, str]]:
+    return {(host, on(host, "systemctl show --property MainPID es-orders-database")) for host in ADDRESSES}
+
+
+def operate(reader: Reader, chapter: Chapter) -> None:
+    """Change an option, restart the nodes, move the leader and patch the hosts."""
+    assert "3 of 3 nodes in sync" in reader.enter(chapter.take(".status "))
+    reader.write("group_vars/all.yml", chapter.take("eventstore_database_options"))
+    reader.enter(chapter.take(".site "))
+    drift = chapter.take(".drift ")
+    assert "StreamInfoCacheCapacity" in reader.enter(drift, status=2)
+    for words in (".rolling_restart ", "rolling_all"):
+        before = read_node_pids()
+        reader.enter(chapter.take(words))
+        assert not before & read_node_pids()
+    reader.enter(drift)
+
+    reader.enter(chapter.take("move_leader_to=es2"))
+    assert json.loads(request(NODES[1], "/info")[1])["state"] == "leader"
+
+    run("molecule/patch/repository.sh", 1, *ADDRESSES)
+    on("es1", "apt-get update && apt-get install --yes lab-library")
+    run("molecule/patch/repository.sh", 2, *ADDRESSES)
+    for words, version in (("--check", "1"), (".patch ", "2")):
+        reader.enter(chapter.take(words))
+        assert on("es1", "dpkg-query --show lab-library").split() == ["lab-library", version]
+
+
+def follow_first_chapters(venv: str) -> None:
+    """Install the collection, and deploy, operate and remove a cluster."""
+    reader = Reader(Company(), venv)
+    chapters = [Chapter(name) for name in ("guide_safety", "guide_requirements", "guide_deploy", "guide_options")]
+    _safety, requirements, deploying, operation = chapters
+    install_collection(reader, requirements)
+    requirements.skip("eventstore_rclone_archive", "the story 'repository' uses it")
+
+    site = deploy(reader, deploying, with_dry_run=True)
     assert re.findall(r"changed=(\d+)", reader.enter(site)) == ["0"] * 3
+    reader.enter(deploying.take(".users "))
+    reader.enter(deploying.take(".status "))
     assert "orders" in (HOME / "orders.html").read_text()
+
+    # Not before the deployment, because with pipelining there are no temporary files that it could leave behind.
+    reader.write("ansible.cfg", requirements.take("[defaults]"))
+    reader.environment |= {**VAULT_FILE, "ANSIBLE_BECOME_PASSWORD_FILE": "sudo-password"}
+    operate(reader, operation)
+
+    reader.enter(requirements.take(".remove "))
+    for host in ADDRESSES:
+        assert "es-orders" not in on(host, "systemctl list-unit-files")
+        assert "writer.chk" in on(host, "ls /var/lib/eventstore")
+    for chapter in chapters:
+        chapter.check_finished()
+
+
+def deploy_staging(reader: Reader) -> None:
+    """Deploy one more host as the target of a clone."""
+    inventory = yaml.safe_load((HOME / "hosts.yml").read_text())
+    cluster = inventory["eventstore"]
+    cluster["hosts"] = {"staging1": {"ansible_host": JUMP}}
+    cluster["vars"] |= {
+        "eventstore_cluster_name": "staging",
+        "eventstore_clone_of": "orders",
+        "eventstore_admin_password": "secret-of-staging",
+    }
+    reader.write("staging.yml", yaml.safe_dump(inventory))
+    reader.write("orders.vault.yml", f"clone_password: {PASSWORDS['admin']}\n")
+    reader.enter("ansible-vault encrypt orders.vault.yml && ansible-playbook eventstore.cluster.site -i staging.yml")
 
 
 def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
@@ -128,15 +203,7 @@ def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
         reader.enter(command)
         commands.remove(command)
 
-    cluster["hosts"] = {"staging1": {"ansible_host": JUMP}}
-    cluster["vars"] |= {
-        "eventstore_cluster_name": "staging",
-        "eventstore_clone_of": "orders",
-        "eventstore_admin_password": "secret-of-staging",
-    }
-    reader.write("staging.yml", yaml.safe_dump(inventory))
-    reader.write("orders.vault.yml", f"clone_password: {PASSWORDS['admin']}\n")
-    reader.enter("ansible-vault encrypt orders.vault.yml && ansible-playbook eventstore.cluster.site -i staging.yml")
+    deploy_staging(reader)
 
     times = {"14:00": read_clock()}
     append("order-17", "OrderPlaced", {})
@@ -146,39 +213,53 @@ def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
     return {**times, "14:10": read_clock()}
 
 
-def deploy(reader: Reader) -> str:
-    """Deploy from the installed tarball with the guide's commands, and return the one that runs site."""
-    _install, *commands = [command for command in read_commands(DEPLOY) if "--check" not in command]
-    for command in commands:
-        output = reader.enter(command)
-        if ".site " in command:
-            check_deployment(output)
-            return command
-    raise AssertionError("the guide does not run site")
+def supply_rclone() -> dict[str, str]:
+    """Pack this computer's rclone in place of the download, and return the variables that name it."""
+    variables = dict(yaml.safe_load(Chapter("guide_requirements").take("eventstore_rclone_archive")))
+    path = HOME / variables["eventstore_rclone_archive"]
+    with zipfile.ZipFile(path, "w") as archive:
+        archive.write(str(shutil.which("rclone")), f"{path.stem}/rclone")
+    return variables | {"eventstore_rclone_archive_checksum": f"sha256:{run('sha256sum', path)[:64]}"}
 
 
 def follow_repository_guide(venv: str) -> None:
-    """Deploy, and add the guide's backup repository, on storage in the box."""
-    reader = prepare_reader(venv)
-    site = deploy(reader)
-    for host in ADDRESSES:
-        install = f"{HERE}/machine exec {host} sh -c 'cat >/usr/bin/rclone; chmod 755 /usr/bin/rclone'"
-        run("sh", "-c", f'{install} <"$(command -v rclone)"')
+    """Deploy, back up to a repository, and rehearse a restore. The box has no AWS, so the remote is WebDAV."""
+    reader, chapter = Reader(Company(), venv), Chapter("guide_repository")
+    # The test's client needs the HTTP API.
+    reader.write("group_vars/all/client.yml", "eventstore_database_options: {EnableAtomPubOverHttp: true}")
+    deploy(reader, Chapter("guide_deploy"))
+    reader.environment |= VAULT_FILE
+    chapter.skip("s3:ListBucket", "only AWS can apply this policy")
+    chapter.skip("repository_as_of", "WebDAV keeps no versions; test_deleted_bucket.py uses the option on S3")
+
     storage = {**serve_storage(HOME.with_name("storage")), "bearer_token": "secret-of-the-storage"}
     own = {"eventstore_backup_remotes": {"store": storage}, "vault_backup_passphrase": "secret-of-the-backups"}
-    reader.write("group_vars/all.yml", yaml.safe_dump(read_repository_variables() | own))
-    reader.enter(site)
+    variables = yaml.safe_load(chapter.take("eventstore_backup_repository")) | own | supply_rclone()
+    reader.write("group_vars/all/backup.yml", yaml.safe_dump(variables))
+    reader.write("group_vars/all/drill.yml", chapter.take("eventstore_backup_drill_dir"))
+    reader.enter(chapter.take(".site "))
     check_leftovers("/etc/eventstore/repository.json")
     found = run("grep", "-rl", "--devices=skip", "secret-of-", HOME).split()
-    assert sorted(found) == [str(HOME / name) for name in ("group_vars/all.yml", "typed", "vault-password")], found
+    assert sorted(found) == [str(HOME / name) for name in ("group_vars/all/backup.yml", "typed", "vault-password")]
+
+    append("order-17", "OrderPlaced", {})
+    reader.enter(chapter.take(".backup "))
+    reader.enter(chapter.take(".backup_verify "))
+    assert any(on(host, "find /srv -path '/srv/drill/*' -name 'chunk-*'") for host in ADDRESSES)
+    assert "restore_until can be" in reader.enter(chapter.take(".backups "))
+    assert "Last off-site copy" in reader.enter(chapter.take(".status "))
+    deploy_staging(reader)
+    reader.enter(chapter.take(".clone "))
+    assert read_types(f"{JUMP}:2113", "secret-of-staging") == {"OrderPlaced"}
+    chapter.check_finished()
 
 
 def follow_undo_guide(venv: str) -> None:
     """Deploy, make a mistake, and undo it in each way."""
-    reader = prepare_reader(venv)
-    deploy(reader)
+    reader = Reader(Company(), venv)
+    deploy(reader, Chapter("guide_deploy"))
 
-    reader.environment |= {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # as the quick start advises
+    reader.environment |= VAULT_FILE
     commands = read_commands(UNDO)
     times = prepare_incident(reader, commands)
     commands = [re.sub(r"2026-12-18T(\d\d:\d\d)(:00)?Z", lambda found: times[found[1]], each) for each in commands]
@@ -203,7 +284,7 @@ def follow_undo_guide(venv: str) -> None:
 STORIES = {
     "undo": follow_undo_guide,
     "repository": follow_repository_guide,
-    "deployment": follow_deployment_guide,
+    "deployment": follow_first_chapters,
 }
 
 if __name__ == "__main__":
