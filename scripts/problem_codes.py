@@ -24,6 +24,8 @@ PAGE = ROOT / "docs/docsite/rst/problems.rst"
 ADVICE_MODULE = ROOT / "plugins/module_utils/cluster/gossip/advice_generated.py"
 
 LINK = re.compile(r"\[([a-z-]+)\]")
+# These end a run before its first change, so the reader has just seen the message with its remedy.
+REMEDY_IS_OPTIONAL = {"inventory", "preflight"}
 
 PAGE_HEAD = """\
 ..
@@ -38,7 +40,8 @@ Problem codes
 
 A playbook prints the code of a problem at the start of a line, as in ``- no-answer:``, or in brackets at the end of an
 error message. Your own plays find it in ``es_gossip.problems``, and in the results of ``es_preflight`` and ``es_plan``.
-The message names the host, and often the exact command that corrects the problem.
+The message names the host, and often the exact command that corrects the problem. Where this page gives no remedy, the
+message has it.
 
 If you were paged, run ``ansible-playbook eventstore.cluster.status -i <inventory>`` first. It changes nothing, and
 lists the problems of the running cluster. Other playbooks that this page names are run in the same way. Codes that
@@ -71,7 +74,7 @@ class Entry(t.NamedTuple):
 
     severity: list[str]
     meaning: str
-    remedy: str
+    remedy: str = ""
 
 
 class Table(t.NamedTuple):
@@ -91,7 +94,8 @@ def read_table(text: str) -> Table:
     table = Table({name: Severity(**fields) for name, fields in content["severities"].items()}, {})
     for code, fields in content["codes"].items():
         filled = [name for name, value in (fields or {}).items() if value]
-        if set(filled) != set(Entry._fields):
+        optional = {"remedy"} if "severity" in filled and set(fields["severity"]) <= REMEDY_IS_OPTIONAL else set()
+        if set(filled) | optional != set(Entry._fields):
             raise ValueError(f"{code}: expected {', '.join(Entry._fields)}, found {', '.join(filled) or 'nothing'}")
         entry = Entry(**fields)
         if not set(entry.severity) <= table.severities.keys():
@@ -109,11 +113,14 @@ def render_page(table: Table) -> str:
     parts = [PAGE_HEAD, *legend, "Codes\n-----\n"]
     for code, entry in sorted(table.codes.items()):
         titles = " ".join(f"{table.severities[name].title}." for name in entry.severity)
-        fields = [
-            _render_paragraph(titles, ":Severity: "),
-            _render_paragraph(entry.meaning, ":Meaning: "),
-            _render_paragraph(entry.remedy, ":Remedy: "),
-        ]
+        if entry.remedy:
+            fields = [
+                _render_paragraph(titles, ":Severity: "),
+                _render_paragraph(entry.meaning, ":Meaning: "),
+                _render_paragraph(entry.remedy, ":Remedy: "),
+            ]
+        else:
+            fields = [_render_paragraph(entry.meaning, f":{titles.rstrip('.')}: ")]
         parts.append("\n".join([code, "^" * len(code), "", *fields, ""]))
     return "\n".join(parts)
 

@@ -5,6 +5,7 @@
 # severity: what follows from the problem; a list, because a code can be reported in several places. The code reads `unhealthy`, which decides
 #   whether a cluster is healthy, and `warning`, which decides how a problem is shown.
 # meaning, remedy: full sentences. Write `a name` in backticks, and [another-code] in brackets to link to it.
+#   A code with only the severities `inventory` and `preflight` needs no remedy if each of its messages gives one.
 severities:
   unhealthy:
     title: Unhealthy
@@ -72,21 +73,15 @@ codes:
     meaning: >-
       The inventory has only the name of a host, and that name now resolves to a different address from the one at
       which its node is deployed.
-    remedy: >-
-      Set `eventstore_int_ip` of that host to the address that the node should use.
   address-twice:
     severity: [inventory]
     meaning: >-
       Two hosts would advertise the same address, so the other servers could not tell them apart.
-    remedy: >-
-      Set a different `eventstore_int_ip` or `eventstore_advertise_host` for each host, or different ports behind one
-      NAT address. To run several nodes on one host, list them in its `eventstore_nodes`.
 
   anonymous-access:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some ACLs. They admit clients without a user. From 23.6 on, such clients
-      get 401.
+      Some ACLs let clients use streams without logging in. From 23.6 on, such clients get 401.
     remedy: >-
       Give each client a user, or set `AllowAnonymousStreamAccess: true`.
 
@@ -105,15 +100,11 @@ codes:
     meaning: >-
       One node has the role `archiver`, but the options of some nodes have no section `Archive`. Every node needs that
       section.
-    remedy: >-
-      Set `Archive` once for all hosts in `eventstore_database_options`.
 
   archiver-twice:
     severity: [inventory]
     meaning: >-
       More than one node has the role `archiver`. A cluster can have only one.
-    remedy: >-
-      Set `eventstore_role: archiver` for one host only.
 
   authority-changes:
     severity: [certificate-warning]
@@ -313,9 +304,6 @@ codes:
     meaning: >-
       The directory `eventstore_certificates` on the controller has no certificate for some hosts, and no CA key with
       which to sign one.
-    remedy: >-
-      Put `node.crt` and `node.key` into a subdirectory named after each host, or add your CA's key as `ca/ca.key`. If
-      you have no CA, run playbook `certificates` with `-e new_ca=true`.
 
   certificate-name:
     severity: [unhealthy]
@@ -393,9 +381,6 @@ codes:
     meaning: >-
       `eventstore_archive` is set, but `eventstore_archive_checksum` is not; or the same with
       `eventstore_windows_wrapper`.
-    remedy: >-
-      Run `sha256sum` on a copy of the file that you trust. Set `eventstore_archive_checksum` to the line that it
-      prints.
 
   chunk-size-differs:
     severity: [refusal]
@@ -427,15 +412,11 @@ codes:
     meaning: >-
       The service account has no permission to enter a parent of one of its directories, so the node could not write its
       data or its log.
-    remedy: >-
-      Run `chmod o+x` on the directory that the message names, or choose another directory.
 
   cluster-dns:
     severity: [inventory]
     meaning: >-
       The option `ClusterDns` differs from `eventstore_cluster_dns`.
-    remedy: >-
-      Remove `ClusterDns` from the options, and set the name in `eventstore_cluster_dns` only.
 
   cluster-not-given:
     severity: [stop]
@@ -495,17 +476,12 @@ codes:
     meaning: >-
       `eventstore_environment` sets `Config`, `Help`, `Version` or `WhatIf`. These options make sense on a command line
       only.
-    remedy: >-
-      Remove the variable from `eventstore_environment`.
 
   copy-acts:
     severity: [inventory]
     meaning: >-
       `eventstore_clone_of` says that this cluster is a clone of another one, but it has an archiver, or an enabled
       plugin would act on the original cluster's external systems: `Archive`, `AutoScavenge` or `Connectors`.
-    remedy: >-
-      Remove the section that the message names from `eventstore_database_options` and `eventstore_environment`. Make an
-      archiver `read_only`.
   cut-off:
     severity: [unhealthy]
     meaning: >-
@@ -574,9 +550,6 @@ codes:
     meaning: >-
       Two nodes on one computer would use the same data directory, or one inside the other. They would corrupt each
       other's files.
-    remedy: >-
-      Set a different `eventstore_data_dir` for each host, or a different `data_dir` for each entry of
-      `eventstore_nodes`.
 
   data-unreadable:
     severity: [preflight]
@@ -617,9 +590,8 @@ codes:
   deleted-stream-is-back:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. The log has their hard delete, but the node serves them,
-      because its index is from 3.x. It also accepts new events, which vanish when the index is rebuilt. Only a sample
-      was asked for, so there can be more.
+      Some streams are hard-deleted in the log, but the node serves them, because its index is from 3.x. It also accepts
+      new events, which vanish when the index is rebuilt. Only a sample was asked for, so there can be more.
     remedy: >-
       Rebuild the index of each node, as the guide to upgrades shows under 'Rebuilding the indexes'.
 
@@ -628,8 +600,6 @@ codes:
     meaning: >-
       The option `Dev` is true in a cluster of several nodes. With it, a node ignores its certificate and finds no other
       node.
-    remedy: >-
-      Remove `Dev` from the options or the environment. To run without certificates, set `eventstore_tls: insecure`.
 
   disagree:
     severity: [unhealthy, stop]
@@ -663,22 +633,16 @@ codes:
     meaning: >-
       The cluster's DNS name has a record for an address that belongs to no host of the inventory. Servers would look
       for the cluster there, too.
-    remedy: >-
-      Remove that A record, or add the host to the inventory.
 
   dns-missing:
     severity: [preflight]
     meaning: >-
       The cluster's DNS name resolves, but has no record for one host of the inventory.
-    remedy: >-
-      Add the A record that the message shows.
 
   dns-unplanned:
     severity: [inventory]
     meaning: >-
       The option `DiscoverViaDns` is true, but `eventstore_discovery` is `seeds`. The server would ignore its seeds.
-    remedy: >-
-      Remove `DiscoverViaDns` from the options, or set `eventstore_discovery: dns`.
 
   dns-unresolved:
     severity: [preflight]
@@ -704,48 +668,37 @@ codes:
     meaning: >-
       A variable in `eventstore_environment` would have no effect. It is misspelt, empty, unknown to this version, or
       has the prefix of another version.
-    remedy: >-
-      Correct the name as the message suggests, or remove the variable.
 
   environment-value:
     severity: [inventory]
     meaning: >-
       A variable in `eventstore_environment` sets an option to a value that is not valid for it.
-    remedy: >-
-      Correct the value. The message says what is expected.
 
   environment-wins:
     severity: [inventory]
     meaning: >-
       A variable in `eventstore_environment` overrides an option of the configuration file, or sets one that the
       playbooks must know, such as an address or a directory.
-    remedy: >-
-      Remove the variable. Set the option in `eventstore_database_options` or `eventstore_manager_options` instead.
 
   even-cluster:
     severity: [inventory]
     meaning: >-
       The inventory has an even number of voting nodes. Such a cluster tolerates no more failures than one with one node
       fewer.
-    remedy: >-
-      Check whether a host is missing from the inventory: a cloud inventory may omit a stopped instance. Otherwise add or
-      remove one voting node.
 
   event-not-json:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. They have events that are marked as JSON, but are no object
-      or array. In current versions, a projection skips such an event if it is empty, and otherwise can fault when it
-      reads the data.
+      Some streams have events that are marked as JSON, but are no object or array. In current versions, a projection
+      skips such an event if it is empty, and otherwise can fault when it reads the data.
     remedy: >-
       Try the projections that read these streams on a copy of the database, and rewrite those that fault.
 
   explicit-transactions:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. They have events of explicit transactions, for which gRPC
-      sends no position when a stream is read. The Python client 1.3.5 then raises an error. A reader of `$all` that
-      stores only the commit position skips events.
+      Some streams have events of explicit transactions, for which gRPC sends no position when a stream is read. The
+      Python client 1.3.5 then raises an error. A reader of `$all` that stores only the commit position skips events.
     remedy: >-
       Test your new client library on these streams, and store both positions of `$all`.
 
@@ -760,43 +713,31 @@ codes:
     meaning: >-
       The inventory or the certificates have a port or a common name that would remove the fence that isolates the old
       site.
-    remedy: >-
-      Use the port or the name that the message gives.
   fence-unreadable:
     severity: [preflight]
     meaning: >-
       A host's `fence.json` is corrupt or unreadable.
-    remedy: >-
-      Copy it from another host of the cluster.
   few-files:
     severity: [preflight]
     meaning: >-
       The hard limit on open files is below 512 on a host where the services do not run under systemd. A node does
       not start with so few.
-    remedy: >-
-      Raise `nofile` in `/etc/security/limits.conf`.
 
   file-damaged:
     severity: [preflight]
     meaning: >-
       An existing configuration file on the host cannot be parsed.
-    remedy: >-
-      Repair the file, or move it away with the command in the message. Playbook `site` then writes a new one.
 
   file-twice:
     severity: [inventory]
     meaning: >-
       Two hosts of the inventory are the same computer, and would write the same configuration file or run directory.
-    remedy: >-
-      Set a different `eventstore_config_dir` and `eventstore_run_dir` for each of these hosts.
 
   file-unreadable:
     severity: [preflight]
     meaning: >-
       An existing configuration file on the host cannot be opened, usually for lack of permission. With
       [file-damaged], it can be opened but not parsed.
-    remedy: >-
-      Run the playbook with `--become`, or correct the permissions of the file.
 
   firewall-closed:
     severity: [preflight]
@@ -818,17 +759,12 @@ codes:
     severity: [inventory]
     meaning: >-
       The option `GossipSeed` lists an address and port at which no server of the inventory listens for gossip.
-    remedy: >-
-      Remove `GossipSeed` from the options. The seeds are derived from the inventory.
 
   gossip-hidden:
     severity: [inventory]
     meaning: >-
       An option would keep a node from showing its gossip over HTTP, which the playbooks read before each stop. On a
       running node, the same settings cause [gossip-off] or [user-refused].
-    remedy: >-
-      Remove `DisableGossipOnHttp` or `OverrideAnonymousEndpointAccessForGossip` from the options, whichever the message
-      names.
 
   gossip-not-ready:
     severity: [unhealthy]
@@ -857,8 +793,6 @@ codes:
     severity: [inventory]
     meaning: >-
       With discovery by DNS, all hosts are contacted at one port, but one host listens on another.
-    remedy: >-
-      Use the same gossip port on all hosts, or set `eventstore_discovery: seeds`.
 
   has-dependants:
     severity: [refusal]
@@ -909,22 +843,15 @@ codes:
     meaning: >-
       A file that `eventstore_turn` names is not on the controller, or Ansible cannot load its tasks. It is only a
       warning if the hook may never meet the fault, as in an include with a condition.
-    remedy: >-
-      Correct the name or the file, or install the collection or role that it needs. The message lists the paths that
-      were tried.
   hooks-running:
     severity: [preflight]
     meaning: >-
       Another playbook on this controller has begun the hooks of a host, and is still running.
-    remedy: >-
-      Wait until that playbook has ended, and then run yours again.
   http-prefix:
     severity: [inventory]
     meaning: >-
       With the configured HTTP prefixes, a node of 5.x or earlier would not start, or would not answer at the address at
       which it is contacted.
-    remedy: >-
-      Set the prefixes that the message shows in `eventstore_database_options`.
 
   ignored-variable:
     severity: [refusal]
@@ -941,23 +868,18 @@ codes:
     meaning: >-
       The configuration would give a node another index directory, while its index is still in the old one. The node
       would rebuild the index from its whole log, which can take hours.
-    remedy: >-
-      Run playbook `move_data` to move the index, or set the option `Index` back.
 
   inherited-variable:
     severity: [preflight]
     meaning: >-
       A variable with the server's prefix, such as `EVENTSTORE_`, is passed by systemd to every service. A node reads it
       as an option, and may exit if it does not know it.
-    remedy: >-
-      Run `systemctl unset-environment` with the variable's name, and remove it from `DefaultEnvironment` in
-      `/etc/systemd/system.conf`.
 
   interleaved-transactions:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. Other writes lie inside their transactions. In 26,
-      subscriptions to the secondary indexes (`$idx-`) skip events there.
+      Other writes lie inside the transactions of some streams. In 26, subscriptions to the secondary indexes (`$idx-`)
+      skip events there.
     remedy: >-
       Subscribe to `$all`, `$ce-` or `$et-` streams instead.
 
@@ -1009,8 +931,8 @@ codes:
   large-appends:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. They have had appends of more than 1 MiB. These stay
-      readable, but 20.6 to 25.0 refuse new ones by default.
+      Some streams have had appends of more than 1 MiB. These stay readable, but 20.6 to 25.0 refuse new ones by
+      default.
     remedy: >-
       Raise MaxAppendSize in those versions, or let the applications write less at once.
 
@@ -1070,8 +992,6 @@ codes:
     severity: [inventory]
     meaning: >-
       A server would advertise a loopback address, which the other hosts cannot reach.
-    remedy: >-
-      Set `eventstore_int_ip` or `eventstore_ext_ip` to an address of the host that the others can reach.
 
   lost-node-runs:
     severity: [refusal]
@@ -1120,8 +1040,8 @@ codes:
   max-count-overflows:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. Their `$maxCount` is above 2147483647, and 3.x cuts it to 32
-      bits. From 4.0 on, the whole number counts, so hidden events can come back.
+      The `$maxCount` of some streams is above 2147483647, and 3.x cuts it to 32 bits. From 4.0 on, the whole number
+      counts, so hidden events can come back.
     remedy: >-
       Write the intended metadata through the old server.
 
@@ -1135,26 +1055,24 @@ codes:
   metadata-in-transaction:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. Their metadata were written in an explicit transaction. In
-      current versions, every scavenge then fails.
+      The metadata of some streams were written in an explicit transaction. In current versions, every scavenge then
+      fails.
     remedy: >-
       No cure is known. Ask the vendor before you leave 5.x, or plan for a disk that is never scavenged.
 
   metadata-invalid:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. The log has metadata of theirs that are no JSON object, have
-      a limit that is no integer, or begin with a byte order mark. A projection that replays them, as after a reset,
-      skips other events without a fault.
+      Some streams have metadata in the log that are no JSON object, have a limit that is no integer, or begin with a
+      byte order mark. A projection that replays them, as after a reset, skips other events without a fault.
     remedy: >-
       Stop the projections on the old server before the upgrade, and do not reset them afterwards.
 
   metadata-not-json:
     severity: [refusal, upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. Their metadata have `$maxCount`, `$maxAge` or `$tb`, but are
-      not marked as JSON, so reads ignore the limit. The scavenge of current versions obeys it, and deletes events that
-      are visible now.
+      The metadata of some streams have `$maxCount`, `$maxAge` or `$tb`, but are not marked as JSON, so reads ignore the
+      limit. The scavenge of current versions obeys it, and deletes events that are visible now.
     remedy: >-
       Write the intended metadata as JSON through the old server: `{}` keeps all events, and the same limit hides them
       at once. To accept the loss, add `-e accept_loss=metadata-not-json`.
@@ -1225,8 +1143,6 @@ codes:
     severity: [preflight]
     meaning: >-
       The service's user or group does not exist on the host, and Ansible's account may not create it.
-    remedy: >-
-      Run the playbook with `--become`, or set `eventstore_user` and `eventstore_group` to existing ones.
 
   no-answer:
     severity: [unhealthy]
@@ -1243,8 +1159,6 @@ codes:
     meaning: >-
       The nodes use TLS, and the controller does not have the folder `ca` of `eventstore_certificates`, so it cannot
       query them.
-    remedy: >-
-      Fetch the certificate of the CA from a host with the command that the message shows. It is not secret.
   no-canary:
     severity: [failure]
     meaning: >-
@@ -1265,48 +1179,33 @@ codes:
     meaning: >-
       The inventory sets `CertificateFile` itself, as after `adopt`, so the collection installs no certificates. The
       files that the options name are not on this host, which is usually a new one.
-    remedy: >-
-      Put the files there, readable by the account of the service. Or remove the options, and put the certificates into
-      `eventstore_certificates`.
 
   no-connection-library:
     severity: [preflight]
     meaning: >-
       The controller lacks the Python package of Ansible's connection to Windows, `pywinrm` for `winrm` or `pypsrp` for
       `psrp`.
-    remedy: >-
-      Install the package for the Python that runs Ansible; the message has the command.
   no-drive:
     severity: [preflight]
     meaning: >-
       A Windows host does not have a drive that is configured for data, index, logs, configuration or software, or
       the drive cannot be used. By default data and logs are on `d:`.
-    remedy: >-
-      Bring the drive online, or set the variables that the message names to another drive.
   no-exec:
     severity: [preflight]
     meaning: >-
       No node could start: the directory of the software is on a file system that is mounted with `noexec`, fapolicyd or
       SELinux denies the program, SELinux denies a link to a node's directory, or the installed program was built for
       another processor, C library or system.
-    remedy: >-
-      Set `eventstore_root` to a directory on another file system, or mount this one without `noexec`. For fapolicyd,
-      add the rule that the message names; for SELinux, run its commands. Replace a program for another kind of host
-      by the right build.
   no-fence:
     severity: [preflight]
     meaning: >-
       Nothing would keep the nodes of a lost site from joining the promoted ones, or a host lacks the firewall rules
       that do so.
-    remedy: >-
-      Give the nodes another common name or another port, or set up a firewall. The message has the commands.
   no-home:
     severity: [preflight]
     meaning: >-
       The service account has no home directory to which its services can write. This version of the server keeps the
       lock of its database there.
-    remedy: >-
-      Give the account a writable home directory with the `usermod` command in the message.
 
   no-key:
     severity: [preflight]
@@ -1339,8 +1238,6 @@ codes:
     meaning: >-
       The playbook would run on no host. The cluster's group is missing or empty, or `--limit` excludes all of its
       hosts.
-    remedy: >-
-      Check `-i` and `--limit`. If the group is not called `eventstore`, add `-e eventstore_inventory_group=<group>`.
 
   no-majority:
     severity: [stop]
@@ -1356,16 +1253,11 @@ codes:
     meaning: >-
       The software of a Windows host, or its archive, does not contain the vendor's manager, which runs the nodes
       there. In contrast, [no-managers] is a contradiction in the inventory.
-    remedy: >-
-      Use the vendor's commercial archive, which contains the manager. Or let NSSM run the nodes: set
-      `eventstore_cluster_mode: nodes` and `eventstore_windows_wrapper`.
   no-managers:
     severity: [inventory]
     meaning: >-
       `eventstore_manager_options` is set, but `eventstore_cluster_mode` is `nodes`, so no manager would read the
       options. In contrast, [no-manager] is about a missing program on Windows.
-    remedy: >-
-      Remove one of the two variables.
 
   no-master:
     severity: [unhealthy]
@@ -1407,8 +1299,6 @@ codes:
     severity: [preflight]
     meaning: >-
       `eventstore_archive` is `package`, but the host has neither `apt-get` nor `dnf`.
-    remedy: >-
-      Set `eventstore_archive` to the path or URL of the vendor's Debian package, which is unpacked on any distribution.
 
   no-runtime:
     severity: [preflight]
@@ -1416,31 +1306,21 @@ codes:
       KurrentDB 25.1 and 26.0 need the Visual C++ runtime on Windows, and neither the host nor the archive has
       `vcruntime140_1.dll`. On Linux, versions from 20.6 on need the ICU library, which Debian 13 does not install by
       default.
-    remedy: >-
-      Install Microsoft's Visual C++ Redistributable for x64 on the host; 26.1 and later do not need it. On Linux, install
-      libicu with the command in the message.
   no-seed:
     severity: [inventory]
     meaning: >-
       The option `GossipSeed` is empty and discovery by DNS is off, so the server would find no other server.
-    remedy: >-
-      Remove `GossipSeed` from the options. The seeds are derived from the inventory.
 
   no-service:
     severity: [preflight]
     meaning: >-
       A node cannot run as a Windows service by itself in this version. Nodes of 3.x to 5.x need a manager or NSSM, and
       those of 20.6 to 24.10.5 and of 25.0 need NSSM.
-    remedy: >-
-      Set `eventstore_windows_wrapper` to the path of `nssm.exe`, or deploy 24.10.6, 25.1.0 or a later version.
 
   no-software:
     severity: [preflight]
     meaning: >-
       The server is not installed on the host in this version, and `eventstore_archive` is not set.
-    remedy: >-
-      Set `eventstore_archive` and `eventstore_archive_checksum`, or install the server at the path that the message
-      shows.
 
   no-start:
     severity: [inventory]
@@ -1453,8 +1333,6 @@ codes:
     severity: [preflight]
     meaning: >-
       `eventstore_service_provider` is `systemd`, but the host was not booted with systemd.
-    remedy: >-
-      Set `eventstore_service_provider` to `auto` or `process`.
 
   no-upgrade:
     severity: [refusal]
@@ -1477,8 +1355,6 @@ codes:
     severity: [inventory]
     meaning: >-
       Every node of the inventory is a read-only replica or an archiver, so none can become leader.
-    remedy: >-
-      Remove `eventstore_role` from three hosts, which makes their nodes voting nodes.
 
   no-way-back:
     severity: [refusal]
@@ -1492,9 +1368,6 @@ codes:
     severity: [preflight]
     meaning: >-
       The Python that Ansible uses on the host has no PyYAML, which the modules and the built-in manager need.
-    remedy: >-
-      Install `python3-yaml` on Debian and Ubuntu. On Red Hat, install the package for the Python that the message
-      names, such as `python3.12-pyyaml`.
 
   node-forgotten:
     severity: [unhealthy]
@@ -1510,8 +1383,6 @@ codes:
     severity: [inventory]
     meaning: >-
       Two entries in `eventstore_nodes` of one host have the same name. Upper and lower case count as the same.
-    remedy: >-
-      Give each node of the host a different `name`.
 
   nodes-together:
     severity: [refusal]
@@ -1526,8 +1397,6 @@ codes:
     severity: [preflight]
     meaning: >-
       A path that must be a directory is a file, or lies below a file.
-    remedy: >-
-      Move the file away, or choose another directory.
 
   not-a-member:
     severity: [stop]
@@ -1542,9 +1411,6 @@ codes:
     severity: [preflight]
     meaning: >-
       Ansible's session on a Windows host is not elevated.
-    remedy: >-
-      Connect as a member of Administrators. For a local account, also check the registry value
-      `LocalAccountTokenFilterPolicy`.
 
   not-asked:
     severity: [unhealthy]
@@ -1567,8 +1433,6 @@ codes:
     severity: [inventory]
     meaning: >-
       A variable that must be equal on all hosts, such as `eventstore_version`, differs between them.
-    remedy: >-
-      Set the variable once for the cluster's group, and remove it from the hosts.
 
   not-deployed:
     severity: [unhealthy]
@@ -1597,8 +1461,6 @@ codes:
     severity: [inventory]
     meaning: >-
       A play runs the collection's roles on hosts that are not in the cluster's group.
-    remedy: >-
-      Limit the play to the hosts of one cluster, and name their group with `-e eventstore_inventory_group=<group>`.
 
   not-in-sync:
     severity: [unhealthy]
@@ -1621,8 +1483,6 @@ codes:
     severity: [preflight]
     meaning: >-
       `eventstore_service_provider` names a provider for Linux, but the host runs Windows.
-    remedy: >-
-      Set `eventstore_service_provider: auto`.
 
   not-looked-at:
     severity: [warning]
@@ -1667,16 +1527,12 @@ codes:
     severity: [preflight]
     meaning: >-
       `eventstore_service_provider` is `windows`, but the host does not run Windows.
-    remedy: >-
-      Set `eventstore_service_provider: auto`.
 
   not-writable:
     severity: [preflight]
     meaning: >-
       Ansible's account may not create or write to a directory that the servers need. With [read-only], nobody can write
       there.
-    remedy: >-
-      Run the playbook with `--become`, or choose another directory.
 
   not-writable-in-unit:
     severity: [start]
@@ -1695,24 +1551,23 @@ codes:
   old-active-chunk:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found an active chunk in the format of 3.x. From 4.0 on, the first start
-      rewrites its header, after which 3.4.0 refuses the data directory.
+      The active chunk is in the format of 3.x. From 4.0 on, the first start rewrites its header, after which 3.4.0
+      refuses the data directory.
     remedy: >-
       Make a backup first. Try a later version only on a copy, never on hard links or a shared volume.
 
   old-hard-deletes:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found hard deletes that 3.x wrote. The streams stay deleted, but current
-      versions give the event `$streamDeleted` the number 9223372036854775807 in place of 2147483647.
+      The log has hard deletes that 3.x wrote. The streams stay deleted, but current versions give the event
+      `$streamDeleted` the number 9223372036854775807 in place of 2147483647.
     remedy: >-
       Let applications that test for this number accept both.
 
   old-index-tables:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some tables of the index. They are from 3.8 or older, and several later
-      versions misread them or exit.
+      Some tables of the index are from 3.8 or older, and several later versions misread them or exit.
     remedy: >-
       The upgrade has the index rebuilt where that is needed. Allow for the time and space that its dry run shows.
 
@@ -1736,17 +1591,17 @@ codes:
   old-soft-deletes:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. They were soft-deleted by 3.x, and stay deleted. But in
-      current versions, a new or reset projection gets no `$deleted` for them.
+      Some streams were soft-deleted by 3.x, and stay deleted. But in current versions, a new or reset projection gets
+      no `$deleted` for them.
     remedy: >-
       Do not reset projections that handle `$deleted`.
 
   old-tcp-clients:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some applications. They use, or may use, the library of 3.x. That works up
-      to 5.0.11. From 20.6 on it cannot discover the cluster, and from 22.6 on it fails at each hard delete, which stops
-      its subscriptions to `$all`.
+      Some applications use, or may use, the TCP client library of 3.x. This library works with servers up to 5.0.11.
+      From 20.6 on it cannot discover the cluster, and from 22.6 on it fails at each hard delete, which stops its
+      subscriptions to `$all`.
     remedy: >-
       Update them to the TCP library 5.0.12 or later while the cluster runs 5.0.11, which serves both. Libraries from
       4.1 on cannot connect to 3.4.0, so with playbook migrate they must change at the switch.
@@ -1791,9 +1646,6 @@ codes:
     meaning: >-
       A service that this collection has installed under another name uses a configuration file or a data directory of
       the plan. Usually the inventory is a copy that still has the hosts of another cluster.
-    remedy: >-
-      Correct the hosts or `eventstore_cluster_name`. To rename a cluster, set `eventstore_service_name` to the former
-      `es-<cluster name>`, so that its services keep their names.
 
   other-data:
     severity: [refusal]
@@ -1853,14 +1705,10 @@ codes:
     meaning: >-
       A host has a node from before a promotion, or could have one. With new files or certificates, that node would
       reconnect the two sites.
-    remedy: >-
-      Rejoin the host with playbook `promote`, or exclude it with `--limit`.
   own-seed:
     severity: [inventory]
     meaning: >-
       The option `GossipSeed` lists only the server itself, so it would find no other server.
-    remedy: >-
-      Remove `GossipSeed` from the options. The seeds are derived from the inventory.
 
   packaged-data:
     severity: [preflight, start]
@@ -1876,8 +1724,6 @@ codes:
     meaning: >-
       A path contains a character that Ansible or systemd would interpret, such as `$`. Files would end up in another
       place than the one where the server looks.
-    remedy: >-
-      Choose a directory without that character.
 
   paused:
     severity: [stop]
@@ -1892,8 +1738,6 @@ codes:
     meaning: >-
       A host cannot reach the cluster ports of another host. A refused connection does not count, so a firewall
       drops the packets or there is no route.
-    remedy: >-
-      Open the ports in the message between the two hosts. The playbooks do not change firewalls.
 
   pending-change:
     severity: [preflight, alert]
@@ -1943,15 +1787,11 @@ codes:
     severity: [inventory]
     meaning: >-
       The inventory uses the same address and port twice. With [port-taken], a running process has the port.
-    remedy: >-
-      Set another port for one of the two. For several nodes on one host, set the ports in `eventstore_nodes`.
 
   port-refused:
     severity: [preflight]
     meaning: >-
       The service account may not listen on a port, usually because it is a privileged port below 1024.
-    remedy: >-
-      Choose a port above the limit that the message names.
 
   port-taken:
     severity: [preflight]
@@ -1964,16 +1804,16 @@ codes:
   projection-replays:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some projections. They have read beyond their last checkpoint, so the new
-      version replays the log from there. With invalid metadata in it, that can write links twice and end in a fault.
+      Some projections have read beyond their last checkpoint, so the new version will process those events again. If
+      they include invalid stream metadata, a projection can write its links twice and then fault.
     remedy: >-
       Disable them on the old server just before the upgrade, which writes a checkpoint, and enable them afterwards.
 
   projection-uses-removed-function:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some projections. They fault in a later version: 4.0 has removed whenAny,
-      and 20.6 fromStreamCatalog and fromStreamsMatching.
+      Some projections fault in a later version: 4.0 has removed whenAny, and 20.6 fromStreamCatalog and
+      fromStreamsMatching.
     remedy: >-
       Rewrite the queries before that hop. In place of whenAny(f), write `when({$any: f})`.
 
@@ -2038,8 +1878,8 @@ codes:
   promote-better-log:
     severity: [refusal]
     meaning: >-
-      A node that would be a replica is ahead of every planned voter, and would truncate the difference. Or the most
-      advanced log is corrupt.
+      A promotion would lose events. Either the node with the most events would become a read-only replica, and would
+      discard those that the new voters lack, or the log of that node is corrupt.
     remedy: >-
       Make it a voter instead of another node, repair it, or discard its data with `start_empty`.
   promote-leader-alive:
@@ -2102,8 +1942,6 @@ codes:
     severity: [preflight]
     meaning: >-
       The Python that Ansible uses on the host is older than 3.9.
-    remedy: >-
-      Install Python 3.9 or newer with PyYAML, and set `ansible_python_interpreter` to it.
 
   quorum-unknown:
     severity: [unhealthy, refusal]
@@ -2114,16 +1952,15 @@ codes:
       [no-quorum], the cluster may be serving clients normally. A switchover is refused in this state.
     remedy: >-
       Do not restart or recover anything yet. Check that the hosts are up, and that the controller reaches their HTTP
-      port or can log in to one. If the certificates have expired, run playbook `renew_certificates`. If the version is
-      missing, set `eventstore_version` and `eventstore_certificates`. Give a module all nodes, or only managers.
+      port or can log in to one of the hosts. If the certificates have expired, run playbook `renew_certificates`. If
+      the inventory has no version, set `eventstore_version` and `eventstore_certificates`. In your own task,
+      `endpoints` must list either every node or only managers.
 
   read-only:
     severity: [preflight]
     meaning: >-
       A directory that the servers need is on a file system that is mounted read-only. The kernel does that after disk
       errors.
-    remedy: >-
-      Look for errors with `dmesg`. Repair the disk, and mount it read-write again.
 
   repair-loses-events:
     severity: [refusal]
@@ -2316,25 +2153,17 @@ codes:
     severity: [inventory]
     meaning: >-
       The option `GossipSeed` is set, but the server would ignore it, because it discovers the cluster by DNS.
-    remedy: >-
-      Remove `GossipSeed` from the options. To use seeds, set `eventstore_discovery: seeds`, and they are derived from
-      the inventory.
 
   service-twice:
     severity: [inventory]
     meaning: >-
       Two hosts of the inventory are the same computer, and would install a service of the same name.
-    remedy: >-
-      Set a different `eventstore_service_name` for each of these hosts.
 
   several-clusters:
     severity: [inventory]
     meaning: >-
       The group seems to contain hosts of several clusters. Their `eventstore_cluster_name` differs, or it is not set
       and several subgroups could each be a cluster.
-    remedy: >-
-      Choose one cluster with `-e eventstore_inventory_group=<group>`. If all hosts are one cluster, set
-      `eventstore_cluster_name` once for all of them.
 
   several-masters:
     severity: [unhealthy]
@@ -2351,8 +2180,6 @@ codes:
     severity: [preflight]
     meaning: >-
       A node of another cluster runs on a host that playbook `patch` may reboot.
-    remedy: >-
-      Stop that node with the inventory of its cluster, and patch this host alone.
   shared-service:
     severity: [refusal]
     meaning: >-
@@ -2417,9 +2244,9 @@ codes:
   subscription-skips-event:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some subscription groups. Servers before 3.9.3 resume a group at its
-      checkpoint, and later ones after it. If such a server wrote the checkpoint and the named event is not
-      acknowledged, it is never delivered. It stays in its stream.
+      Some subscription groups can skip an event. Servers before 3.9.3 resume a group at its checkpoint, and later ones
+      after it. If such a server wrote the checkpoint and the named event is not acknowledged, it is never delivered. It
+      stays in its stream.
     remedy: >-
       Let the consumers catch up before the upgrade, or check afterwards that they have handled these events.
 
@@ -2467,8 +2294,7 @@ codes:
   tcp-clients:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some applications. They use the TCP protocol, which is off by default from
-      20.6 on, and needs a licence from 24.2 on.
+      Some applications use the TCP protocol, which is off by default from 20.6 on, and needs a licence from 24.2 on.
     remedy: >-
       For 20.6 to 23.10, set `EnableExternalTcp: true`, and `DisableExternalTcpTls: true` if they have no TLS. They need
       a fixed address with port 1113, or the library 5.0.12 or later with CompatibilityMode=auto. Before 24.2, move them
@@ -2479,8 +2305,6 @@ codes:
     meaning: >-
       The data directory of a new node is on the temporary disk of an Azure Windows host, which is erased when the
       host is resized or moved. If the node already has data there, the playbook only warns.
-    remedy: >-
-      Set `eventstore_data_dir` to a directory on a data disk.
 
   time-ambiguous:
     severity: [refusal]
@@ -2502,8 +2326,6 @@ codes:
     severity: [inventory]
     meaning: >-
       The option `Insecure` contradicts `eventstore_tls`.
-    remedy: >-
-      Remove `Insecure` from the options, and set `eventstore_tls` for the whole cluster.
 
   tls-expected:
     severity: [unhealthy]
@@ -2525,16 +2347,16 @@ codes:
   transactions-not-scavenged:
     severity: [upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. They have truncated or soft-deleted events of transactions.
-      Current versions never scavenge these, so they stay in `$all`.
+      Some streams have truncated or soft-deleted events of transactions. Current versions never scavenge these, so they
+      stay in `$all`.
     remedy: >-
       Scavenge on the old server before the upgrade.
 
   truncation-overflows:
     severity: [refusal, upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. Their `$tb` is above 2147483647, and 3.x cuts it to 32 bits.
-      From 4.0 on, the whole number counts: it hides their events, and a scavenge deletes them.
+      The `$tb` of some streams is above 2147483647, and 3.x cuts it to 32 bits. From 4.0 on, the whole number counts:
+      it hides their events, and a scavenge deletes them.
     remedy: >-
       Write the intended metadata through the old server, or `{}` for none. After the upgrade it can be too late. To
       accept the loss, add `-e accept_loss=truncation-overflows`.
@@ -2585,8 +2407,6 @@ codes:
     meaning: >-
       The options contain a name that this version of the server does not know. With [wrong-option], the name is known,
       but its value or its use is wrong.
-    remedy: >-
-      Correct or remove the name in `eventstore_database_options` or `eventstore_manager_options`.
 
   unknown-options:
     severity: [preflight]
@@ -2598,17 +2418,12 @@ codes:
     severity: [preflight]
     meaning: >-
       A new cluster is to be deployed in a series that is newer than any that this collection knows.
-    remedy: >-
-      Upgrade the collection. To deploy the version as if it were the newest known one, add `-e
-      upgrade_accept=<version>`.
 
   unknown-variable:
     severity: [inventory]
     meaning: >-
       A variable that begins with `eventstore_`, or a key in `eventstore_nodes`, is not one of this collection, or does
       not apply to `eventstore_version`.
-    remedy: >-
-      Correct the spelling as the message suggests, or remove the variable. Give variables of your own another prefix.
 
   unknown-version:
     severity: [refusal]
@@ -2698,22 +2513,16 @@ codes:
     severity: [inventory]
     meaning: >-
       The option `WatchdogConfig` names another file than the one in which the collection lists the manager's nodes.
-    remedy: >-
-      Remove `WatchdogConfig` from `eventstore_manager_options`.
 
   watchdog-off:
     severity: [inventory]
     meaning: >-
       The option `EnableWatchdog` is false, so the manager would not start its nodes.
-    remedy: >-
-      Remove `EnableWatchdog` from `eventstore_manager_options`, or set `eventstore_cluster_mode: nodes`.
 
   watchdog-path:
     severity: [inventory]
     meaning: >-
       The path of a node's configuration file contains a character that the manager's watchdog file cannot hold.
-    remedy: >-
-      Set `eventstore_config_dir` to a directory without spaces and quotes.
 
   wildcard-address:
     severity: [unhealthy, inventory]
@@ -2751,8 +2560,8 @@ codes:
   written-after-delete:
     severity: [refusal, upgrade-notice]
     meaning: >-
-      The checks before an upgrade have found some streams. They got new events after a hard delete, which an index of
-      3.x allows from 4.0 on. When the index is rebuilt, they are deleted again, with the new events.
+      Some streams got new events after a hard delete, which an index of 3.x allows from 4.0 on. When the index is
+      rebuilt, they are deleted again, with the new events.
     remedy: >-
       Copy the new events to streams with other names. To accept the loss, add `-e accept_loss=written-after-delete`.
 
@@ -2768,9 +2577,6 @@ codes:
     meaning: >-
       A server option has a value that is not valid, or cannot be used in a configuration file or with this collection.
       For an inventory variable, the code is [wrong-value].
-    remedy: >-
-      Correct or remove the option that the message names, in `eventstore_database_options` or
-      `eventstore_manager_options`.
 
   wrong-value:
     severity: [inventory]

@@ -44,7 +44,7 @@ def test_the_table_has_each_code_once_and_in_order(table: Table) -> None:
 
 def test_meanings_and_remedies_are_whole_sentences(table: Table) -> None:
     for code, entry in table.codes.items():
-        for text in (entry.meaning, entry.remedy):
+        for text in filter(None, (entry.meaning, entry.remedy)):
             assert re.fullmatch(r"[A-Z`].*\.", text), code
             assert not re.search(r"…|\.\.\.", text), code
 
