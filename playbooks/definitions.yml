@@ -37,6 +37,7 @@
       eventstore.cluster.es_report:
         outcome: "{{ definitions_shown or ['The database has everything that the inventory defines'] }}"
       vars:
-        definitions_shown: "{{ definitions_set.changes | map('regex_replace', '^(.+?): ', definitions_told) }}"
+        definitions_shown: "{{ definitions_set.changes | map('regex_replace', ' password$', ' password set')
+          | map('regex_replace', '^(.+?): ', definitions_told) }}"
         definitions_told: "{{ '\\1 would be changed: ' if ansible_check_mode else '\\1: ' }}"
       run_once: true

@@ -29,6 +29,6 @@
           | list | length > 0 }}"
         users_scheduled: "{{ preflight_plan.hosts | map('extract', hostvars) | map(attribute='eventstore_scavenge_schedule', default='') | select | list
           | length > 0 }}"
-        users_shown: "{{ users_set.changes | map('regex_replace', '^([^:]+): ', users_told) }}"
+        users_shown: "{{ users_set.changes | map('regex_replace', ' password$', ' password set') | map('regex_replace', '^([^:]+): ', users_told) }}"
         users_told: "{{ '\\1 would be changed: ' if ansible_check_mode else '\\1: ' }}"
       run_once: true

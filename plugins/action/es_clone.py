@@ -33,4 +33,5 @@ class ActionModule(es_restore.ActionModule):
         return str(self._task.args["cluster"]["name"])
 
     def describe(self, result: Result) -> t.Iterator[str]:
-        yield from (f"user {line}" for line in result.get("changes", ()))
+        for line in result.get("changes", ()):
+            yield f"user {line} set" if line.endswith(" password") else f"user {line}"

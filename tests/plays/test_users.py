@@ -25,13 +25,13 @@ def test_the_playbook_replaces_the_default_passwords(tmp_path: Path) -> None:
         assert nodes.changes() == []
         assert "default-password" in run("status")
         assert "ops: the password is still changeit" in run("users", fails=True, **first)
-        assert "ops: password" in run("users", **first, **more)
+        assert "ops: password set" in run("users", **first, **more)
         assert "The users are as they should be" in run("users", **first, **more)
         told = run("status", **first, **more)
         group = {"stream": "orders", "group": "billing"}
         others = {"eventstore_users": [{"name": "ops", "password": SECRET}], "eventstore_subscriptions": [group]}
         said = run("definitions", **first, **others)
-        assert "user ops: password" in said
+        assert "user ops: password set" in said
         assert "persistent subscription orders::billing: created" in said
     assert "default-password" not in told
     assert SECRET not in told + said
