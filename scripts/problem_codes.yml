@@ -821,6 +821,10 @@ codes:
       that abandons it: playbook `start` with `-e release_hold=<host>`. The holds of playbook `migrate` are meant to
       stay, and only that playbook releases them. They outlast `remove`, unless it deletes the data. On Windows, delete
       the file `CONFIG.hold` next to the node's configuration when you delete the data.
+  held-node-runs:
+    severity: [unhealthy]
+    meaning: A node that playbook `migrate` has stopped runs again, so clients may write to both clusters.
+    remedy: Turn off whatever has started its service. Then run the command in the message, which stops the node again.
   history-not-recorded:
     severity: [warning]
     meaning: >-
@@ -1111,7 +1115,7 @@ codes:
     remedy: >-
       Set `RunProjections` on the new cluster. To go on without them, add `-e accept_loss=migration-projections`.
   migration-unfinished:
-    severity: [refusal]
+    severity: [alert, refusal]
     meaning: A switch of playbook `migrate`, or a return to the old cluster, was interrupted. Both clusters may be down.
     remedy: Run the interrupted command again. The message has it, and the one that goes back.
   missing-member:

@@ -59,6 +59,7 @@ UNHEALTHY = frozenset(
         "gossip-off",
         "gossip-port",
         "held",
+        "held-node-runs",
         "lagging",
         "log-deleted",
         "machine-unreachable",
