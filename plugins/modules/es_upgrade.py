@@ -84,6 +84,7 @@ import time
 import typing as t
 from pathlib import Path
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import health
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import DataDirectory
@@ -98,7 +99,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import cal
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish
 
-CALLED_FILES = (log_checks, new_appends, node_checks, survey)  # Ansible sends only what is imported
+CALLED_FILES = (health, log_checks, new_appends, node_checks, survey)  # Ansible sends only what is imported
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "step": {"type": "str", "choices": ["inspect", "review", "note", "turn", "finish", "forget", "plan"]},
     "hosts": {"type": "list", "elements": "str", "default": []},
