@@ -212,7 +212,9 @@ class Applications(t.NamedTuple):
             )
         if node.has_tls and node.has_atompub:
             yield "Let HTTP clients send their password with the first request, because the server does not ask for it"
-        if self.settings.passwords:
+        if self.settings.passwords is None:
+            yield "The new passwords are unknown, because they use an undefined variable. The switch needs their vault"
+        elif self.settings.passwords:
             users = ", ".join(self.settings.passwords)
             yield f"The new inventory replaces the password of {users}. Update applications that have the old one"
         options = {each.anonymous_option for each in self.new.nodes.values()}
@@ -255,8 +257,10 @@ def _find_plugin_port(node: Node, hosts: Hosts, *, has_clients: bool) -> int:
     planned = client_settings.find_plugin_port(build_settings(software.version, software.options, software.environment))
     if planned or has_clients:
         with contextlib.suppress(ModuleFailed):
-            return hosts.call(node.host, client_settings.read_plugin_port, node.config, software)
-    return planned
+            deployed = hosts.call(node.host, client_settings.read_plugin_port, node.config, software)
+            if deployed is not None:
+                return deployed
+    return planned or 0
 
 
 def _name_clients(found: t.Iterable[Client]) -> str:

@@ -22,25 +22,27 @@ if t.TYPE_CHECKING:
 class ClientSettings(t.NamedTuple):
     """``name``: the DNS name that the operator moves to the new hosts. ``ca``: its directory on the controller.
 
-    ``passwords``: the users for whom the switch sets a password that is not known to be their old one.
+    ``passwords``: the users for whom the switch sets a password that is not known to be their old one. None if they
+    use an undefined variable, as in a run without the vault.
     """
 
     name: str = ""
     ca: str = ""
-    passwords: t.Sequence[str] = ()
+    passwords: t.Sequence[str] | None = ()
 
 
-def read_inventory(plan: Plan, old: Login, users: t.Iterable[t.Mapping[str, t.Any]]) -> ClientSettings:
-    """Return the settings of the new cluster. ``users``: the entries for es_user that the switch applies."""
-    logins = {(str(user.get("name")), str(user["password"])) for user in users if user.get("password")}
-    passwords = [name for name, _password in logins - {old}]
-    return ClientSettings(plan.get("client_name", ""), (plan["tls"] or {}).get("ca", ""), sorted(passwords))
+def read_inventory(plan: Plan, old: Login, users: t.Iterable[t.Mapping[str, t.Any]] | None) -> ClientSettings:
+    """Return the settings of the new cluster. ``users``: the entries for es_user that the switch applies, if known."""
+    logins = {(str(user.get("name")), str(user["password"])) for user in users or () if user.get("password")}
+    passwords = None if users is None else sorted(name for name, _password in logins - {old})
+    return ClientSettings(plan.get("client_name", ""), (plan["tls"] or {}).get("ca", ""), passwords)
 
 
-def find_plugin_port(found: settings.Settings) -> int:
-    """Return the port of the licensed TCP plugin; 0 if the plugin is known to be off."""
-    if found.is_on("TcpPlugin.EnableExternalTcp") is False:
-        return 0
+def find_plugin_port(found: settings.Settings) -> int | None:
+    """Return the port of the licensed TCP plugin; 0 if the plugin is off, and None if that is not known."""
+    is_on = found.is_on("TcpPlugin.EnableExternalTcp")
+    if not is_on:
+        return None if is_on is None else 0
     for name in ("NodeTcpPortAdvertiseAs", "NodeTcpPort"):
         port = found.find(f"TcpPlugin.{name}")
         if isinstance(port, settings.Found) and port.value.isdecimal() and int(port.value):
@@ -48,7 +50,7 @@ def find_plugin_port(found: settings.Settings) -> int:
     return CLIENT_TCP_PORT
 
 
-def read_plugin_port(config: str, software: Software) -> int:
+def read_plugin_port(config: str, software: Software) -> int | None:
     """Do as ``find_plugin_port``, with the files of a node on this host."""
     home = os.path.dirname(software.executable)
     return find_plugin_port(settings.read_settings(software.version, config, software.environment, home=home))
