@@ -110,13 +110,16 @@ class Company:
         machine("create", f"jump={JUMP}", *made)
         machine("dns", *(f"{name}.{DOMAIN}={address}" for name, address in ADDRESSES.items()))
         self._make_the_operator()
-        key = (HOME / ".ssh/id_ed25519.pub").read_text()
-        known = []
         for name in ("jump", *ADDRESSES):
-            on(name, _LOGIN, key)
-            known.append(f"{name}.{DOMAIN} {on(name, 'cat /etc/ssh/ssh_host_ed25519_key.pub')}")
-        self.write(".ssh/known_hosts", "".join(known))
+            self.allow_login(name, f"{name}.{DOMAIN}")
         self.firewall("drop")
+
+    def allow_login(self, name: str, known_as: str) -> None:
+        """Let the operator log in to a machine, whose key ssh looks up by the name or address ``known_as``."""
+        on(name, _LOGIN, (HOME / ".ssh/id_ed25519.pub").read_text())
+        with open(HOME / ".ssh/known_hosts", "a", encoding="utf-8") as known:
+            known.write(f"{known_as} {on(name, 'cat /etc/ssh/ssh_host_ed25519_key.pub')}")
+        self.hand_over()
 
     def _make_the_operator(self) -> None:
         (HOME / ".ssh").mkdir(parents=True)
