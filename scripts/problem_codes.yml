@@ -429,10 +429,9 @@ codes:
   cluster-of-one:
     severity: [inventory]
     meaning: >-
-      The inventory has a single node of 5.x or earlier. Such a node never answers `/gossip`, so its state could not be
-      checked. In contrast, [cluster-size-one] is about a running node.
+      A single node of 5.x or earlier listens on 0.0.0.0, and the inventory has no address at which it can be queried.
     remedy: >-
-      Add hosts until there are three, or list three nodes in `eventstore_nodes`.
+      Set `eventstore_int_ip` to the host's own address, and `eventstore_ext_ip` to 0.0.0.0.
 
   cluster-size:
     severity: [unhealthy, inventory, stop]

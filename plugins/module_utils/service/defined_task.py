@@ -4,7 +4,6 @@
 
 from __future__ import annotations
 
-import os
 import signal
 import typing as t
 from dataclasses import replace
@@ -222,7 +221,7 @@ def _make_definition(request: ServiceOptions) -> Definition:
         python = [find_python()] if request.executable.endswith(".pyz") else []
         argv = [*python, request.executable, "--config", request.config, *request.arguments]
         if request.kind == "database" and traits.managers:
-            environment = {"LD_LIBRARY_PATH": os.path.dirname(request.executable), **environment}
+            environment = keep_installed.add_library_path(environment, request.executable)
     return Definition(
         name=request.name,
         kind=request.kind,

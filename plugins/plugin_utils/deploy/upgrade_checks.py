@@ -182,7 +182,7 @@ class Rollback(_Checks):
         if not old_leads and (obstacle := self.nodes.explain_no_switchover()):
             found = found._replace(unknown=_explain_new_leader(obstacle))
         self._judge(found, old_leads=old_leads)
-        return None if found.has_found or found.unknown else min(found.end, leader.committed)
+        return None if found.has_found or found.unknown else min(found.end, leader.committed or 0)
 
     def check_turn(self, search: SearchLog, position: int | None) -> None:
         """Let an old node lead before a host goes back, and judge the log from the result of ``review`` on."""

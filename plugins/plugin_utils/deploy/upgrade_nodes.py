@@ -24,12 +24,15 @@ if t.TYPE_CHECKING:
 
 
 class Leader(t.NamedTuple):
-    """One leadership. ``committed``: a position of the log that no election takes back."""
+    """One leadership. ``committed``: a position of the log that no election takes back.
+
+    Up to 20.10, a single node has no gossip, so its epoch and that position are not known.
+    """
 
     name: str
     version: str
-    epoch: int
-    committed: int
+    epoch: int | None
+    committed: int | None
     projections: Projections
 
 
@@ -45,11 +48,12 @@ class Nodes:
     def find_leader(self) -> Leader | None:
         """Return the leader, after any election that is under way."""
         node = election.await_election_end(self._look).master
-        if not (node and node.target and node.own):
+        if not (node and node.target):
             return None
         admin = Admin(self._trust, self._operator.user, self._operator.password if self._trust else "")
-        committed = max(0, node.own.last_commit_position)
-        return Leader(node.name, _get_version(node), node.own.epoch_number, committed, Projections(node.target, admin))
+        epoch = node.own.epoch_number if node.own else None
+        committed = max(0, node.own.last_commit_position) if node.own else None
+        return Leader(node.name, _get_version(node), epoch, committed, Projections(node.target, admin))
 
     def is_deposed(self, leader: Leader) -> bool:
         """Tell whether there has been an election. A busy leader that misses a request is still the leader."""

@@ -208,6 +208,11 @@ def _advertise(values: Values, options: Values, address: str) -> None:
     if not server_traits.traits(str(values["eventstore_version"])).managers:
         values.setdefault("eventstore_advertise_host", address)
         return
+    if values.get("eventstore_cluster_mode") == "nodes" and packaged.is_alone(options):  # it does not use IntIp
+        if values["eventstore_int_ip"] == addresses.ANY_IP:
+            values.setdefault("eventstore_ext_ip", addresses.ANY_IP)
+            values["eventstore_int_ip"] = address
+        return
     kinds = ["database", "manager"] if values.get("eventstore_cluster_mode") != "nodes" else ["database"]
     for kind in kinds:
         values[f"eventstore_{kind}_options"] = dict.fromkeys(_list_unset_advertise_options(options), address)
