@@ -338,8 +338,10 @@ def open_upgrade_note(path: Path) -> None:
 
 
 def open_stop_note(path: Path) -> None:
-    if path.parent.name == "2.10.0":
+    mounts = {"2.10.0": "", "2.11.0": "8:17 5b1f0c7a9d3e4f62 /"}
+    if path.parent.name in mounts:
         note = restart_check.recall(path)
+        assert note.mount == mounts[path.parent.name]
         assert (note.directory, note.size, note.is_restart) == ("/var/lib/kurrentdb", 3, False)
         assert (note.database.id[:8], note.database.writer, len(note.database.header)) == ("e41ccbe8", 4711, 256)
         return

@@ -89,6 +89,25 @@ def find_outside(pid: int, directory: str) -> str:
     return ""
 
 
+def identify(directory: str, inside: str = "", process: int | str = "self") -> str:
+    """Return a name for a directory that a mount changes, but deleting or creating it does not; empty if unknown.
+
+    ``inside``: a path through /proc to that directory as ``process`` sees it, or to a file that it has open there.
+    """
+    path = Path(directory)
+    existing = Path(inside or next(part for part in (path, *path.parents) if _read_inode(part)))
+    try:
+        number, file_system = _read_mount_number(existing), os.statvfs(existing).f_fsid
+        mounts = read_mounts(process)
+    except OSError:
+        return ""
+    for mount in mounts:
+        if mount.number == number and path.is_relative_to(mount.point):
+            # A new disk can get the device number of the one that it replaces.
+            return f"{mount.device} {file_system:x} {mount.root / path.relative_to(mount.point)}"
+    return ""
+
+
 def _locate(path: Path, mounts: t.Sequence[Mount]) -> Location:
     candidates = [mount for mount in mounts if path.is_relative_to(mount.point)]
     if not candidates:

@@ -282,6 +282,8 @@ class InstalledControl(Control):
         if earlier:
             before = replace(before, dependants=sorted({*earlier.dependants, *before.dependants}))
         self.before = before
+        if now and not self._ran:  # if a restart leaves the node down, its operator may replace the data
+            before = replace(before, mount=now.mount)
         result.warnings += restart_check.keep(self._note, before)
 
     def _close_note(self, result: Outcome) -> None:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.data_files import HEAD_BYTES, WRITER
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import checkpoints, chunk_files, identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 
 
@@ -61,13 +62,26 @@ def find_open(pids: t.Iterable[int]) -> tuple[str, DatabaseSummary | None]:
     return "", None
 
 
-def _read_open(pid: int, directory: str) -> DatabaseSummary | None:
-    """Describe the database that a node has open in ``directory``, even if a mount hides it now."""
+def identify_mount(pid: int, directory: str) -> str:
+    """Return ``locations.identify`` of the directory in which a node has its files open, even if it is hidden now."""
+    opened = _list_open(pid, directory)
+    inside = opened.get(WRITER) or next(iter(opened.values()), "")
+    return locations.identify(directory, inside, pid) if inside else ""
+
+
+def _list_open(pid: int, directory: str) -> dict[str, str]:
+    """Return a path through /proc for the name of each file that a node has open in ``directory``."""
     opened = {}
     for process in (pid, *procfs.list_descendants([pid])):
         for number, target in procfs.list_descriptors(process):
             if os.path.dirname(target) == directory:
                 opened[os.path.basename(target)] = f"{procfs.PROC}/{process}/fd/{number}"
+    return opened
+
+
+def _read_open(pid: int, directory: str) -> DatabaseSummary | None:
+    """Describe the database that a node has open in ``directory``, even if a mount hides it now."""
+    opened = _list_open(pid, directory)
     if WRITER in opened and 0 in chunk_files.select_newest(opened):
         with contextlib.suppress(OSError):  # it has closed the file since
             return _read(opened)

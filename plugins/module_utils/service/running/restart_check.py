@@ -13,7 +13,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import StorageError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, notes
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, locations, notes
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
     database_summary,
@@ -21,16 +21,20 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.database_summary import DatabaseSummary
 
-FORMAT = 2
-_READABLE = (1, FORMAT)  # format 1 has no database
+FORMAT = 3
+_READABLE = (1, 2, FORMAT)  # format 2 has no mount, and format 1 no database either
 
 
 class Opened(t.NamedTuple):
-    """The ``directory`` of a node's database, empty for one in memory, and its ClusterSize if that is known."""
+    """The ``directory`` of a node's database, empty for one in memory, and its ClusterSize if that is known.
+
+    ``mount``: where that directory really is, from ``locations.identify``.
+    """
 
     directory: str
     size: int | None
     database: DatabaseSummary | None = None
+    mount: str = ""
 
 
 @dataclass(frozen=True)
@@ -39,6 +43,9 @@ class NodeAtStop:
 
     ``is_restart`` is false after ``state: stopped``, and for a node that was last seen running. The operator may then
     restore a backup, replace a member's disk, or change ClusterSize on purpose.
+
+    ``mount``: as in ``Opened``. The operator may replace the data there. It is empty within a restart, where nobody
+    had the chance to, and after a restart that has brought up another database.
     """
 
     directory: str = ""
@@ -46,6 +53,7 @@ class NodeAtStop:
     dependants: t.Sequence[str] = ()
     is_restart: bool = True
     database: DatabaseSummary | None = None
+    mount: str = ""
 
 
 class Difference(t.NamedTuple):
@@ -66,7 +74,7 @@ def read(pids: t.Sequence[int], *, is_fresh: bool = False) -> Opened | None:
         if directory or _is_in_memory(pid):
             options = process_tree.read_process_options(pid) if is_fresh else None
             size = options.value("ClusterSize") if options else process_tree.read_cluster_size(pid)
-            return Opened(directory, size, database)
+            return Opened(directory, size, database, database_summary.identify_mount(pid, directory))
     return None
 
 
@@ -74,14 +82,15 @@ def describe(now: Opened | None, size: int | None, dependants: t.Sequence[str] =
     """Return what a later start is compared with."""
     if not now:
         return NodeAtStop("", size, dependants, is_restart)
-    return NodeAtStop(now.directory, size, dependants, is_restart, now.database)
+    return NodeAtStop(now.directory, size, dependants, is_restart, now.database, "" if is_restart else now.mount)
 
 
 def foresee(place: data.Place, size: int | None) -> Opened:
     """Describe what a node with these options would open."""
     if place.in_memory:
         return Opened("", size)
-    return Opened(os.path.realpath(place.db), size, database_summary.read_directory(place.db))
+    directory = os.path.realpath(place.db)
+    return Opened(directory, size, database_summary.read_directory(directory), locations.identify(directory))
 
 
 def _is_in_memory(pid: int) -> bool:
@@ -121,7 +130,22 @@ def _compare_data(before: NodeAtStop, now: Opened, leader_has: t.Callable[[int],
     is_emptied = not left and not (new and new.id)
     if is_emptied and is_member and not before.is_restart and leader_has(old.writer):
         return Difference(warning=f"its data are gone from {before.directory}, so it copies those of the leader")
-    return Difference(fault=_describe_other(before.directory, now.directory))
+    return _compare_other_database(before, now, old.writer, leader_has)
+
+
+def _compare_other_database(
+    before: NodeAtStop, now: Opened, old_end: int, leader_has: t.Callable[[int], bool]
+) -> Difference:
+    """Accept files that were replaced on the same mount, unless the node would then harm its former cluster."""
+    refusal = Difference(fault=_describe_other(before.directory, now.directory))
+    if not before.mount or (now.directory, now.mount) != (before.directory, before.mount):
+        return refusal
+    if (before.size or 1) > 1:
+        # Such a leader has not been given the same files, and could lose the next election to them.
+        is_ahead_of_leader = now.database and leader_has(old_end) and not leader_has(now.database.writer)
+        if is_ahead_of_leader or not _stays_a_member(before, now):
+            return refusal
+    return Difference(warning=f"its files in {now.directory} were deleted or replaced, so it now has another database")
 
 
 def _stays_a_member(before: NodeAtStop, now: Opened) -> bool:

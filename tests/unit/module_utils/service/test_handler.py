@@ -21,6 +21,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs, programs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import locations
 from ansible_collections.eventstore.cluster.plugins.module_utils.service import installed_task, task
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import control, installed_control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
@@ -44,6 +45,7 @@ class Host:
     """A host whose unit runs a node. ``told``: the commands to systemd that change something.
 
     ``variables``: those that the next start gives the node, as a script could. ``dependants``: by the unit they need.
+    ``disk``: the one that is mounted at the data directory.
     """
 
     def __init__(self, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -53,6 +55,7 @@ class Host:
         self.version = self.installed = "24.10.14"
         self.pid, self.stop_polls, self.verdict, self.gossip, self.peers = 0, 0, "", None, []
         self.told, self.warnings, self.variables, self.dependants, self.options = [], [], {}, {}, {}
+        self.disk = "data"
         self.patch = patch = monkeypatch.setattr
         monkeypatch.chdir(folder)
         Database(folder / "orders").write(900)
@@ -66,6 +69,8 @@ class Host:
         patch(systemd, "UNITS", self.unit.parent)
         patch(installed, "NOTES", self.note.parent)
         patch(installed_task, "FOREIGN_RUN_DIR", folder / "run")
+        patch(locations, "identify", lambda _directory: self.disk)
+        patch(database_summary, "identify_mount", lambda *_node: self.open_disk)
         patch(programs, "run", self._run)
         patch(discovery, "discover", self._discover)
         patch(discovery, "ask_version", lambda *_node: self.version)
@@ -90,7 +95,7 @@ class Host:
 
     def boot(self) -> None:
         self.pid, self.environment, self.version = next(self._pids), dict(self.variables), self.installed
-        self.started = time.time() + self.pid - 2**22
+        self.started, self.open_disk = time.time() + self.pid - 2**22, self.disk
 
     def change(self, path: Path, lines: str) -> None:
         """Append to a file, between the last start and the next."""
@@ -502,9 +507,10 @@ def test_a_mount_over_the_data_of_a_running_node_is_refused(host: Host, other: s
         assert host.run(check=True)["changed"]
 
 
-def test_an_emptied_directory_is_refused_unless_the_start_may_mount_the_disk(host: Host) -> None:
+def test_a_missing_disk_is_refused_unless_the_start_may_mount_it(host: Host) -> None:
     host.run("stopped")
     (host.folder / "orders").rename(host.folder / "away")
+    host.disk = "root"
     host.require_refusal("finds another database there, or none", "started")
     host.patch(systemd, "awaits_other_units", lambda _unit: True)
     with pytest.raises(EventStoreError, match="stopped again"):
@@ -514,11 +520,12 @@ def test_an_emptied_directory_is_refused_unless_the_start_may_mount_the_disk(hos
 
 
 @pytest.mark.parametrize(("leader_end", "may_start"), [(900, True), (899, False)])
-def test_an_emptied_member_starts_if_the_leader_has_its_events(host: Host, leader_end: int, may_start: bool) -> None:
+def test_a_new_disk_needs_a_leader_with_the_events_of_the_old(host: Host, leader_end: int, may_start: bool) -> None:
     host.join_cluster()
     ClusterClient.sweep.return_value.master.own.writer_checkpoint = leader_end
     host.run("stopped")
     shutil.rmtree(host.folder / "orders")
+    host.disk = "new"
     if may_start:
         assert (host.run("started")["changed"], "copies those of the leader" in host.warnings[0]) == (True, True)
     else:

@@ -20,10 +20,11 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
 
 
 def replace_database(host: Host) -> None:
-    """Let a task see the node, and then give it another database without Ansible."""
+    """Let a task see the node, and then give it another disk and database without Ansible."""
     host.run("started")
     shutil.rmtree(host.folder / "orders")
     Database(host.folder / "orders").write(1500)
+    host.disk = "new"
     host.boot()
 
 
