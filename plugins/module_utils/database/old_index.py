@@ -47,6 +47,7 @@ class Survey(t.TypedDict):
     """The index of a node: the ``formats`` of its tables, their ``entries``, and the bytes ``free`` on its ``device``.
 
     ``problem``: why these are not known. ``obstacle``: why it could not be set aside.
+    ``has_old``: an upgrade has set its predecessor aside.
     """
 
     formats: list[int]
@@ -56,6 +57,7 @@ class Survey(t.TypedDict):
     free: int
     problem: str
     obstacle: str
+    has_old: bool
 
 
 def must_rebuild(start: str, end: str, formats: t.Container[int] = ()) -> bool:
@@ -164,6 +166,8 @@ def survey(db: str, index: str, opener: Opener = open_local) -> Survey:
     with opener(index) as (disk, directory):
         tables, space = _read_tables(disk, directory), disk.measure_space(directory)
         obstacle = _explain_obstacle(disk, directory)
+        disk.look(directory)
+        has_old = (directory / OLD_INDEX).is_dir()
     formats, entries = sorted({table.format for table in tables}), sum(table.entries for table in tables)
     return Survey(
         formats=formats,
@@ -173,6 +177,7 @@ def survey(db: str, index: str, opener: Opener = open_local) -> Survey:
         free=space.free,
         problem="",
         obstacle=obstacle,
+        has_old=has_old,
     )
 
 
@@ -181,7 +186,9 @@ def try_survey(db: str, index: str, opener: Opener = open_local) -> Survey:
     try:
         return survey(db, index, opener)
     except (StorageError, HostError) as error:
-        return Survey(formats=[], entries=0, log_bytes=0, device="", free=0, problem=str(error), obstacle="")
+        return Survey(
+            formats=[], entries=0, log_bytes=0, device="", free=0, problem=str(error), obstacle="", has_old=False
+        )
 
 
 def describe_rebuilds(start: str, end: str, nodes: t.Mapping[str, Survey]) -> tuple[list[str], list[str]]:
@@ -209,6 +216,20 @@ def describe_rebuilds(start: str, end: str, nodes: t.Mapping[str, Survey]) -> tu
                     f"{format_byte_size(total)} there. Make room first"
                 )
     return lines, warnings
+
+
+def warn_of_kept(start: str, end: str, nodes: t.Mapping[str, Survey]) -> list[str]:
+    """Return a warning for each of these nodes, which have ``end`` already, that shows no sign of a due rebuild."""
+    warnings = []
+    for name, found in nodes.items():
+        may_have_tables = found["formats"] or found["problem"]
+        if may_have_tables and not found["has_old"] and must_rebuild(start, end, found["formats"]):
+            warnings.append(
+                f"{name} already has {end}, but may have kept its index of {start}, which can hide streams or bring "
+                "deleted ones back. This run does not rebuild that index. Afterwards, follow 'Rebuilding the indexes' "
+                "in the guide to upgrades for this node"
+            )
+    return warnings
 
 
 def list_obstacles(start: str, end: str, nodes: t.Mapping[str, Survey]) -> list[str]:

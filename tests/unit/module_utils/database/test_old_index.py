@@ -286,3 +286,14 @@ def test_the_start_of_a_rollback_keeps_the_index_that_was_put_back(index: Path) 
     upgrade.back(Outcome())
     upgrade.restore_data()
     assert (start(index, "3.9.4").warnings, read_files(index)) == ([], OLD)
+
+
+@pytest.mark.parametrize(("start", "end"), [("3.4.0", "3.9.4"), ("3.9.4", "4.0.3")])
+def test_a_node_that_was_upgraded_without_a_rebuild_is_named(index: Path, start: str, end: str) -> None:
+    def list_named(directory: Path) -> list[str]:
+        nodes = {"es1/a": old_index.try_survey(str(index.parent), str(directory))}
+        return [warning.split()[0] for warning in old_index.warn_of_kept(start, end, nodes)]
+
+    assert (list_named(index), list_named(index.parent / "absent")) == (["es1/a"], [])
+    change(index, start, end)
+    assert (read_files(index), list_named(index)) == (NEW, [])
