@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
-# Shows the hops from the running version to another one. For 5.x and earlier, it also checks the log and lists the clients. It changes nothing.
+# Shows the hops from the running version to another one, what the data and the clients need, and the next command. It changes nothing.
 #   ansible-playbook eventstore.cluster.upgrade_plan -i inventory -e upgrade_to=5.0.11
-#   -e eventstore_report=FILE.html   also writes an HTML report of these checks, with all names
+#   -e eventstore_report=FILE.html   also writes the plan as an HTML report, with all names
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
@@ -30,12 +30,6 @@
       run_once: true
 
     - name: Show the upgrade path
-      eventstore.cluster.es_report:
-        outcome: "{{ upgrade_plan.lines }}"
-      run_once: true
-
-    - name: Check the data and the clients of 5.x and earlier
       eventstore.cluster.es_upgrade:
         step: plan
-      when: upgrade_plan.hops | length > 0 and upgrade_plan.hops[0].from is version('20', '<')
       run_once: true

@@ -30,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade 
     encryption,
     way_back,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.briefing import Briefing
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.new_appends import (
     Search,
     find_new_appends,
@@ -61,7 +62,6 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Operator
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.windows_host import WindowsHost
 
 # The variables in which the role registers the steps, and the check of the repository.
@@ -150,10 +150,20 @@ class ActionModule(HostAction):
         return {"note": format_note(note), "warnings": [*warnings, *upgrade.warnings]}
 
     def _plan(self) -> Result:
-        hops = self.variables["upgrade_plan"]["hops"]
-        if hops and assessment.is_checked(hops[0]["from"]):
-            self._report_obstacles(self.plan, hops[0]["from"], hops[-1]["to"], self._read_option(REPORT))
-        return {}
+        route, report = self.variables["upgrade_plan"], self._read_option(REPORT)
+        hops, lines, steps = route["hops"], route["lines"], []
+        if hops:
+            gossip = get_gossip(self.variables)
+            found = upgrade_scan.inspect_cluster(self, self.plan, gossip, hops[0]["from"], hops[-1]["to"])
+            briefing = Briefing(self.plan, hops, route["overview"], found)
+            lines, steps = briefing.format_lines(lines), briefing.format_next_steps()
+        show("\n".join(lines))
+        if report:
+            page = page_upgrade.render_plan(briefing) if hops else page_upgrade.render_done(self.plan, lines[0])
+            page_parts.write_report(report, page)
+        for line in steps:
+            show(line)
+        return {"lines": [*lines, *steps]}
 
     def _review_obstacles(self, note: Note, *, has_begun: bool) -> list[str]:
         """Show what the hop will meet, and refuse an unconfirmed loss of data. Return warnings."""
@@ -163,10 +173,12 @@ class ActionModule(HostAction):
         ):  # a refusal would leave the cluster half upgraded, or stopped
             show("The log and the clients are not checked, because the upgrade has begun or no node is leader")
             return warnings
-        # The report of the cluster's state follows, under the name that the operator has given.
-        given = self._read_option(REPORT)
-        report = f"{os.path.splitext(given)[0]}-findings.html" if given else None
-        found = self._report_obstacles(self.variables["upgrade_previous"], note.old, note.new, report)
+        previous, gossip = self.variables["upgrade_previous"], get_gossip(self.variables)
+        found = upgrade_scan.inspect_cluster(self, previous, gossip, note.old, note.new)
+        show("\n".join(found.format_lines()))
+        if given := self._read_option(REPORT):  # the report of the cluster's state follows under that name
+            page = page_upgrade.render(self.plan["cluster_name"], found)
+            page_parts.write_report(f"{os.path.splitext(given)[0]}-findings.html", page)
         problems = [problem.facts() for problem in found.refuse(self._read_list(assessment.ACCEPT))]
         if problems and not self._task.check_mode:
             raise TaskFailure.of(problems, "Not upgraded, because events would be lost. Nothing was changed.")
@@ -175,13 +187,6 @@ class ActionModule(HostAction):
             remedy = Remedy("To accept the loss", *read_remedy(problems[0]["remedies"][0]).commands)
             warnings.append(f"The real run will refuse this upgrade, because events would be lost: {codes}. {remedy}")
         return warnings
-
-    def _report_obstacles(self, plan: Plan, start: str, target: str, report: str | None) -> assessment.Assessment:
-        found = upgrade_scan.inspect_cluster(self, plan, get_gossip(self.variables), start, target)
-        show("\n".join(found.format_lines()))
-        if report:
-            page_parts.write_report(report, page_upgrade.render(plan["cluster_name"], found))
-        return found
 
     def _find_note(self, warnings: list[str]) -> Note | None:
         """Return the hosts' note of this upgrade, or an empty one. Without a hop, only a failed check has left one."""

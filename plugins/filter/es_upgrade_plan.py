@@ -66,6 +66,7 @@ _value:
       which is empty if a document contains this hop.
     - C(problems), as P(eventstore.cluster.es_problems#filter) takes them, if the upgrade is refused. Then C(hops) and
       C(lines) are empty.
+    - All other keys are internal.
   type: dict
 """
 

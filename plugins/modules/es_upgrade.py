@@ -24,7 +24,7 @@ options:
       - V(turn) moves the leader and makes the checks that are due before O(hosts) change their version.
       - V(finish) makes the checks at the end, once for all hosts.
       - V(forget) removes the note from this host, and the indexes that the upgrade has set aside.
-      - V(plan) reports what the upgrade in the variable C(upgrade_plan) will meet, once for all hosts.
+      - V(plan) shows the route in the variable C(upgrade_plan) and what it will meet, once for all hosts.
     type: str
     choices: [inspect, review, note, turn, finish, forget, plan]
   hosts:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Inspects a cluster of 5.x or earlier for an upgrade: scans the log of a follower, and asks every node."""
+"""Inspects a cluster for an upgrade: asks every node, and up to 5.x also scans the log of a follower."""
 
 from __future__ import annotations
 
@@ -11,15 +11,22 @@ from pathlib import Path
 from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import MASTERS
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog, survey
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import (
+    assessment,
+    catalog,
+    clients,
+    node_checks,
+    survey,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
     Assessment,
     Finding,
-    assess,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import (
     LogScan,
@@ -29,14 +36,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
     NodeAnswers,
     Question,
-    ask_node,
-    ask_own_node,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import locate_data
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import windows_clients
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import Operator
 
 if t.TYPE_CHECKING:
@@ -66,35 +72,76 @@ class _Node(t.NamedTuple):
 
 def inspect_cluster(action: Action, plan: Plan, gossip: ClusterFacts, start: str, target: str) -> Assessment:
     """Assess an upgrade of the running cluster. What cannot be read is reported as not checked."""
-    nodes = _list_nodes(plan, gossip)
-    scan, reasons = _scan_one_log(action, nodes)
-    unchecked = [] if scan else [_describe_missing_scan(nodes, reasons)]
-    return assess(start, target, scan, ask_nodes(action, plan, gossip, scan), unchecked=unchecked)
+    if server_traits.has(start, clients.TCP_LICENSED):
+        return Assessment(start, target, [], [], [])
+    if not assessment.is_checked(start):
+        return assessment.assess_clients(start, target, _ask_modern_nodes(action, plan, gossip))
+    scan, unchecked = None, ["The log, because nothing in it affects this upgrade"]
+    if assessment.needs_scan(start, target):
+        nodes = _list_nodes(plan, gossip)
+        scan, reasons = _scan_one_log(action, nodes)
+        unchecked = [] if scan else [_describe_missing_scan(nodes, reasons)]
+    return assessment.assess(start, target, scan, ask_nodes(action, plan, gossip, scan), unchecked=unchecked)
 
 
 def ask_nodes(action: Action, plan: Plan, gossip: ClusterFacts, scan: LogScan | None) -> list[NodeAnswers]:
-    """Ask each running node. These versions have no TLS, so a password is sent only from the node's own host."""
-    operator, answers = Operator(action.variables, action._templar), []
+    """Ask each running node up to 5.x. These have no TLS, so a password is sent only from the node's own host."""
+    answers: list[NodeAnswers] = []
+    user, password = _read_login(action, answers)
     for node in _list_nodes(plan, gossip):
-        member, options = node.member, node.planned["options"]
-        question = Question(
-            name=member["name"],
-            address=member["address"],
-            version=member["es_version"],
-            is_leader=node.is_leader,
-            deleted=scan["deleted_sample"] if scan else [],
-            groups=scan["caught_up"] if scan else None,
-            tcp_port=int(options.get("ExtTcpPort") or _TCP_PORT),
-            log=node.planned["log"],
-        )
+        question = _make_question(node, scan)
         if node.is_on_windows:
-            answers.append(_ask_from_here(node, question, ""))
+            answers += [_ask_from_here(node, question), _find_windows_clients(action, node, question)]
             continue
         try:
-            answers.append(call_on(action, member["host"], ask_own_node, question, operator.user, operator.password))
+            answers.append(call_on(action, node.member["host"], node_checks.ask_own_node, question, user, password))
         except ModuleFailed as error:
-            answers.append(_ask_from_here(node, question, str(error)))
+            answers += [_ask_from_here(node, question), _report_unread_host(node, error)]
     return answers
+
+
+def _ask_modern_nodes(action: Action, plan: Plan, gossip: ClusterFacts) -> list[NodeAnswers]:
+    answers: list[NodeAnswers] = []
+    trust = action.load_trust(plan["tls"])
+    admin = Admin(trust, *_read_login(action, answers)) if trust else Admin(None)
+    targets = {target.name: target for target in query.read_endpoints(plan["endpoints"], names=True)}
+    for node in _list_nodes(plan, gossip):
+        question = _make_question(node, None)
+        told = node_checks.ask_for_clients(targets[question["name"]], admin, question["version"])
+        if node.is_on_windows:
+            answers += [told, _find_windows_clients(action, node, question)]
+            continue
+        try:
+            answers.append(call_on(action, node.member["host"], node_checks.add_own_clients, question, told))
+        except ModuleFailed as error:
+            answers += [told, _report_unread_host(node, error)]
+    return answers
+
+
+def _read_login(action: Action, answers: list[NodeAnswers]) -> tuple[str, str]:
+    """Return the user and the password. Without the vault there are none, which is added to ``answers``."""
+    try:
+        operator = Operator(action.variables, action._templar)
+    except AnsibleError:
+        text = "Whatever needs a user: eventstore_admin_password cannot be read. Give this run the vault's password"
+        answers.append(NodeAnswers(clients=[], found={}, unchecked=[text]))
+        return "", ""
+    return operator.user, operator.password
+
+
+def _make_question(node: _Node, scan: LogScan | None) -> Question:
+    member, options = node.member, node.planned["options"]
+    return Question(
+        name=member["name"],
+        address=member["address"],
+        version=member["es_version"],
+        is_leader=node.is_leader,
+        deleted=scan["deleted_sample"] if scan else [],
+        groups=scan["caught_up"] if scan else None,
+        tcp_port=int(options.get("NodeTcpPort") or options.get("ExtTcpPort") or _TCP_PORT),
+        tls_port=int(options.get("ExtSecureTcpPort") or 0),
+        log=node.planned["log"],
+    )
 
 
 def describe_skipped_events(action: Action, plan: Plan, gossip: ClusterFacts, position: int | None) -> list[str]:
@@ -156,10 +203,10 @@ def _describe_missing_scan(nodes: t.Sequence[_Node], reasons: t.Sequence[str]) -
     return f"{subject}: {'; '.join(reasons) or 'no node is in sync'}"
 
 
-def _ask_from_here(node: _Node, question: Question, failure: str) -> NodeAnswers:
+def _ask_from_here(node: _Node, question: Question) -> NodeAnswers:
     member = node.member
     target = Target(Endpoint.parse(member["address"], names=True), member["name"], member["host"])
-    answers = ask_node(
+    return node_checks.ask_node(
         target,
         Admin(None),
         question["version"],
@@ -167,12 +214,18 @@ def _ask_from_here(node: _Node, question: Question, failure: str) -> NodeAnswers
         groups=question["groups"],
         is_leader=node.is_leader,
     )
-    if node.is_on_windows:
-        command = f"Get-NetTCPConnection -LocalPort {question['tcp_port']}"
-        answers["unchecked"].append(f"The sockets and the server's log on Windows. To see the TCP clients: `{command}`")
-    else:
-        answers["unchecked"].append(f"The TCP clients in the sockets and the log of {member['host']}: {failure}")
-    return answers
+
+
+def _find_windows_clients(action: Action, node: _Node, question: Question) -> NodeAnswers:
+    found, unchecked = windows_clients.find_clients(
+        action, node.member["host"], question["tcp_port"], question["log"], question["tls_port"]
+    )
+    return NodeAnswers(clients=found, found={}, unchecked=unchecked)
+
+
+def _report_unread_host(node: _Node, error: ModuleFailed) -> NodeAnswers:
+    text = f"The TCP clients in the sockets and the log of {node.member['host']}: {error}"
+    return NodeAnswers(clients=[], found={}, unchecked=[text])
 
 
 def call_on(action: Action, host: str, function: t.Callable[P, R], /, *arguments: P.args, **keywords: P.kwargs) -> R:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""The HTML report of what an upgrade will meet, with all names of each finding."""
+"""The HTML reports of the plan of an upgrade and of the checks before a hop, with all names of each finding."""
 
 from __future__ import annotations
 
@@ -9,9 +9,12 @@ from datetime import datetime, timezone
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import end_sentence
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.overview import BAD, DOUBTFUL, GOOD
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import LOSS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import page_parts
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.briefing import Briefing
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
         Assessment,
         Finding,
@@ -19,7 +22,7 @@ if t.TYPE_CHECKING:
 
 
 def render(cluster: str, found: Assessment) -> str:
-    """Return the report."""
+    """Return the report of the findings alone."""
     losses = [finding.code for finding in found.findings if finding.loses_data]
     if losses:
         verdict, tone, lines = "The upgrade can lose data", BAD, [f"Found: {', '.join(losses)}."]
@@ -27,11 +30,36 @@ def render(cluster: str, found: Assessment) -> str:
         verdict, tone, lines = "Read the notices before the upgrade", DOUBTFUL, []
     else:
         verdict, tone, lines = "No obstacle found", GOOD, []
-    content = {
+    banner = page_parts.Banner(verdict, tone, lines, f"from {found.start} to {found.target}", found.unchecked)
+    return _fill(cluster, banner, found.group_findings())
+
+
+def render_plan(briefing: Briefing) -> str:
+    """Return the whole plan, for someone who has to approve it."""
+    tone = DOUBTFUL if briefing.needs_preparation else GOOD
+    if briefing.loses_data or not briefing.overview["is_ready"]:
+        tone = BAD
+    found, title = briefing.found, briefing.overview["title"]
+    banner = page_parts.Banner(briefing.verdict, tone, briefing.list_risks(), title, found.unchecked)
+    return _fill(briefing.plan["cluster_name"], banner, found.group_findings(), briefing)
+
+
+def render_done(plan: Plan, detail: str) -> str:
+    """Return the plan of a cluster that has the wanted version, so that no earlier plan stays in the file."""
+    return _fill(plan["cluster_name"], page_parts.Banner("Nothing to upgrade", GOOD, [], detail, []), {})
+
+
+def _fill(
+    cluster: str, banner: page_parts.Banner, groups: dict[str, list[Finding]], briefing: Briefing | None = None
+) -> str:
+    sections = {title: list(map(_describe, findings)) for title, findings in groups.items()}
+    content: page_parts.View = {
         "name": cluster,
-        "banner": page_parts.Banner(verdict, tone, lines, f"from {found.start} to {found.target}", found.unchecked),
+        "banner": banner,
         "problems": [],
-        "sections": {title: list(map(_describe, findings)) for title, findings in found.group_findings().items()},
+        "losses": {LOSS: sections.pop(LOSS)} if LOSS in sections else {},
+        "sections": sections,
+        "briefing": briefing,
         "asked": page_parts.format_moment(datetime.now(timezone.utc)),
     }
     return page_parts.fill_template("page_upgrade_html.j2", content)

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import re
 import socket
 import typing as t
 from pathlib import Path
@@ -12,7 +13,7 @@ from types import SimpleNamespace
 from unittest.mock import Mock
 
 import pytest
-from ansible.errors import AnsibleConnectionFailure
+from ansible.errors import AnsibleConnectionFailure, AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.action import es_upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import transport
@@ -20,10 +21,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note, format_note
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients, log_checks
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.report import plan_upgrade_route
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade as module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan, windows_clients
 from tests.doubles import logs
 from tests.doubles.gossip.server import Act, ScriptedCluster
 
@@ -43,6 +45,7 @@ class Cluster:
         self.shown: list[str] = []
         self.calls: list[tuple[str, str]] = []
         self.unreachable: list[str] = []
+        self.is_healthy = True
         self.platform, self.pending = "linux", list(ADDRESSES)
         for address in (LEADER, FOLLOWER):
             self.answer(address, "/info", {})
@@ -82,9 +85,11 @@ class Cluster:
     def run(self, step: str, old: str, new: str, *, check: bool = False, **given: object) -> dict[str, t.Any]:
         members = [
             {"name": f"{host}/database", "host": host, "address": address, "state": state, "es_version": old}
-            | {"in_sync": True, "writer_checkpoint": 100}
+            | {"in_sync": True, "is_alive": True, "writer_checkpoint": 100}
             for host, address, state in (("es1", LEADER, "Master"), ("es2", FOLLOWER, "Slave"))
         ]
+        gossip: t.Any = {"master": members[0], "members": members, "problems": [], "healthy": self.is_healthy}
+        gossip |= {"quorum_size": 2, "cluster_size": 2}
         hop = {"from": old, "to": new, "nodes": [f"{host}/database" for host in self.pending], "one_way": []}
         task = SimpleNamespace(args={"step": step, "hosts": [], "cluster": None}, check_mode=check)
         action: t.Any = object.__new__(es_upgrade.ActionModule)
@@ -97,9 +102,9 @@ class Cluster:
             "upgrade_previous": self.make_plan(old),
             "hostvars": {host: {} for host in ADDRESSES},
             "upgrade_hop": hop,
-            "upgrade_plan": {"hops": [hop]},
+            "upgrade_plan": plan_upgrade_route(gossip, self.make_plan(old), new),
             "upgrade_reviewed": {"note": format_note(Note(old, new, position=0))},
-            "ansible_facts": {"es_gossip": {"master": members[0], "members": members}},
+            "ansible_facts": {"es_gossip": gossip},
             **given,
         }
         return dict(action.act())
@@ -127,7 +132,7 @@ def test_a_loss_is_refused_at_its_hop_until_its_code_is_typed(cluster: Cluster) 
     cluster.run("review", "3.4.0", "3.9.4")
     assert "For a later upgrade: - truncation-overflows: 1 stream: large" in cluster.said
     for old, new, code in (("3.9.4", "4.0.3", "truncation-overflows"), ("5.0.11", "20.10.6", "metadata-not-json")):
-        with pytest.raises(TaskFailure, match=f"-e accept_loss={code}`") as refused:
+        with pytest.raises(TaskFailure, match=f"-e accept_loss=another,{code}`") as refused:
             cluster.run("review", old, new, accept_loss="another", upgrade_accept=new)
         assert refused.value.result["codes"] == [code]
         assert f"accept_loss={code}" in cluster.run("review", old, new, check=True)["warnings"][-1]
@@ -142,8 +147,8 @@ def test_an_upgrade_that_has_begun_is_not_refused(cluster: Cluster) -> None:
 
 
 def test_later_versions_are_not_scanned(cluster: Cluster) -> None:
-    for step in ("plan", "review"):
-        cluster.run(step, "22.10.5", "24.10.14")
+    cluster.run("review", "22.10.5", "24.10.14")
+    cluster.run("plan", "24.10.14", "26.0.4")
     assert cluster.calls == []
 
 
@@ -157,9 +162,15 @@ def test_losses_come_first_and_the_report_has_all_names(cluster: Cluster, tmp_pa
     for number in range(12):
         cluster.log.write(b"$$<b>\x1b%02d" % number, 0, b'{"$tb":3}', flags=NOT_JSON)
     cluster.run("plan", "3.4.0", "26.1.0", eventstore_report=str(tmp_path / "plan.html"))
-    parts = ["CAN LOSE DATA: - metadata-not-json: 12 streams: <b>?00,", "09 and 2 more", "Notices:", "Not checked:"]
+    parts = [
+        "CAN LOSE DATA: - metadata-not-json: 12 streams: <b>?00,",
+        "09 and 2 more",
+        "Hop 1 of",
+        "Notices:",
+        "Not checked:",
+    ]
     assert list(map(cluster.said.index, parts)) == sorted(map(cluster.said.index, parts))
-    assert "transaction" not in cluster.said
+    assert "transaction" not in cluster.said.partition("Notices:")[2]
     assert (tmp_path / "plan.html").read_text().count("<code>&lt;b&gt;") == 12
     assert cluster.calls == [("scan", "es2"), ("ask", "es2"), ("ask", "es1")]
 
@@ -229,12 +240,14 @@ def test_the_events_that_groups_can_skip_are_named(cluster: Cluster) -> None:
     assert "s::slow" not in cluster.said
 
 
-def test_windows_is_asked_without_a_password(cluster: Cluster) -> None:
+def test_windows_is_asked_without_a_password(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    client = clients.Client(address="10.0.0.5", name="", is_old=None)
+    monkeypatch.setattr(windows_clients, "find_clients", Mock(return_value=([client], ["The log of es1"])))
     cluster.platform = "windows"
     group = {"eventStreamId": "s", "groupName": "g", "lastProcessedEventNumber": 4, "lastKnownEventNumber": 9}
     cluster.answer(LEADER, "/subscriptions", [group])
     cluster.run("plan", "3.4.0", "26.1.0", eventstore_admin_password=UNKNOWN)  # the nodes would answer 401
-    for text in ("s::g (event 4)", "cannot be read on Windows", "Get-NetTCPConnection -LocalPort 1113"):
+    for text in ("s::g (event 4)", "cannot be read on Windows", "1 client: 10.0.0.5", "The log of es1"):
         assert text in cluster.said
     assert cluster.calls == []
 
@@ -246,3 +259,82 @@ def test_what_cannot_be_read_is_said_and_refuses_nothing(cluster: Cluster) -> No
     cluster.unreachable = ["es1", "es2"]
     cluster.run("review", "3.9.4", "4.0.3")
     assert "queries: es2: no route; es1: no route" in cluster.said
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "is_scanned"), [("5.0.8", "5.0.11", False), ("4.1.4", "5.0.11", True), ("5.0.8", "20.10.6", True)]
+)
+def test_the_log_is_scanned_only_if_it_matters(cluster: Cluster, old: str, new: str, is_scanned: bool) -> None:
+    for step in ("plan", "review"):
+        cluster.run(step, old, new)
+    assert cluster.calls.count(("scan", "es2")) == (2 if is_scanned else 0)
+    assert ("nothing in it affects" in cluster.said) != is_scanned
+
+
+def test_the_plan_needs_no_vault(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(upgrade_scan, "Operator", Mock(side_effect=AnsibleError("undecryptable")))
+    cluster.log.write(b"$$large", 0, b'{"$tb":3000000000}')
+    cluster.run("plan", "3.4.0", "5.0.11")
+    assert cluster.said.startswith("The upgrade can lose data. Hop 2 can lose data: truncation-overflows.")
+    assert "eventstore_admin_password cannot be read" in cluster.said.partition("Not checked:")[2]
+
+
+def test_what_an_earlier_hop_has_lost_is_a_notice(cluster: Cluster) -> None:
+    cluster.log.write(b"$$large", 0, b'{"$tb":3000000000}')
+    cluster.log.write(b"s", 9)
+    cluster.log.write(b"$persistentsubscription-s::slow-checkpoint", 0, b"4")
+    cluster.run("review", "4.0.3", "4.1.4")
+    assert cluster.said.startswith("Notices: - truncation-overflows")
+    assert ("may have skipped" in cluster.said, "catch up" in cluster.said) == (True, False)
+
+
+def test_a_checkpoint_beyond_its_stream_is_a_loss_that_refuses_nothing(cluster: Cluster) -> None:
+    cluster.log.version = 1
+    cluster.log.write(b"s", 4)
+    for group, number in ((b"s::ahead", 5), (b"s::done", 4), (b"empty::new", 0)):
+        cluster.log.write(b"$persistentsubscription-%b-checkpoint" % group, 0, b"%d" % number)
+    cluster.run("review", "4.0.3", "4.1.4")
+    assert "DATA: - checkpoint-beyond-stream: 1 group: s::ahead (checkpoint 5, last event 4) " in cluster.said
+
+
+def test_all_tcp_clients_of_a_later_version_are_named(cluster: Cluster) -> None:
+    connections = [{"remoteEndPoint": f"10.0.0.{number}:1", "isExternalConnection": True} for number in range(10, 22)]
+    cluster.answer(FOLLOWER, "/stats/tcp", connections)
+    cluster.unreachable = ["es1"]
+    cluster.run("plan", "21.10.11", "26.0.4")
+    for text in ("Notices: - tcp-clients: 12", "10.0.0.21", "es1: no route", "TELEMETRY_OPTOUT", "Node.js needs"):
+        assert cluster.said.count(text) == 1
+    assert cluster.calls == [("add", "es2")]
+
+
+@pytest.mark.parametrize(
+    ("old", "command"),
+    [
+        ("3.4.0", "rolling_upgrade -e eventstore_version=3.9.4 -e upgrade_accept=3.9.4"),
+        (
+            "5.0.11",
+            "full_stop_upgrade -e eventstore_version=20.10.6 -e stop_cluster=cluster1 -e upgrade_accept=20.10.6",
+        ),
+        ("26.0.3", "rolling_upgrade -e eventstore_version=26.0.4"),
+    ],
+)
+def test_the_plan_ends_with_the_next_command(cluster: Cluster, tmp_path: Path, old: str, command: str) -> None:
+    cluster.run("plan", old, "26.0.4", eventstore_report=str(tmp_path / "plan.html"))
+    assert cluster.said.endswith(f"`ansible-playbook eventstore.cluster.{command}`")
+    assert f"{command}</code>" in (tmp_path / "plan.html").read_text()
+    cluster.is_healthy = False
+    lines = cluster.run("plan", old, "26.0.4")["lines"]
+    assert (lines[0], lines[-1].endswith(".status`")) == ("The cluster is not ready.", True)
+
+
+def test_the_report_is_the_plan(cluster: Cluster, tmp_path: Path) -> None:
+    path = tmp_path / "plan.html"
+    cluster.run("plan", "4.1.4", "20.10.6", eventstore_report=str(path))
+    head, first, second = re.split(r"<h2>Hop \d of 2", path.read_text())
+    assert ("Hop 2 stops all nodes" in head, "playbook migrate" in head) == (True, True)
+    for text in ("Projections pause", "version 2 of the file indexmap", "Update TCP clients"):
+        assert first.count(text) == 1
+    for text in ("No reads or writes", "guide_legacy.rst#client-applications", "ExtHttpPort", "anonymous-access"):
+        assert text in second
+    cluster.run("plan", "26.0.4", "26.0.4", eventstore_report=str(path))
+    assert "Nothing to upgrade" in path.read_text()

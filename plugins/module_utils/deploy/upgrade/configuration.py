@@ -25,14 +25,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.ser
 def check_upgrade_configuration(
     hosts: t.Mapping[str, MachinePlan], start: Version, ends: t.Iterable[Version]
 ) -> list[str]:
-    """Return sentences about the options that a version of ``ends`` does not know, or reads in a new way."""
-    reported: list[tuple[str, str]] = []
+    """Return sentences about the options that a version of ``ends`` does not know, or reads in a new way.
+
+    Each names the first version that it concerns.
+    """
+    first: dict[tuple[str, str], Version] = {}
     for end in ends:
         for server, service in list_planned_servers(hosts):
-            reported += (
-                (f"{end}: {text}", server.label) for text in _check_server(server.kind, str(start), str(end), service)
-            )
+            for text in _check_server(server.kind, str(start), str(end), service):
+                first.setdefault((text, server.label), end)
         start = end
+    reported = [(f"{version}: {text}", label) for (text, label), version in first.items()]
     return [f"{text} ({', '.join(servers)})" for text, servers in group_by_statement(reported).items()]
 
 
@@ -77,13 +80,15 @@ def _check_translation(options: OptionSet, before: OptionSet, server: ServicePla
     written, changes = translate_options(options, was)
     names = [f"{change.given} -> {change.name}" for change in changes if change.name]
     if names:
-        yield f"new names, which the plan writes: {', '.join(names)}"
+        yield f"the upgrade renames these options for you: {', '.join(names)}"
     yield from (f"{change.given} is omitted: {change.why}" for change in changes if not change.name)
-    for name in written:
-        if not options.find(name) and options.section_problem(name):
-            yield f"the server does not start with {name}; {renamed_options.suggest_option(options, name)}"
+    unknown = [name for name in written if not options.find(name) and options.section_problem(name)]
+    advised = [(renamed_options.suggest_option(options, name), name) for name in unknown]
+    for advice, refused in group_by_statement(advised).items():
+        yield f"the server does not start with {' or '.join(refused)}; {advice}"
     if before.keyed and not _find_start_error(before.version, server):
-        refusal = _find_start_error(options.version, t.cast("ServicePlan", {**server, "options": written}))
+        rest = {name: value for name, value in written.items() if name not in unknown}
+        refusal = _find_start_error(options.version, t.cast("ServicePlan", {**server, "options": rest}))
         if refusal and refusal.where:
             yield f"the server does not start with {refusal.where}: {refusal.problem}. {refusal.hint}"
     for option in before:
@@ -107,8 +112,7 @@ def _check_unknown_options(options: OptionSet, configured: Options) -> t.Iterato
         option = latest.find(name)
         if option and not options.find(name):
             yield (
-                f"the server refuses {option.name}, which is available from {option.since} on: configure it after "
-                "this upgrade step"
+                f"the server refuses {option.name}, which is available from {option.since} on: configure it only then"
             )
 
 

@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.releases import SERIES
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Span, Version, series, span
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.licence import SET_KEY
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients
 
 ROLLING = "rolling"
 MASTER_LAST = "rolling, master last"
@@ -48,6 +49,8 @@ class Crossing:
     node. ``by_leader``: only a leader of the later version makes the change; a follower changes none of its own files.
     ``in_log``: a search of the log (new_appends.py) tells whether a leader has made it.
     ``backported``: earlier versions that already have the change, or that it does not concern.
+    ``guide``: where to read how ``before`` is done. ``clients``: the note is about applications.
+    ``stops_projections``: they need a checkpoint of the old version, which only stopping them writes.
     """
 
     reached: Span
@@ -63,6 +66,9 @@ class Crossing:
     by_leader: bool = False
     in_log: bool = False
     backported: Span | None = None
+    guide: str = ""
+    clients: bool = False
+    stops_projections: bool = False
 
 
 # Up to 5.0.6 the release notes are posts on eventstore.org, the later ones on eventstore.com/blog; the guides are the
@@ -88,6 +94,7 @@ _NO_PATCHES = "no document mentions patch releases of this series"
 _FROM_3_X = "the vendor's post covers upgrades from 3.9.x; it does not mention 3.0 to 3.8"
 
 _ANY = "9999.0.0"
+TCP_LICENSED = span(clients.TCP_LICENSED, _ANY)
 _NEWEST = Version.parse(SERIES[-1].newest)
 _UNKNOWN = Span(Version(_NEWEST.major, _NEWEST.minor + 1, 0), Version.parse(_ANY))
 
@@ -184,8 +191,8 @@ EDGES: tuple[Edge, ...] = (
 )
 
 _STOP_PROJECTIONS = (
-    "Stop all projections and check that each is Stopped, so that it writes a checkpoint; start them after the last "
-    "node. Otherwise they can fault and must be reset"
+    "Projections can fault unless they are stopped for this hop. Playbook rolling_upgrade stops them, as the user "
+    "of eventstore_admin_password, and enables them again after the last node"
 )
 _PROJECTION_STATE = (
     "In a projection without a handler, transformBy gets the state as an object and no longer as text, so "
@@ -197,7 +204,7 @@ INSECURE_ENDS_USERS = (
     "DisableExternalTcpTls: true"
 )
 _REBUILD = "Each node rebuilds its index, because {}. The dry run shows the time and the space that this takes"
-_CLIENTS = "measured with real clients on 3.4.0, 5.0.11 and 22.10.5"
+_CLIENTS = "measured with real clients"
 BACK_UP_INDEX = "Back up the index of every node"
 _INDEX_BACK = "stop the node, restore the backup of its index, or delete the index and wait until it is rebuilt"
 
@@ -238,9 +245,15 @@ CROSSINGS: tuple[Crossing, ...] = (
         going_back=_INDEX_BACK,
     ),
     # Each only within its own major version: 5.0.0 is older than 4.1.3 and does not have its change.
-    Crossing(span("4.1.3", "5.0.0"), _4_1_3, before=_STOP_PROJECTIONS),
-    Crossing(span("5.0.1", "6.0.0"), _5_0_1, before=_STOP_PROJECTIONS),
-    Crossing(span("5.0.0", _ANY), _5_0_0, before="Install .NET Framework 4.7.1 or later", windows=True),
+    Crossing(span("4.1.3", "5.0.0"), _4_1_3, note=_STOP_PROJECTIONS, stops_projections=True),
+    Crossing(span("5.0.1", "6.0.0"), _5_0_1, note=_STOP_PROJECTIONS, stops_projections=True),
+    Crossing(
+        span("5.0.0", _ANY),
+        _5_0_0,
+        before="Install .NET Framework 4.7.1 or later",
+        guide="https://dotnet.microsoft.com/download/dotnet-framework",
+        windows=True,
+    ),
     Crossing(
         span("5.0.0", _ANY),
         _5_0_0,
@@ -257,6 +270,7 @@ CROSSINGS: tuple[Crossing, ...] = (
     Crossing(
         span("5.0.0", "6.0.0"),
         _CLIENTS,
+        clients=True,
         note="Update TCP clients to the library 5.0.12 or later while 5.0.11 runs, which serves old and new ones. "
         "Libraries from 4.1 on cannot connect to 3.4.0, so they cannot be updated first",
     ),
@@ -264,6 +278,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         span("5.0.2", _ANY),
         _5_0_2,
         # Measured on 5.0.11: GET /elections is 404, with a user and without.
+        clients=True,
         note="Without a user, HTTP answers only /gossip, /info, /ping, /stats, /stats/replication, /stats/tcp and "
         "/web; DisableFirstLevelHttpAuthorization: true keeps it open",
     ),
@@ -271,6 +286,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         span("20.6.0", _ANY),
         _20_6,
         before=f"Create a certificate for every node. {INSECURE_ENDS_USERS}",
+        guide="guide_legacy.rst#upgrading-to-20-6-or-later",
         one_way="gossip, elections and replication differ, so a node of 5.x cannot join",
         going_back="undocumented; in one test each, 5.0.11 opened the data of 20.10.6 and of 22.10.5 with every event, "
         "after all nodes were stopped",
@@ -280,22 +296,25 @@ CROSSINGS: tuple[Crossing, ...] = (
         _20_6,
         before="Enable the protocols that clients use, as both are off by default: EnableAtomPubOverHTTP: true for "
         "HTTP, and EnableExternalTcp: true for TCP",
+        guide="guide_legacy.rst#client-applications",
     ),
     Crossing(
         span("20.6.0", _ANY),
         _CLIENTS,
-        note="TCP clients of 4.1 and older cannot discover the cluster, and need a fixed address with port 1113. With "
-        "TLS, those of 5.0.12 need CompatibilityMode=auto to discover it",
+        clients=True,
+        note=f"{clients.DISCOVERY} with port 1113",
     ),
     Crossing(
         span("20.6.0", _ANY),
         _CLIENTS,
+        clients=True,
         note="With TLS, AtomPub clients need HTTPS. They must send their password unasked, because a 401 has no Basic "
         "challenge",
     ),
     Crossing(
         span("20.6.0", _ANY),
         _20_6,
+        clients=True,
         note="There are no managers: every node is a separate service, and clients and seeds use its HTTP port",
         managers=True,
     ),
@@ -309,10 +328,9 @@ CROSSINGS: tuple[Crossing, ...] = (
         "measured on 22.10.5",
         note="A node whose index still has tables of 3.8 or older rebuilds it; the dry run shows which nodes do",
     ),
-    Crossing(
-        span("22.6.0", _ANY),
-        _CLIENTS,
-        note="TCP clients of 3.4 fail at each hard delete, which stops their subscriptions to $all",
+    *(
+        Crossing(span(clients.PROTO3, _ANY), _CLIENTS, note=limit, clients=True)
+        for limit in clients.list_library_limits("5.0.11", clients.PROTO3)
     ),
     Crossing(
         span("22.10.0", _ANY), _GUIDE.format("22.10"), note="A leader of 22.10 or later cannot replicate to older nodes"
@@ -320,11 +338,19 @@ CROSSINGS: tuple[Crossing, ...] = (
     Crossing(
         span("23.6.0", _ANY),
         _GUIDE.format("23.10"),
+        clients=True,
         note="Over TLS, streams, /stats and /metrics need a user: anonymous access is off by default",
     ),
     Crossing(
-        span("24.2.0", _ANY),
+        span("23.10.0", _ANY),
+        "source code of 23.10",
+        note="Nodes send telemetry to the vendor. To turn it off, add EVENTSTORE_TELEMETRY_OPTOUT: 'true' to "
+        "eventstore_environment together with the new version",
+    ),
+    Crossing(
+        TCP_LICENSED,
         _GUIDE.format("24.10"),
+        clients=True,
         note="The TCP protocol for clients needs a licence and TcpPlugin: {EnableExternalTcp: true}. Without a "
         "licence, move every TCP client to gRPC before this hop",
     ),
@@ -379,6 +405,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         span("26.2.0", _ANY),
         "source code of 26.2",
         before=f"Get a licence that includes MULTI_NODE_CLUSTER: without it, each node shuts down. {SET_KEY}",
+        guide="guide_licence.rst#setting-the-key",
         clusters=True,
     ),
     Crossing(
@@ -386,6 +413,7 @@ CROSSINGS: tuple[Crossing, ...] = (
         "none known",
         before="Read the vendor's upgrade guide: this collection does not know this version and configures it like "
         f"{_NEWEST}",
+        guide="https://docs.kurrent.io",
     ),
 )
 
@@ -411,6 +439,11 @@ def find_crossings(start: Version, end: Version) -> t.Iterator[Crossing]:
         if start < crossing.reached.first and end in crossing.reached:
             is_open = crossing.prepared is not None and start in crossing.prepared
             yield replace(crossing, one_way="", going_back="") if is_open else crossing
+
+
+def stops_projections(start: str, end: str) -> bool:
+    """Tell whether the projections must be stopped for this hop."""
+    return any(crossing.stops_projections for crossing in find_crossings(Version.parse(start), Version.parse(end)))
 
 
 def is_known(version: Version) -> bool:

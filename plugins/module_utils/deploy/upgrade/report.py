@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import re
 import textwrap
 import typing as t
 
@@ -12,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     SEE_STATUS,
+    Playbook,
     Problem,
     ProblemFacts,
     UpgradeError,
@@ -42,6 +44,16 @@ MODES = {
     matrix.MASTER_LAST: "rolling, followers first, leader last",
     matrix.STOP_ALL: "STOP ALL nodes, upgrade, start all",
 }
+
+
+class Overview(t.TypedDict):
+    """The sentences about a whole route. ``choices``: other ways to its target."""
+
+    title: str
+    state: list[str]
+    choices: list[str]
+    configuration: list[str]
+    is_ready: bool
 
 
 def plan_upgrade_route(
@@ -108,12 +120,22 @@ def _describe_route(
     route: routes.Route, members: t.Sequence[MemberFacts], gossip: ClusterFacts, plan: Plan, *, brief: bool
 ) -> dict[str, t.Any]:
     hops = [_describe_hop(hop, plan) for hop in route.hops]
-    if hops:
-        body = _format_brief_body(route, hops[0], plan) if brief else _format_body(route, hops, plan)
-        lines = [*_format_head(route, members, gossip, plan), *body]
-    else:
-        lines = [f"{plan['cluster_name']} runs {route.target} on every node; there is nothing to do"]
-    return {"hops": hops, "lines": lines, "problems": []}
+    if not hops:
+        done = f"{plan['cluster_name']} runs {route.target} on every node; there is nothing to do"
+        return {"hops": [], "lines": [done], "problems": []}
+    versions = [hop.end for hop in route.hops]
+    overview = Overview(
+        title=f"{plan['cluster_name']} from {route.hops[0].start} to {route.target} {_format_count(route.hops)}",
+        state=list(filter(None, _describe_state(route, members, gossip, plan))),
+        choices=[*_recommend_migration(route), *_describe_alternative(route)],
+        configuration=configuration.check_upgrade_configuration(plan["hosts"], route.hops[0].start, versions),
+        is_ready=route.interrupted or is_as_healthy_as_planned(gossip, plan),
+    )
+    lines = _wrap(overview["title"])
+    for sentence in overview["state"]:
+        lines += _wrap(sentence)
+    lines += _format_brief_body(hops, overview) if brief else _format_body(route, hops, overview, plan)
+    return {"hops": hops, "lines": lines, "problems": [], "overview": overview}
 
 
 def _find_last_version(plan: Plan, name: str, versions: t.Mapping[str, str]) -> str:
@@ -153,6 +175,8 @@ def _describe_hop(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
         "mode": hop.edge.mode,
         "nodes": list(hop.nodes),
         "before": list(dict.fromkeys(crossing.before for crossing in passed if crossing.before)),
+        "how": {crossing.before: _explain_how(crossing, hop) for crossing in passed if crossing.before},
+        "clients": [crossing.note for crossing in passed if crossing.clients],
         "one_way": [
             {"since": str(crossing.reached.first), "text": crossing.one_way, "going_back": crossing.going_back}
             for crossing in passed
@@ -170,29 +194,38 @@ def _describe_hop(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
     }
 
 
-def _format_head(
+def advise_backup(version: str) -> Playbook:
+    """Return the command for a backup, which also works if the inventory already has the next version."""
+    return Playbook("backup", {"eventstore_version": version})
+
+
+def _explain_how(crossing: matrix.Crossing, hop: routes.Hop) -> str:
+    if crossing.before == matrix.BACK_UP_INDEX:
+        return f"One backup includes an index, and can restore every node: {advise_backup(str(hop.start))}"
+    return f"See {crossing.guide}"
+
+
+def _describe_state(
     route: routes.Route, members: t.Sequence[MemberFacts], gossip: ClusterFacts, plan: Plan
 ) -> t.Iterator[str]:
-    """Yield the lines about the whole route, and the reasons not to begin it now."""
-    yield from _wrap(f"{plan['cluster_name']} from {route.hops[0].start} to {route.target} {_format_count(route.hops)}")
+    """Yield what runs, what to know of the target, and the reasons not to begin now."""
     states = {member["name"]: member["state"] if member["es_version"] else "down" for member in members}
     running = ((route.running[name], f"{name} ({state})") for name, state in states.items())
     for version, names in group_by_statement(running).items():
-        yield from _wrap(f"{version} runs on {', '.join(names)}")
-    yield from _wrap(support.describe_term(route.target, support.get_today()))
+        yield f"{version} runs on {', '.join(names)}"
+    yield support.describe_term(route.target, support.get_today())
     if plan["cluster_size"] > 1 and server_traits.has(str(route.target), "26.0.0"):
-        yield from _wrap(licence.LAST_WITHOUT)
+        yield licence.LAST_WITHOUT
         if licence.lacks_key(plan, str(route.target)):
-            yield from _wrap(str(licence.SCALE_DOWN))
+            yield str(licence.SCALE_DOWN)
     if route.interrupted:
         yield "An upgrade was interrupted; hop 1 finishes it"
     if not is_as_healthy_as_planned(gossip, plan):
         yield "NOT NOW: the cluster is not healthy. Fix this before the first hop:"
-        for line in format_problem_lines(problem for problem in gossip["problems"] if problem["code"] not in ADVICE):
-            yield from _wrap(line)
+        yield from format_problem_lines(problem for problem in gossip["problems"] if problem["code"] not in ADVICE)
     if gossip["quorum_size"] == gossip["cluster_size"] and not all(hop.stops_all for hop in route.hops):
         size = gossip["cluster_size"]
-        yield from _wrap(f"NO NODE TO SPARE: quorum needs all {size}, so a rolling hop stops writes for each node")
+        yield f"NO NODE TO SPARE: quorum needs all {size}, so a rolling hop stops writes for each node"
 
 
 def is_as_healthy_as_planned(gossip: ClusterFacts, plan: Plan) -> bool:
@@ -207,43 +240,41 @@ def _format_count(hops: t.Sequence[routes.Hop]) -> str:
 
 
 def _recommend_migration(route: routes.Route) -> t.Iterator[str]:
-    """Yield the lines about playbook migrate, if it spares this cluster a full stop or several hops."""
+    """Recommend playbook migrate, if it spares this cluster a full stop or several hops."""
     if is_checked(str(route.hops[0].start)) and (len(route.hops) > 1 or route.hops[0].stops_all):
-        yield ""
-        yield from _wrap(
+        yield (
             f"RECOMMENDED: playbook migrate moves this cluster to {route.target} on new Linux hosts in one step, with "
-            "a short outage and a way back. See the guide 'Migrating to a new server' (guide_migrate.rst). To upgrade "
-            "the present hosts instead, take these hops:"
+            "a short outage and a way back. See guide_migrate.rst. The hops of this plan upgrade the present hosts"
         )
 
 
-def _format_body(route: routes.Route, hops: t.Sequence[HopFacts], plan: Plan) -> t.Iterator[str]:
-    yield from _recommend_migration(route)
+def _describe_alternative(route: routes.Route) -> t.Iterator[str]:
+    if route.alternative:
+        steps = [str(route.alternative[0].start), *(f"{hop.end}{_format_remark(hop)}" for hop in route.alternative)]
+        yield f"Or {_format_count(route.alternative)}: {' -> '.join(steps)}"
+
+
+def _format_body(route: routes.Route, hops: t.Sequence[HopFacts], overview: Overview, plan: Plan) -> t.Iterator[str]:
+    for sentence in _recommend_migration(route):
+        yield from ("", *_wrap(sentence))
     for number, hop in enumerate(hops, start=1):
         yield from ("", f"Hop {number} of {len(hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}")
         if len(hop["nodes"]) < len(route.running):
             yield from _wrap(f"  nodes     {', '.join(hop['nodes'])}; the others already run {hop['to']}", 12)
         yield from format_hop_lines(hop, plan)
-    if route.alternative:
-        steps = [str(route.alternative[0].start), *(f"{hop.end}{_format_remark(hop)}" for hop in route.alternative)]
-        yield from ("", *_wrap(f"Or {_format_count(route.alternative)}: {' -> '.join(steps)}"))
+    for sentence in _describe_alternative(route):
+        yield from ("", *_wrap(sentence))
     yield from ("", "Configuration:")
-    for finding in _check_configuration(route, plan) or [
-        "all options in the inventory are valid in each of these versions"
-    ]:
+    for finding in overview["configuration"] or ["all options in the inventory are valid in each of these versions"]:
         yield from _wrap(f"  {finding}", 4)
     yield from ("", ONLY_PLANNED)
 
 
-def _format_brief_body(route: routes.Route, hop: HopFacts, plan: Plan) -> t.Iterator[str]:
-    yield f"Hop 1 of {len(route.hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}"
-    for note in [*hop["notes"], *_check_configuration(route, plan)]:
+def _format_brief_body(hops: t.Sequence[HopFacts], overview: Overview) -> t.Iterator[str]:
+    hop = hops[0]
+    yield f"Hop 1 of {len(hops)}: {hop['from']} -> {hop['to']}, {MODES[hop['mode']]}"
+    for note in [*hop["notes"], *overview["configuration"]]:
         yield f"- {note}"
-
-
-def _check_configuration(route: routes.Route, plan: Plan) -> list[str]:
-    versions = [hop.end for hop in route.hops]
-    return list(configuration.check_upgrade_configuration(plan["hosts"], route.hops[0].start, versions))
 
 
 def _format_remark(hop: routes.Hop) -> str:
@@ -256,12 +287,9 @@ def format_hop_lines(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
     told = []
     for step in hop["before"]:
         told.append(("before", step))
-        if step != matrix.BACK_UP_INDEX:
-            continue
-        for server, node in list_planned_servers(plan["hosts"]):
-            if server.label in hop["nodes"]:
-                index = node["options"].get("Index") or join(node["options"]["Db"], "index")
-                told.append(("", f"{server.host}: {index}"))
+        if step == matrix.BACK_UP_INDEX:
+            told += [("", place) for place in _locate_indexes(hop, plan)]
+        told.append(("how", hop.get("how", {}).get(step, "")))
     for change in hop["one_way"]:
         told.append(("ONE WAY", f"from {change['since']} on: {change['text']}"))
         told.append(("rollback", change["going_back"]))
@@ -272,6 +300,14 @@ def format_hop_lines(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
             yield from _wrap(f"  {label:9} {text}", 12)
 
 
+def _locate_indexes(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
+    for server, node in list_planned_servers(plan["hosts"]):
+        if server.label in hop["nodes"]:
+            yield f"{server.host}: {node['options'].get('Index') or join(node['options']['Db'], 'index')}"
+
+
 def _wrap(text: str, indent: int = 2) -> list[str]:
-    """Wrap a line so that it fits next to Ansible's prefix; paths stay whole."""
-    return textwrap.wrap(text, 72, subsequent_indent=" " * indent, break_long_words=False, break_on_hyphens=False)
+    """Wrap a line so that it fits next to Ansible's prefix; paths and commands stay whole."""
+    glued = re.sub("`[^`]*`", lambda command: command[0].replace(" ", "\0"), text)
+    lines = textwrap.wrap(glued, 72, subsequent_indent=" " * indent, break_long_words=False, break_on_hyphens=False)
+    return [line.replace("\0", " ") for line in lines]

@@ -8,7 +8,10 @@ import typing as t
 from dataclasses import dataclass, replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy, UpgradeError
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import is_known
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import (
+    describe_rollback_loss,
+    is_known,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version, parse_release, series
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST, list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix
@@ -289,11 +292,16 @@ def _list_routes(start: Version, end: Version, nodes: tuple[str, ...] = ()) -> t
 
 
 def _rate_cost(way: t.Sequence[Hop]) -> tuple[int, ...]:
-    """Rate a route by its full stops, then its undocumented hops, its length, and its inferred hops."""
+    """Rate a route by its full stops, then its undocumented hops and its length.
+
+    Among routes of one length, the best loses nothing in a rollback, serves TCP clients longest, and infers least.
+    """
     return (
         sum(hop.stops_all for hop in way),
         sum(hop.edge.is_only_measured for hop in way),
         len(way),
+        sum(bool(describe_rollback_loss(str(hop.start), str(hop.end))) for hop in way),
+        sum(hop.end in matrix.TCP_LICENSED for hop in way),
         sum(bool(hop.edge.inferred) for hop in way),
     )
 

@@ -4,9 +4,11 @@
 
 from __future__ import annotations
 
+import dataclasses
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import clients
 
 
 class Obstacle(t.NamedTuple):
@@ -79,6 +81,25 @@ SUBSCRIPTION_SKIPS = Obstacle(
     "3.9.3",
     loses_data=True,
 )
+SUBSCRIPTION_HAS_SKIPPED = SUBSCRIPTION_SKIPS._replace(
+    problem=dataclasses.replace(
+        SUBSCRIPTION_SKIPS.problem,
+        text="If a server before 3.9.3 wrote their checkpoint, an earlier upgrade may have skipped the named event. "
+        "It is still in its stream, and this upgrade skips no other",
+        hint="Check that the consumers have handled these events",
+    )
+)
+CHECKPOINT_BEYOND_END = Obstacle(
+    Problem(
+        "checkpoint-beyond-stream",
+        "Their checkpoint is beyond the last event of their stream, as a replay of parked messages can leave it "
+        "before 5.0.1. Under a new leader, they skip unacknowledged events. These stay in their stream",
+        "Delete each group in the web UI, and create it again from the first event that its consumers have not handled",
+    ),
+    "group",
+    "5.0.1",
+    loses_data=True,
+)
 OLD_TCP_CLIENTS = Obstacle(
     Problem(
         "old-tcp-clients",
@@ -94,12 +115,19 @@ TCP_CLIENTS = Obstacle(
     Problem(
         "tcp-clients",
         "They use the TCP protocol, which is off by default from 20.6 on, and needs a licence from 24.2 on",
-        "For 20.6 to 23.10, set EnableExternalTcp: true, and DisableExternalTcpTls: true if they have no TLS. They "
-        "need a fixed address with port 1113, or the library 5.0.12 or later with CompatibilityMode=auto. Before "
-        "24.2, move them to a gRPC client, or get a licence for TcpPlugin",
+        clients.advise_tcp_options(clients.TCP_LICENSED),
     ),
     "client",
     _MODERN,
+)
+MODERN_TCP_CLIENTS = Obstacle(  # of a cluster of 20.6 to 23.10
+    dataclasses.replace(
+        TCP_CLIENTS.problem,
+        text="They use the TCP protocol, which needs a licence from 24.2 on",
+        hint="Before that hop, move them to a gRPC client, or get a licence",
+    ),
+    "client",
+    clients.TCP_LICENSED,
 )
 DELETED_STREAM_IS_BACK = Obstacle(
     Problem(
@@ -136,7 +164,8 @@ PROJECTIONS_REPLAY = Obstacle(
         "projection-replays",
         "They have read beyond their last checkpoint, so the new version replays the log from there. With invalid "
         "metadata in it, that can write links twice and end in a fault",
-        "Disable them on the old server just before the upgrade, which writes a checkpoint, and enable them afterwards",
+        "Disable them on the old server just before the upgrade, which writes a checkpoint, and enable them "
+        "afterwards. See guide_upgrade.rst#stopping-the-projections",
     ),
     "projection",
     "3.0.0",
@@ -222,7 +251,7 @@ LARGE_APPENDS = Obstacle(
 ANONYMOUS = Obstacle(
     Problem(
         "anonymous-access",
-        "They admit clients without a user. From 23.6 on, such clients get 401",
+        "Clients can use the streams that such an ACL covers without logging in. From 23.6 on, they get 401",
         "Give each client a user, or set AllowAnonymousStreamAccess: true",
     ),
     "ACL",
@@ -264,6 +293,7 @@ OBSTACLES = (
     METADATA_NOT_JSON,
     WRITTEN_AFTER_DELETE,
     SUBSCRIPTION_SKIPS,
+    CHECKPOINT_BEYOND_END,
     OLD_TCP_CLIENTS,
     TCP_CLIENTS,
     DELETED_STREAM_IS_BACK,

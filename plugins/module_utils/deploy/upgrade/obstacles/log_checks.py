@@ -86,8 +86,8 @@ def scan_log(
         deleted_sample=_sample_deleted(survey),
         caught_up=[
             (each.stream, group[len(each.stream) + 2 :], each.number)
-            for group, each in _list_old_checkpoints(survey)
-            if each.number == survey.get_last_number(each.stream)
+            for group, each in _list_checkpoints(survey)
+            if each.is_old and each.number == survey.get_last_number(each.stream)
         ],
         unchecked=list(_list_unchecked(survey, log)),
     )
@@ -104,9 +104,16 @@ def name_skipped_event(group: str, number: int) -> str:
 
 
 def find_groups_behind(survey: Survey) -> t.Iterator[str]:
-    for group, checkpoint in _list_old_checkpoints(survey):
-        if 0 <= checkpoint.number < survey.get_last_number(checkpoint.stream):
+    for group, checkpoint in _list_checkpoints(survey):
+        if checkpoint.is_old and 0 <= checkpoint.number < survey.get_last_number(checkpoint.stream):
             yield name_skipped_event(group, checkpoint.number)
+
+
+def find_groups_ahead(survey: Survey) -> t.Iterator[str]:
+    for group, checkpoint in _list_checkpoints(survey):
+        last = survey.get_last_number(checkpoint.stream)
+        if 0 <= last < checkpoint.number:
+            yield f"{group} (checkpoint {checkpoint.number}, last event {last})"
 
 
 def find_limits_without_flag(survey: Survey) -> list[str]:
@@ -158,6 +165,7 @@ def find_public_streams(survey: Survey) -> list[str]:
 
 CHECKS: dict[catalog.Obstacle, t.Callable[[Survey], t.Iterable[str]]] = {
     catalog.SUBSCRIPTION_SKIPS: find_groups_behind,
+    catalog.CHECKPOINT_BEYOND_END: find_groups_ahead,
     catalog.METADATA_NOT_JSON: find_limits_without_flag,
     catalog.TRUNCATION_OVERFLOWS: find_large_truncations,
     catalog.COUNT_OVERFLOWS: find_large_counts,
@@ -175,11 +183,11 @@ CHECKS: dict[catalog.Obstacle, t.Callable[[Survey], t.Iterable[str]]] = {
 }
 
 
-def _list_old_checkpoints(survey: Survey) -> t.Iterator[tuple[str, Checkpoint]]:
-    """Yield the checkpoints that release 3 wrote, if their group and their stream still exist."""
+def _list_checkpoints(survey: Survey) -> t.Iterator[tuple[str, Checkpoint]]:
+    """Yield the checkpoints whose group and stream still exist."""
     for group, checkpoint in survey.checkpoints.items():
         exists = survey.groups is None or group in survey.groups
-        if checkpoint.is_old and exists and checkpoint.stream not in survey.deleted:
+        if exists and checkpoint.stream not in survey.deleted:
             yield group, checkpoint
 
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Asks a running node of 5.x or earlier for what its log cannot tell: clients, deleted streams and projections."""
+"""Asks a running node for what its log cannot tell: clients, deleted streams and projections."""
 
 from __future__ import annotations
 
@@ -45,6 +45,7 @@ class Question(t.TypedDict):
     deleted: list[str]
     groups: list[tuple[str, str, int]] | None
     tcp_port: int
+    tls_port: int
     log: str | None
 
 
@@ -85,12 +86,24 @@ def ask_own_node(question: Question, user: str, password: str) -> NodeAnswers:
     """Ask a node of this host, and add the clients that the host's sockets and the node's text logs show."""
     target = Target(Endpoint.parse(question["address"], names=True), question["name"])
     admin = Admin(None, user, password)
-    deleted, groups, log = question["deleted"], question["groups"], question["log"]
+    deleted, groups = question["deleted"], question["groups"]
     answers = ask_node(
         target, admin, question["version"], deleted=deleted, groups=groups, is_leader=question["is_leader"]
     )
+    return add_own_clients(question, answers)
+
+
+def ask_for_clients(target: Target, admin: Admin, version: str) -> NodeAnswers:
+    """Ask a node of 20.6 to 23.10 for its TCP clients."""
+    node = _Node(target, admin)
+    return NodeAnswers(clients=node.list_connections(version), found={}, unchecked=node.unchecked)
+
+
+def add_own_clients(question: Question, answers: NodeAnswers) -> NodeAnswers:
+    """Return the answers of a node of this host, with the clients in the host's sockets and the node's logs."""
+    log = question["log"]
     try:
-        answers["clients"] += find_on_host(question["tcp_port"], Path(log) if log else None)
+        answers["clients"] += find_on_host(question["tcp_port"], Path(log) if log else None, question["tls_port"])
     except OSError as error:
         answers["unchecked"].append(f"The TCP clients in the log of {question['name']}: {error}")
     if not log:
@@ -125,6 +138,8 @@ class _Node:
                 is_old = not name if is_newer(version, "4.0.9") else None  # measured from 4.1 on
                 address = _drop_port(entry.get("remoteEndPoint"))
                 clients.append(Client(address=address, name=_GENERATED_NAME.sub("", name), is_old=is_old))
+                if "isSslConnection" in entry:
+                    clients[-1]["has_tls"] = bool(entry["isSslConnection"])
         return clients
 
     def list_consumers(self) -> list[Client]:
@@ -189,7 +204,7 @@ class _Node:
         elif self._admin.user:
             reason = f"the nodes refuse user {self._admin.user}. Correct eventstore_admin_password"
         else:
-            reason = "that needs eventstore_admin_password, which is sent to these versions only on a Linux host"
+            reason = "that needs eventstore_admin_password, which is sent without TLS only on a Linux host"
         self.unchecked.append(f"{subject}: {reason}")
 
 

@@ -304,7 +304,7 @@ class _Reader:
 
 def _find_quiet_streams(survey: Survey, log: Log) -> None:
     """Search backwards for the last event of each stream that has had none since a group with a checkpoint began."""
-    streams = {each.stream for each in survey.checkpoints.values() if each.is_old} - survey.deleted.keys()
+    streams = {each.stream for each in survey.checkpoints.values()} - survey.deleted.keys()
     missing = {stream.encode() for stream in streams if survey.get_last_number(stream) == UNSEEN}
     with meter.step("searching for the last events of subscribed streams", survey.watched_from, read_only=True):
         for low, high in spare_cache(log, log.list_ranges_back(survey.watched_from)):

@@ -3,11 +3,14 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.filter.es_upgrade_plan import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import support
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix, routes, support
+from tests.lab_site import ROOT
 
 es_upgrade_plan = FilterModule().filters()["es_upgrade_plan"]
 HOSTS = ("node1", "node2", "node3")
@@ -64,6 +67,11 @@ def test_a_hop_as_data():
         "mode": "rolling",
         "nodes": ["node1/database", "node2/database", "node3/database"],
         "before": ["Back up the index of every node"],
+        "how": {
+            "Back up the index of every node": "One backup includes an index, and can restore every node: "
+            "`ansible-playbook eventstore.cluster.backup -e eventstore_version=3.9.3`"
+        },
+        "clients": [],
         "one_way": [
             {
                 "since": "3.9.4",
@@ -94,7 +102,7 @@ def test_every_hop_is_told_with_what_cannot_be_undone_before_it_is_done():
             "Hop 2 of 5: 3.9.4 -> 4.0.3, rolling ONE WAY from 4.0.0 on",
             "whenAny",
             "Hop 3 of 5: 4.0.3 -> 4.1.4, rolling, followers first, leader last before Back up the index",
-            "before Stop all projections",
+            "note Projections can fault unless they are stopped",
             "Hop 4 of 5: 4.1.4 -> 5.0.11",
             "rollback a full rebuild of the index",
             "Update TCP clients to the library 5.0.12",
@@ -103,7 +111,7 @@ def test_every_hop_is_told_with_what_cannot_be_undone_before_it_is_done():
             "CompatibilityMode=auto",
             "note There are no managers",
             "Or in 4 hops, 2 of them with all nodes down: 3.4.0 -> 4.0.3 (stop all) -> 4.1.4",
-            "20.10.6: new names, which the plan writes: ExtHttpPort -> HttpPort (node1/database, node2/database",
+            "20.10.6: the upgrade renames these options for you: ExtHttpPort -> HttpPort (node1/database, node2",
             "Nothing was changed",
         )
     ]
@@ -134,7 +142,7 @@ def test_an_interrupted_roll_names_the_nodes_that_are_left():
     said = text(gossip("3.9.3", "3.9.4", "3.9.4"), "3.9.4")
     assert "An upgrade was interrupted; hop 1 finishes it" in said
     assert "nodes node1/database; the others already run 3.9.4" in said
-    assert "node1: /var/lib/eventstore/index ONE WAY" in said
+    assert "node1: /var/lib/eventstore/index how" in said
 
 
 def test_the_way_to_26_names_grpc_and_no_node_that_does_not_start():
@@ -267,8 +275,8 @@ def test_options_of_the_target_that_a_version_on_the_way_refuses():
     made = planned(eventstore_version="5.0.11", eventstore_database_options={"StructuredLog": False})
     said = text(gossip(*["4.0.3"] * 3), "5.0.11", made)
     assert (
-        "4.1.4: the server refuses StructuredLog, which is available from 5.0.0 on: configure it after this upgrade "
-        "step (node1/database, node2/database, node3/database)" in said
+        "4.1.4: the server refuses StructuredLog, which is available from 5.0.0 on: configure it only then "
+        "(node1/database, node2/database, node3/database)" in said
     )
     assert "5.0.11: the server refuses" not in said
 
@@ -302,7 +310,7 @@ def of_22_10(**options):
 
 def test_each_version_of_today_is_told_the_new_names_once():
     said = text(gossip(*["22.10.5.0"] * 3), "26.1.0", of_22_10())
-    assert "new names, which the plan writes: IntIp -> ReplicationIp, HttpPort -> NodePort, IntTcp" in said
+    assert "the upgrade renames these options for you: IntIp -> ReplicationIp, HttpPort -> NodePort, IntTcp" in said
     assert "PrepareCount is omitted: a majority of ClusterSize acknowledges" in said
     assert "26.1.0 is not a long-term support release; 26.0.4 is" in said
     assert "on 23.10.6, a persistent subscription began at event 0 again" in said
@@ -342,4 +350,23 @@ def test_a_hop_that_no_guide_has_is_marked_as_such():
 @pytest.mark.parametrize("target", ["3.9.4", "5.0.11", "26.0.0"])
 def test_lines_fit_beside_what_ansible_puts_before_them(target):
     result = es_upgrade_plan(gossip(*["3.4.0"] * 3), planned(), target)
-    assert max(map(len, result["lines"])) <= 72
+    assert max(len(line) for line in result["lines"] if not re.fullmatch(" *`[^`]*`", line)) <= 72
+
+
+def test_a_removed_option_is_named_once():
+    made = of_22_10(Insecure=True, EnableExternalTcp=True, DisableExternalTcpTls=True)
+    said = text(gossip(*["22.10.5"] * 3), "26.2.3", made).partition("Configuration:")[2]
+    assert (said.count("DisableExternalTcpTls"), said.count("TcpPlugin")) == (1, 1)
+
+
+@pytest.mark.parametrize("target", ["25.1.1", "26.0.4", "26.1.0"])
+def test_the_route_from_21_10_can_go_back_and_keeps_tcp_clients(target):
+    assert [str(hop.end) for hop in routes.plan_route({"a": "21.10.11"}, target).hops] == ["23.10.8", target]
+
+
+def test_each_preparation_has_a_command_or_a_link():
+    for crossing in matrix.CROSSINGS:
+        if crossing.before not in ("", matrix.BACK_UP_INDEX) and not crossing.guide.startswith("https://"):
+            file, anchor = crossing.guide.split("#")
+            lines = (ROOT / "docs/docsite/rst" / file).read_text().lower().splitlines()
+            assert anchor in [re.sub(r"\W+", "-", line) for line in lines]

@@ -190,7 +190,7 @@ PATHS = [
     ),
     ("20.10.6", "26.0.0", [("20.10.6", "22.10.5", MASTER_LAST), ("22.10.5", "26.0.0", MASTER_LAST)]),
     # Of ways that are equal otherwise the one over the newest long-term release.
-    ("21.10.11", "26.0.0", [("21.10.11", "24.10.14", MASTER_LAST), ("24.10.14", "26.0.0", MASTER_LAST)]),
+    ("21.10.11", "26.0.0", [("21.10.11", "23.10.8", MASTER_LAST), ("23.10.8", "26.0.0", MASTER_LAST)]),
     ("22.10.5", "26.1.0", [("22.10.5", "26.1.0", MASTER_LAST)]),
     (
         "5.0.11",
@@ -301,7 +301,7 @@ def test_refused(running, target, message):
 )
 def test_projections_are_stopped_before_4_1_3_and_5_0_1_are_passed(running, target, stop_projections):
     (hop,) = plan_route({"node1": running}, target).hops
-    assert any(crossing.before.startswith("Stop all projections") for crossing in hop.crossings) == stop_projections
+    assert any(crossing.stops_projections for crossing in hop.crossings) == stop_projections
 
 
 @pytest.mark.parametrize(
