@@ -23,6 +23,7 @@
   max_fail_percentage: 0
   vars:
     preflight_playbook: rolling_upgrade
+    __rolling_upgrade_resumes: true # the last play enables the projections, so es_upgrade may stop them
   tasks:
     - name: Check the hosts
       ansible.builtin.import_role:
@@ -69,6 +70,12 @@
   strategy: ansible.builtin.linear
   gather_facts: false
   tasks:
+    - name: Enable the projections that the upgrade has stopped
+      eventstore.cluster.es_upgrade:
+        step: resume
+      when: upgrade_reviewed.disabled | default([]) | length > 0
+      run_once: true
+
     - name: Wait until the cluster is stable
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import os
 import time
@@ -10,24 +11,30 @@ import typing as t
 from datetime import datetime
 from pathlib import Path
 
+from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import default_password
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    EventStoreError,
     FormatError,
+    GossipError,
     Playbook,
     Remedy,
     read_remedy,
     split_list,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import REPORT
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import (
     configuration,
     encryption,
+    matrix,
     way_back,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.briefing import Briefing
@@ -42,8 +49,14 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     parse_note,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import assessment
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.projection_pause import (
+    BY_HAND,
+    ProjectionPause,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.turns import REGISTERED
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import queries
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Login, Node, Request
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units.planned import locate_data
 from ansible_collections.eventstore.cluster.plugins.modules.es_upgrade import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import (
@@ -54,6 +67,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action i
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.own_group import add_group_to_text
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.playbook_options import read_given
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote.logins import visit_host
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy.upgrade_checks import Rollback, Upgrade
@@ -68,6 +82,8 @@ if t.TYPE_CHECKING:
 INSPECTED, REVIEWED, TURN, REPOSITORY = "upgrade_inspected", "upgrade_reviewed", "upgrade_turn", "upgrade_repository"
 # An upgrade that another play has finished leaves its note. After so long, a fault is no longer blamed on it.
 STALE_S = 7 * 86400
+# Set by the playbook that has the step resume. Nothing would enable the projections again in an operator's own play.
+RESUMES = "__rolling_upgrade_resumes"
 
 
 class ActionModule(HostAction):
@@ -83,6 +99,7 @@ class ActionModule(HostAction):
             "review": self._review,
             "note": self._write_note,
             "turn": self._check_turn,
+            "resume": self._resume,
             "finish": self._finish,
             "forget": self._run_on_host,
         }
@@ -129,12 +146,19 @@ class ActionModule(HostAction):
     def _review(self) -> Result:
         warnings: list[str] = []
         note = self._find_note(warnings)
-        if note is None or not self._hop:
-            return {"note": format_note(note) if note else "", "warnings": warnings}
-        warnings += self._review_indexes()
-        if self._goes_back:
-            position = self._make_rollback(note).review(self._search_log)
-            return {"note": format_note(note), "position": position, "warnings": warnings}
+        result: Result = {"warnings": warnings}
+        if note and self._hop:
+            warnings += self._review_indexes()
+            if self._goes_back:
+                result["position"] = self._make_rollback(note).review(self._search_log)
+            else:
+                note = self._review_hop(note, warnings)
+        disabled = self._review_projections(note, warnings)
+        if note and disabled:  # an interrupted run has stopped them, so they were not seen to run
+            note = note._replace(disabled=disabled, projections=sorted({*(note.projections or ()), *disabled}))
+        return {**result, "note": format_note(note) if note else "", "disabled": disabled}
+
+    def _review_hop(self, note: Note, warnings: list[str]) -> Note:
         self._check_chunk_sizes()
         upgrade = self._make_upgrade(note)
         remaining = [machine for host, machine in self.plan["hosts"].items() if host not in list_lost(self.plan)]
@@ -147,7 +171,35 @@ class ActionModule(HostAction):
             note = way_back.add_restore_point(note, last, time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()))
         if self._hop["one_way"]:
             warnings += self._review_backups(note, has_begun=has_begun)
-        return {"note": format_note(note), "warnings": [*warnings, *upgrade.warnings]}
+        warnings += upgrade.warnings
+        return note
+
+    def _review_projections(self, note: Note | None, warnings: list[str]) -> list[str]:
+        """Return the projections that this run has to enable: those that it stops, and those of any earlier run."""
+        names: set[str] = set()
+        for result in self._collect(INSPECTED).values():
+            with contextlib.suppress(FormatError):  # there is no note, or _find_note has warned of it
+                names.update(parse_note(result.get("note", "")).disabled or ())
+        must_stop = note and self._stops_projections and note.projections != []
+        unstopped = "The projections can fault unless they are stopped for this hop, and this run cannot stop them"
+        if not self.variables.get(RESUMES):
+            if names:
+                warnings.append(
+                    f"An interrupted upgrade has stopped {join_names(sorted(names))}. Enable them. {BY_HAND}"
+                )
+            elif must_stop:
+                warnings.append(f"{unstopped}: only playbook rolling_upgrade does. {BY_HAND}")
+            return []
+        try:
+            names.update(self._make_pause().list_running() if must_stop else ())
+        except GossipError as error:
+            warnings.append(f"{unstopped}: {error.problem}. {BY_HAND}")
+        if names:
+            show(
+                f"These projections pause until the upgrade ends: {join_names(sorted(names))}. "
+                "If the run is interrupted, repeat it to enable them"
+            )
+        return sorted(names)
 
     def _plan(self) -> Result:
         route, report = self.variables["upgrade_plan"], self._read_option(REPORT)
@@ -256,6 +308,8 @@ class ActionModule(HostAction):
             rollback = self._make_rollback(note)
             rollback.check_turn(self._search_log, self.variables[REVIEWED].get("position"))
             return {"changed": rollback.changed, "warnings": rollback.warnings}
+        if self._disabled and self._stops_projections:
+            return self._disable_projections()
         old_hosts = self._list_old_hosts()
         is_last = old_hosts and set(old_hosts) <= set(self._params["hosts"])
         if not is_last or way_back.explain_no_pause(self.plan, note.old, note.new):
@@ -263,6 +317,59 @@ class ActionModule(HostAction):
         upgrade = self._make_upgrade(note)
         upgrade.check_before_last(old_hosts[0])
         return {"changed": upgrade.changed, "warnings": upgrade.warnings, "checked": True, "paused": upgrade.pause}
+
+    def _disable_projections(self) -> Result:
+        """Do it before each host, as someone may have enabled one. Without a stopped host, there may be no leader."""
+        if set(self._params["hosts"]) <= set(self._list_stopped_hosts()):
+            return {}
+        try:
+            self._make_pause().disable(self._disabled)
+        except EventStoreError:
+            self._resume_after_failure()
+            raise
+        return {"changed": True}
+
+    def _resume(self) -> Result:
+        if self._task.check_mode:
+            return {}
+        if self._params["hosts"]:
+            self._resume_after_failure()
+        else:
+            show("\n".join(self._make_pause().enable(self._disabled)))
+        return {"changed": True}
+
+    def _resume_after_failure(self) -> None:
+        """Enable the projections unless an election could change their version. No error may hide the first one."""
+        with contextlib.suppress(EventStoreError):
+            if not self._connect().are_mixed():
+                show("\n".join(self._make_pause().enable(self._disabled)))
+                return
+        Display().warning(f"Projections stay stopped until the upgrade is run again: {join_names(self._disabled)}")
+
+    def _make_pause(self) -> ProjectionPause:
+        return ProjectionPause(self._send_to_leader, self._read_list(way_back.IGNORE))
+
+    def _send_to_leader(self, method: str, path: str) -> tuple[int, str]:
+        """Let the leader's own host send a request, because nodes up to 5.x have no TLS."""
+        from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import migration
+
+        leader = self._connect().find_leader()
+        if leader is None:
+            return 0, "no node is leader"
+        operator, requests = Operator(self.variables, self._templar), [Request(method, path)]
+        login = Login(operator.user, operator.password or default_password.PASSWORD)
+        host = leader.name.partition("/")[0]
+        machine = self.plan["hosts"][host]
+        address = next(each["address"] for each in self.plan["endpoints"] if each["name"] == leader.name)
+        try:
+            if machine["platform"] != "windows":
+                return upgrade_scan.call_on(self, host, queries.ask, address, login, requests)[0]
+            place = locate_data(machine["nodes"][0])
+            node = Node(leader.name, machine["nodes"][0]["config"], place.db, place.index, address)
+            with visit_host(self, host) as visitor, migration.open_source(visitor, node, lambda: login) as source:
+                return source.ask(requests)[0]
+        except (ModuleFailed, AnsibleError) as error:
+            return 0, str(error)
 
     def _finish(self) -> Result:
         note = self._note
@@ -299,6 +406,11 @@ class ActionModule(HostAction):
         done = [host for host, result in self._collect(REGISTERED).items() if "results" in result]
         return [host for host in way_back.list_voting_hosts(self.plan, self._hop.get("nodes", ())) if host not in done]
 
+    def _list_stopped_hosts(self) -> list[str]:
+        """Return the hosts on which nothing ran when the play began."""
+        states = {host: get_host_state(self.variables["hostvars"][host]) for host in self.plan["hosts"]}
+        return [host for host, state in states.items() if state and not state.get("running")]
+
     def _collect(self, variable: str) -> dict[str, Result]:
         return {host: self.variables["hostvars"][host].get(variable) or {} for host in self.plan["hosts"]}
 
@@ -311,8 +423,7 @@ class ActionModule(HostAction):
 
     def _make_upgrade(self, note: Note) -> Upgrade:
         ignored = self._read_list(way_back.IGNORE)
-        states = {host: get_host_state(self.variables["hostvars"][host]) for host in self.plan["hosts"]}
-        stopped = [host for host, state in states.items() if state and not state.get("running")]
+        stopped = self._list_stopped_hosts()
         pause = bool(self._hop and self._read_option(way_back.PAUSE))
         return Upgrade(self.plan, self._connect(), note, pause=pause, ignored=ignored, stopped=stopped)
 
@@ -336,3 +447,11 @@ class ActionModule(HostAction):
     @property
     def _goes_back(self) -> bool:
         return bool(self._read_option("upgrade_abandon"))
+
+    @property
+    def _stops_projections(self) -> bool:
+        return bool(self._hop) and matrix.stops_projections(self._hop["from"], self._hop["to"])
+
+    @property
+    def _disabled(self) -> list[str]:
+        return list(self.variables[REVIEWED].get("disabled", ()))

@@ -22,11 +22,13 @@ options:
       - V(review) makes the checks before the first change, once for all hosts.
       - V(note) writes the note on this host.
       - V(turn) moves the leader and makes the checks that are due before O(hosts) change their version.
+      - V(resume) enables the projections that V(turn) has stopped. If O(hosts) have failed, it does so only while all
+        nodes run one version.
       - V(finish) makes the checks at the end, once for all hosts.
       - V(forget) removes the note from this host, and the indexes that the upgrade has set aside.
       - V(plan) shows the route in the variable C(upgrade_plan) and what it will meet, once for all hosts.
     type: str
-    choices: [inspect, review, note, turn, finish, forget, plan]
+    choices: [inspect, review, note, turn, resume, finish, forget, plan]
   hosts:
     description: The hosts that change their version next.
     type: list
@@ -98,10 +100,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import DiscreetModule, finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import queries
 
-CALLED_FILES = (health, log_checks, new_appends, node_checks, survey)  # Ansible sends only what is imported
+CALLED_FILES = (health, log_checks, new_appends, node_checks, queries, survey)  # Ansible sends only what is imported
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
-    "step": {"type": "str", "choices": ["inspect", "review", "note", "turn", "finish", "forget", "plan"]},
+    "step": {"type": "str", "choices": ["inspect", "review", "note", "turn", "resume", "finish", "forget", "plan"]},
     "hosts": {"type": "list", "elements": "str", "default": []},
     "cluster": {"type": "dict"},
     "path": {"type": "path"},

@@ -123,8 +123,8 @@ class Upgrade(_Checks):
                 raise
             if isinstance(error, Unauthorized) and not server_traits.traits(self.note.new).tls:
                 self.warnings.append(
-                    f"The projections were not checked: {self.note.new} lists them only for a user, and this check "
-                    "sends no password over plain HTTP. Check them in the web UI"
+                    f"The projections were not checked for later faults: {self.note.new} lists them only for a user, "
+                    f"and this check sends no password over plain HTTP. {SEE_STATUS}"
                 )
                 return
             raise UpgradeError(

@@ -55,6 +55,10 @@ class Nodes:
         committed = max(0, node.own.last_commit_position) if node.own else None
         return Leader(node.name, _get_version(node), epoch, committed, Projections(node.target, admin))
 
+    def are_mixed(self) -> bool:
+        """Tell whether the nodes that answer run several versions."""
+        return len({_get_version(node) for node in self._look().nodes} - {""}) > 1
+
     def is_deposed(self, leader: Leader) -> bool:
         """Tell whether there has been an election. A busy leader that misses a request is still the leader."""
         node = self._look().master

@@ -18,6 +18,12 @@
         services_state: restarted
         services_previous: "{{ upgrade_previous }}"
   rescue:
+    - name: Enable the projections again if all nodes run one version
+      eventstore.cluster.es_upgrade:
+        step: resume
+        hosts: ["{{ inventory_hostname }}"]
+      when: upgrade_reviewed.disabled | default([]) | length > 0
+
     - name: Show the cluster, and stop the playbook
       ansible.builtin.include_role:
         name: eventstore.cluster.quorum

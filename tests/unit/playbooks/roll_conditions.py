@@ -31,6 +31,7 @@ def hooks(**state: bool) -> Variables:
     return {"services_hooks": state}
 
 
+DISABLED: Variables = {"upgrade_reviewed": {"disabled": ["$streams"]}}
 COMMON: Variables = {
     **load(ROOT / "roles/upgrade/defaults/main.yml"),
     **load(ROOT / "roles/upgrade/vars/main.yml"),
@@ -79,10 +80,10 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
     ("upgrade/back", "include_tasks bring", "upgrade_brought", "== ['b']"): ([STOPPED], [STOPPED | DRY]),
     ("upgrade/bring", "Restart the services", "services_revive"): ([{}], [{"upgrade_stop_all": True}]),
     ("upgrade/status", "Check that the upgrade can continue"): ([FAILED], [{}]),
-    ("upgrade/next", "es_upgrade"): ([{}, BACK, led_by("a") | LAST], [led_by("a"), RESTARTED, UPGRADED, DRY]),
+    ("upgrade/next", "es_upgrade step=turn"): ([{}, BACK, led_by("a") | LAST], [led_by("a"), RESTARTED, UPGRADED, DRY]),
     ("upgrade/rest", "meta end_play"): ([on("b", **PAUSED), status(upgrading=[])], [on("b", **GOES_ON)]),
-    ("upgrade/restart", "es_upgrade"): ([{}], []),
-    ("upgrade/restart", "es_upgrade", "hosts", "== ['a']"): ([{}], []),
+    ("upgrade/restart", "es_upgrade step=turn"): ([{}], []),
+    ("upgrade/restart", "es_upgrade step=turn", "hosts", "== ['a']"): ([{}], []),
     ("upgrade/restart", "import_role in_turn"): ([GOES_ON, {"upgrade_turn": {}}], [PAUSED]),
     ("upgrade/turn", "include_role resume_hooks"): ([{}], [BACK, FINISHED]),
     ("upgrade/turn", "Skip this host if it has"): ([DRY, UPGRADED, {"upgrade_done": True}], [{}]),
@@ -93,6 +94,8 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
     ("upgrade/stop", "Stop the services of the leader"): ([led_by("a")], [{}, led_by("a") | UPGRADED]),
     ("full_stop_upgrade", "include_role stop.yml"): ([{}], [DRY]),
     ("full_stop_upgrade", "es_upgrade step=finish"): ([{}, NO_HOP], []),
+    ("upgrade/restart", "es_upgrade step=resume"): ([DISABLED | GOES_ON], [GOES_ON]),
+    ("rolling_upgrade", "Enable the projections that"): ([DISABLED, DISABLED | NO_HOP], [{}]),
     ("rolling_upgrade", "es_upgrade step=finish"): ([{}, NO_HOP, PAUSE], []),
     ("rolling_upgrade", "es_upgrade step=forget"): ([BACK, {"upgrade_pause": "false"}, PAUSE | NO_HOP], [PAUSE]),
     ("rolling_upgrade", "Wait until the cluster is stable", "quorum_version"): ([{}, PAUSE | NO_HOP], [PAUSE]),

@@ -46,6 +46,7 @@ ONCE = (
     *("es_backup_info command=", "es_backup_proof repository=", "es_cut repository=", "es_cut step=show_spans"),
     *("es_data clone_found", "es_preflight together=", "es_preflight hosts[item]", "es_restore_step phase="),
     *("es_upgrade step=plan", "es_upgrade step=review", "es_upgrade step=turn", "es_upgrade step=finish"),
+    "es_upgrade step=resume",
     *("es_fence state=decided", "es_fence state=reported"),
     *("es_migrate step=check", "es_migrate step=decide", "es_migrate step=report"),
     *("es_promotion state=decided", "es_promotion state=told", "es_promotion state=awaited"),

@@ -23,6 +23,7 @@ class Note(t.NamedTuple):
 
     ``projections``: those that ran. ``position``: up to there, only ``old`` has written the log.
     A restore goes back to ``time`` if there is continuous backup, and otherwise to the newest ``backup``.
+    ``disabled``: the projections that the upgrade stops, and has to enable again.
     """
 
     old: str
@@ -31,6 +32,7 @@ class Note(t.NamedTuple):
     position: int | None = None
     time: str | None = None
     backup: str | None = None
+    disabled: list[str] | None = None
 
 
 def format_note(note: Note) -> str:
@@ -42,11 +44,15 @@ def parse_note(text: str) -> Note:
     found = parse_json(text)
     if not isinstance(found, dict) or found.get("format") != FORMAT:
         raise FormatError(f"expected the note of an upgrade in format {FORMAT}")
-    old, new, names, position, time, backup = (found.get(key) for key in Note._fields)
+    old, new, names, position, time, backup, disabled = (found.get(key) for key in Note._fields)
     has_versions = parse_release(str(old)) and parse_release(str(new))
-    has_names = names is None or (isinstance(names, list) and all(isinstance(name, str) for name in names))
+    has_names = _are_names(names) and _are_names(disabled)
     has_position = position is None or (isinstance(position, int) and position >= 0)
     has_texts = all(text is None or isinstance(text, str) for text in (time, backup))
     if not (has_versions and has_names and has_position and has_texts):
         raise FormatError("the note of an upgrade has an invalid value")
-    return Note(str(old), str(new), names, position, time, backup)
+    return Note(str(old), str(new), names, position, time, backup, disabled)
+
+
+def _are_names(value: object) -> bool:
+    return value is None or (isinstance(value, list) and all(isinstance(name, str) for name in value))

@@ -47,9 +47,9 @@ def test_a_damaged_or_later_note_is_refused() -> None:
 def test_the_restore_point_is_the_best_of_all_hosts() -> None:
     ages = {"old": 9000, "new": 5, "from a wrong clock": -9000}
     last = [{"backup": {"name": name, "age": age}, "uploaded": {"age": abs(age)}} for name, age in ages.items()]
-    assert way_back.add_restore_point(NOTE, [{}, *last], "now")[-2:] == ("now", "new")
-    assert way_back.add_restore_point(NOTE, last[:1], "now")[-2:] == (None, "old")
-    assert way_back.add_restore_point(NOTE, [{}], "now")[-2:] == (None, None)
+    assert way_back.add_restore_point(NOTE, [{}, *last], "now")[4:6] == ("now", "new")
+    assert way_back.add_restore_point(NOTE, last[:1], "now")[4:6] == (None, "old")
+    assert way_back.add_restore_point(NOTE, [{}], "now")[4:6] == (None, None)
 
 
 def test_replicas_and_lost_hosts_cannot_keep_the_old_version_in_a_pause() -> None:

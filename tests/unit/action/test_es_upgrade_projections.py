@@ -1,0 +1,132 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A hop that needs the projections stopped enables exactly those that ran, wherever a run has ended."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+from types import SimpleNamespace
+from unittest.mock import Mock
+from urllib.parse import unquote
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.action import es_upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import UpgradeError
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from tests.doubles.waited_time import WaitedTime
+
+BEFORE = {"$streams": "Running", "a/b": "Running", "off": "Stopped", "broken": "Faulted"}
+PAUSED = {**BEFORE, "$streams": "Stopped", "a/b": "Stopped"}
+
+
+class Cluster:
+    """Only ``note`` and ``states`` outlive a run. ``deaf``: the projections that ignore commands."""
+
+    def __init__(self) -> None:
+        self.states, self.note, self.status, self.is_mixed = dict(BEFORE), "", 200, False
+        self.deaf: list[str] = []
+        self.shown: list[str] = []
+
+    def send(self, method: str, path: str) -> tuple[int, str]:
+        if method == "POST" and self.status == 200:
+            name, _command, verb = map(unquote, path.split("/")[2:])
+            if name not in self.deaf:
+                self.states[name] = {"enable": "Running", "disable": "Stopped"}[verb]
+        listed = [{"name": name, "status": state} for name, state in self.states.items()]
+        return self.status, json.dumps({"projections": listed})
+
+    def run(self, *steps: str, old: str = "4.0.3", new: str = "4.1.4", check: bool = False, **given: object) -> str:
+        hosts = {f"es{n}": {"eventstore_version": new, "eventstore_int_ip": f"10.0.0.{n}"} for n in (1, 2, 3)}
+        hop = {"from": old, "to": new, "nodes": [f"{host}/database" for host in hosts]}
+        known = {
+            "preflight_plan": plan(hosts),
+            "upgrade_hop": hop if old != new else {},
+            "hostvars": {"es1": {}, "es2": {"upgrade_inspected": {"note": self.note}}, "es3": {}},
+            es_upgrade.RESUMES: True,
+            **given,
+        }
+        for step in ("review", *steps):
+            arguments = {"step": step.replace("rescue", "resume"), "hosts": [] if step == "resume" else ["es1"]}
+            action: t.Any = object.__new__(es_upgrade.ActionModule)
+            action._task, action.variables = SimpleNamespace(args=arguments, check_mode=check), known
+            action.read_arguments, action._read_option = Mock(return_value=arguments), known.get
+            action._send_to_leader, action._review_hop = self.send, lambda note, _warnings: note
+            action._connect = lambda: SimpleNamespace(are_mixed=lambda: self.is_mixed)
+            result = action.act()
+            self.shown += result.get("warnings", ())
+            if step == "review":
+                known["upgrade_reviewed"], self.note = result, result["note"] or self.note
+        return " ".join(self.shown)
+
+
+@pytest.fixture
+def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
+    made = Cluster()
+    WaitedTime(monkeypatch)
+    monkeypatch.setattr(es_upgrade, "show", made.shown.append)
+    monkeypatch.setattr(es_upgrade, "Display", lambda: SimpleNamespace(warning=made.shown.append))
+    return made
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [("4.0.3", "4.1.4"), ("4.1.4", "4.1.4"), ("4.0.3", "4.0.3"), ("4.1.4", "5.0.11")],
+    ids=["again", "all are upgraded", "given up", "the next hop"],
+)
+def test_any_later_run_enables_those_that_ran(cluster: Cluster, old: str, new: str) -> None:
+    cluster.run("turn")
+    assert cluster.states == PAUSED
+    cluster.run(old=old, new=new)  # interrupted once more
+    assert "2 of 2 projections run again" in cluster.run("resume", old=old, new=new)
+    assert cluster.states == BEFORE
+
+
+def test_a_dry_run_and_other_hops_stop_none(cluster: Cluster) -> None:
+    assert cluster.run("turn", old="5.0.8", new="5.0.11") == ""
+    assert "$streams, a/b" in cluster.run("turn", check=True)
+    assert cluster.states == BEFORE
+
+
+def test_a_play_that_would_not_enable_them_only_warns(cluster: Cluster) -> None:
+    own_play: dict[str, t.Any] = {es_upgrade.RESUMES: False}
+    assert "only playbook rolling_upgrade does" in cluster.run("turn", **own_play)
+    assert cluster.states == BEFORE
+    cluster.run("turn")
+    assert "has stopped $streams, a/b" in cluster.run(**own_play)
+
+
+@pytest.mark.parametrize(("status", "reason"), [(401, "eventstore_admin_password"), (0, "no leader")])
+def test_without_access_the_hop_only_warns(cluster: Cluster, status: int, reason: str) -> None:
+    cluster.status = status
+    assert f"cannot stop them: {reason}" in cluster.run("turn")
+
+
+def test_one_that_does_not_stop_refuses_the_hop_and_the_others_run_again(cluster: Cluster) -> None:
+    cluster.deaf = ["a/b"]
+    with pytest.raises(UpgradeError, match=r"not stopped: a/b \(Running\).*upgrade_ignore_projections=a/b"):
+        cluster.run("turn")
+    assert cluster.states == BEFORE
+    cluster.run("turn", upgrade_ignore_projections="a/b")
+    assert cluster.states["$streams"] == "Stopped"
+
+
+@pytest.mark.parametrize("status", [200, 401, 0])
+def test_the_run_fails_while_one_stays_stopped(cluster: Cluster, status: int) -> None:
+    cluster.run("turn")
+    cluster.deaf, cluster.status = ["a/b"], status
+    with pytest.raises(UpgradeError, match="a/b"):
+        cluster.run("resume")
+    assert "a/b does not run" in cluster.run("resume", upgrade_ignore_projections="a/b,$streams")
+
+
+def test_one_that_is_gone_fails_nothing(cluster: Cluster) -> None:
+    cluster.run("turn")
+    del cluster.states["a/b"]
+    assert "1 of 2 projections run again" in cluster.run("resume")
+
+
+@pytest.mark.parametrize(("is_mixed", "states"), [(False, BEFORE), (True, PAUSED)])
+def test_after_a_failure_they_run_only_with_one_version(cluster: Cluster, is_mixed: bool, states: object) -> None:
+    cluster.is_mixed = is_mixed
+    assert ("stay stopped" in cluster.run("turn", "rescue"), cluster.states) == (is_mixed, states)
