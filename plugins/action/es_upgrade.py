@@ -271,7 +271,11 @@ class ActionModule(HostAction):
         warnings, obstacles = [], []
         for host, result in self._collect(INSPECTED).items():
             names = (f"{host}/{node['name']}" for node in self.plan["hosts"][host]["nodes"])
-            due = {name: found for name, found in zip(names, result.get("indexes", ())) if name in self._hop["nodes"]}
+            surveys = dict(zip(names, result.get("indexes", ())))
+            due = {name: found for name, found in surveys.items() if name in self._hop["nodes"]}
+            if not self._goes_back:
+                upgraded = {name: found for name, found in surveys.items() if name not in due}
+                warnings += old_index.warn_of_kept(self._hop["from"], self._hop["to"], upgraded)
             lines, more = old_index.describe_rebuilds(self._hop["from"], self._hop["to"], due)
             for line in lines:
                 show(line)

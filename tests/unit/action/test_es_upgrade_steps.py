@@ -250,13 +250,15 @@ def test_the_indexes_are_read_only_for_a_rebuild_and_at_the_end(play: Play, step
 
 def test_the_review_shows_the_rebuilds_that_are_still_to_come(play: Play) -> None:
     found = {"formats": [1], "entries": 10**6, "log_bytes": 0, "device": "1", "free": 2**20, "problem": ""}
-    found["obstacle"] = ""
+    found |= {"obstacle": "", "has_old": True}
     play.hop |= {"from": "20.10.6", "nodes": ["es2/database"]}
     for variables in play.hosts.values():
         variables["upgrade_inspected"] = {"indexes": [found]}
     warning, _backlog = play.make("review").act()["warnings"]
     assert [line.partition(" rebuilds its index")[0] for line in play.shown] == ["es2/database"]
     assert "es2/database may fill up" in warning
+    play.hosts["es1"]["upgrade_inspected"] = {"indexes": [{**found, "has_old": False}]}
+    assert play.make("review").act()["warnings"][0].startswith("es1/database already has")
     found["obstacle"] = "index is a link"
     with pytest.raises(TaskFailure, match=r"The index of es2/database cannot be set aside.*: index is a link"):
         play.make("review").act()
