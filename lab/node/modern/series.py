@@ -2,7 +2,7 @@
 """How the answers and the log of one series look, where that tells a client or an operator apart.
 
 What a deployment has to know of a version is in ``server_traits``.
-Measured on 20.10.6, 22.10.5, 23.10.6, 24.10.4, 26.1.0.
+Measured on 20.10.6, 21.10.11, 22.10.5, 23.10.6, 24.10.4, 26.1.0.
 """
 
 from __future__ import annotations
@@ -25,11 +25,13 @@ class Series:
     gossip_shows_tcp_port: bool = False  # also where TCP is off
     statistics_are_open: bool = True
     metrics: str = ""  # how their names begin; "" for none
+    current_scavenge: bool = False
     last_scavenge: bool = False
     auto_scavenge: bool = False  # it says whether it scavenges by itself
     chosen_live_code: bool = False
     not_found: tuple[str, ...] = ()  # by GET, though POST finds them; elsewhere that is 405
     options_say_source: bool = False
+    shown_as_majority: tuple[str, ...] = ("QuorumSize", "PrepareAckCount", "CommitAckCount")  # in /info/options
     health_checks_password: bool = False
     licences: bool = False  # it has /license
     login_page: bool = False  # to which the 401 of /license points
@@ -39,7 +41,8 @@ class Series:
 
 
 _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
-    ("22.10.0", {"gossip_shows_tcp_port": True}),
+    ("22.10.0", {"gossip_shows_tcp_port": True, "current_scavenge": True}),
+    ("23.10.0", {"shown_as_majority": ()}),
     ("23.10.0", {"gossip_shows_versions": True, "statistics_are_open": False, "metrics": "eventstore"}),
     (
         "24.2.0",

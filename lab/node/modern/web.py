@@ -129,7 +129,8 @@ class ModernWeb:
         yield Route("POST", "/admin/node/resign", OPERATOR, self._resign, both)
         yield Route("POST", "/admin/node/priority/[^/]+", OPERATOR, self._priority, both)
         yield Route("POST", "/admin/scavenge", OPERATOR, self._scavenge, both)
-        yield Route("GET", "/admin/scavenge/current", OPERATOR, self._current_scavenge, both)
+        if self._series.current_scavenge:
+            yield Route("GET", "/admin/scavenge/current", OPERATOR, self._current_scavenge, both)
         if self._series.auto_scavenge:
             yield Route("GET", "/auto-scavenge/enabled", USER, self._auto_scavenge, both)
         if self._series.last_scavenge:
@@ -230,6 +231,8 @@ class ModernWeb:
                 "group": "",
                 "value": MASK if setting.option.secret else setting.raw,
             }
+            if name in self._series.shown_as_majority:
+                shown["value"] = str(self._named["ClusterSize"] // 2 + 1)
             if self._series.options_say_source:
                 shown |= {"configurationSource": setting.source, "deprecationMessage": None, "schema": {}}
             else:

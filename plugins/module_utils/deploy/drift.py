@@ -37,8 +37,9 @@ SEEDS = ("Seeds are only used at startup, so no restart is required", Remedy("To
 # With another directory, the node would begin without its data or build its index again.
 _DATA = frozenset({"Db", "Index"})
 DATA = "Update the inventory to match the node: with the inventory's directory, the node would start without its data"
-# Only for the start of the process.
-_SKIPPED = frozenset({"Help", "Version", "WhatIf", "Config"})
+_FOR_THE_START = ("Help", "Version", "WhatIf", "Config")
+_COMPUTED = ("QuorumSize", "PrepareAckCount", "CommitAckCount")  # from ClusterSize (measured on 21.10.11)
+_SKIPPED = frozenset({*_FOR_THE_START, *_COMPUTED})
 
 
 def find_drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], where: str) -> list[Problem]:

@@ -79,3 +79,9 @@ def test_the_plan_has_to_follow_the_data_and_not_the_node() -> None:
     node: t.Any = {"options": {"Db": "/var/lib/eventstore"}, "config": "/etc/eventstore/node.yaml", "environment": {}}
     (problem,) = find_drift(compute_effective_options("3.4.0", node), [{"name": "Db", "value": "/data/es"}], "n1")
     assert problem.hint.startswith("Update the inventory to match the node:")
+
+
+@pytest.mark.parametrize("version", ["21.10.11", "22.10.5"])
+def test_values_that_the_server_computes_are_no_drift(version: str) -> None:
+    running = {"ClusterSize": "3", "QuorumSize": "2", "PrepareAckCount": "2", "CommitAckCount": "2"}
+    assert told(version, {"Insecure": True, "ClusterSize": 3}, running) == {}
