@@ -62,6 +62,8 @@ class ActionModule(ControllerAction):
             return {"changed": True, "before": before, "after": "", "restart": "", "warnings": warnings}
         to = [node.key for node in wanted] if params["machine"] else []
         result = handover.hand_over(look, post, to, protect)
+        if result.resigned:
+            show(result.describe())
         return {
             "changed": result.after != before,
             "before": before,

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watched
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import RemedyFacts
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.cluster_options import Servers
 
@@ -22,7 +23,7 @@ class HandOverReport(t.TypedDict):
 
     warnings: list[str]
     cost: str
-    elections: int
+    watched: Watched | None
     moved: str
     lines: list[str]
     needs_password: bool

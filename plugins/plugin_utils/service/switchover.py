@@ -33,6 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.vaulted 
 if t.TYPE_CHECKING:
     import ssl
 
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watched
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
 
 WAIT_S = 15.0  # the default of the option wait in cluster
@@ -178,6 +179,19 @@ def hand_over(
     if check or not (turn.successors or turn.refusal):
         return handed._replace(skipped=_explain_skipped(turn, host, is_forced=is_forced))
     return handed
+
+
+def note_switchover(host: str, watched: Watched | None) -> None:
+    """Keep the events of a switchover that another task has made, for the report on the former leader's restart."""
+    notes.write(f"switchover {host}", watched)
+
+
+def take_noted_switchover(host: str) -> Watched | None:
+    """Return the noted events once."""
+    watched: Watched | None = notes.read(f"switchover {host}")
+    if watched:
+        note_switchover(host, None)
+    return watched
 
 
 def warn_of_missing_password(cluster: t.Mapping[str, t.Any], operator: Operator) -> list[str]:

@@ -44,7 +44,7 @@ def run(plugin: t.Any, arguments: t.Mapping[str, object], *, check: bool = False
 def cluster(monkeypatch: pytest.MonkeyPatch) -> t.Any:
     """Replace all that sends requests. Node 1 leads, and ``view`` is a copy that a test may change."""
     made = SimpleNamespace(view=copy.copy(see("Leader", "Follower", "Follower")), version="26.1.0")
-    made.hand_over = Mock(return_value=SimpleNamespace(after="node3", warnings=[]))
+    made.hand_over = Mock(return_value=es_master.handover.Result("node1", "node3", 1))
     made.await_backlogs, made.logins = Mock(return_value=["a backlog"]), []
     for module in (nodes, es_backlogs):
         monkeypatch.setattr(module, "ClusterPoller", lambda *_given: lambda: made.view)

@@ -32,7 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import installed, reload, replacement, service
 from tests.doubles import certificates
 
-REPORT = {"warnings": [], "cost": "", "elections": 0, "moved": "", "lines": [], "needs_password": False}
+REPORT = {"warnings": [], "cost": "", "watched": None, "moved": "", "lines": [], "needs_password": False}
 
 
 @pytest.fixture
@@ -256,7 +256,7 @@ def test_a_restart_reports_its_events_and_warns_of_writes_that_may_be_lost(turn:
     assert turn.shown[0].startswith("es1: es was caught up")
     turn.variables |= CANARY
     turn.answer = {"seen": {"watched": {**WATCHED, "two_masters": ["es1", "es2"]}}}
-    turn.handed = HandedOver(["a backlog"], elections=2)
+    turn.handed = HandedOver(["a backlog"], watched={**WATCHED, "elections": 2})
     result = turn.run("restarted")
     assert (result["watched"]["switchover_elections"], result["watched"]["no_write_s"]) == (2, 0)
     assert result["warnings"][0] == "a backlog"

@@ -26,6 +26,7 @@ class Marks(t.TypedDict, total=False):
 
     ``no_write_s``: the longest time in which no event was acknowledged, where some were written to find out.
     ``switchover_elections``: the elections of the switchover before the stop, which ``elections`` does not count.
+    ``switchover``: all events of that switchover.
     """
 
     silent_s: float
@@ -33,6 +34,7 @@ class Marks(t.TypedDict, total=False):
     in_sync_s: float
     no_write_s: float
     switchover_elections: int
+    switchover: Watched
 
 
 class Watched(Marks):
@@ -216,7 +218,7 @@ def describe_watched(watched: Watched) -> list[str]:
     events = []
     if watched["elections"]:
         epochs, masters = watched["epochs"], ", then ".join(watched["masters"])
-        number = f"{watched['elections']} election{'s' if watched['elections'] > 1 else ''}"
+        number = format_elections(watched["elections"])
         events.append(f"{number}: epoch {epochs[0]} to {epochs[-1]}, leader {masters}")
     if watched["two_masters"]:
         events.append(
@@ -228,6 +230,18 @@ def describe_watched(watched: Watched) -> list[str]:
     events += [f"{name} exited unexpectedly{times}; see its log" for name, times in _count_names(watched["ended"])]
     events += [f"{name} restarted{times}" for name, times in _count_names(watched["restarted"])]
     return events
+
+
+def describe_switchover(watched: Watched) -> list[str]:
+    """Describe a switchover: first its elections and the longest time without a leader, then any other events."""
+    summary = f"a switchover with {format_elections(watched['elections'])}"
+    if watched["no_quorum_s"]:
+        summary += f" and {watched['no_quorum_s']:.1f} s without a leader"
+    return [summary, *describe_watched({**watched, "elections": 0, "no_quorum_s": 0.0})]
+
+
+def format_elections(count: int) -> str:
+    return f"{count} election{'' if count == 1 else 's'}"
 
 
 def _count_names(names: t.Iterable[str]) -> t.Iterator[tuple[str, str]]:

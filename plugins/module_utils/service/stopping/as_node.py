@@ -55,7 +55,7 @@ def prepare(peers: ClusterClient, stop: conditions.Stop, *, is_check: bool) -> d
     return {
         "warnings": list(handed.warnings),
         "cost": handed.cost,
-        "elections": handed.elections,
+        "watched": handed.watched,
         "moved": handed.moved,
         "lines": caller.lines,
         "needs_password": needs_password,

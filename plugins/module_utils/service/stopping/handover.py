@@ -14,7 +14,7 @@ import time
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, members, timeline
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     SEE_STATUS,
     Again,
@@ -40,6 +40,10 @@ ELECTION_S = 15.0
 BACK_S = 90.0
 # The wait is repeated so often if a node has started again meanwhile: it exits up to twice, and then opens its log.
 MORE_WAITS = 3
+# On overloaded hosts a second election came up to 5 s after the first, and made two nodes exit (measured on 21.10.11
+# and 26.0.3). So the result must last as long as the election has taken, up to this limit.
+CALM_S = 5.0
+NOT_BACK = "not-back"
 
 # A node, and the path of an empty POST that it gets as from an operator; an EventStoreError where the node refuses.
 Post = t.Callable[["ServerView", str], None]
@@ -49,15 +53,19 @@ Post = t.Callable[["ServerView", str], None]
 class Result:
     """The leader before and after, and how many times a leader resigned: 0 where nothing had to be done.
 
-    ``elections``: how many these resignations have caused.
-    ``warnings``: nodes that keep the lowest priority, because they did not take their own back.
+    ``warnings``: nodes that have exited, and those that keep the lowest priority.
     """
 
     before: str
     after: str
     resigned: int = 0
     warnings: list[str] = field(default_factory=list)
-    elections: int = field(default=0, compare=False)
+    watched: timeline.Watched | None = field(default=None, compare=False)
+
+    def describe(self, remark: str = "") -> str:
+        """Say which node leads now, and what the switchover has cost. ``remark`` follows the former leader's name."""
+        cost = f" ({timeline.describe_switchover(self.watched)[0]})" if self.watched else ""
+        return f"{self.after} is the leader in place of {self.before}{remark}{cost}"
 
 
 class Switchover(t.NamedTuple):
@@ -120,11 +128,12 @@ def hand_over(
     post: Post,
     to: t.Collection[Endpoint] = (),
     protect: t.Callable[[ClusterView], t.Sequence[str]] = lambda _cluster: (),
+    watch: timeline.Watch | None = None,
 ) -> Result:
     """Make one of the nodes ``to`` the leader, by default any other one; ServiceError where that fails.
 
     ``protect``: the check that the caller has made before this call. It is repeated before each further resignation,
-    and returns warnings or raises.
+    and returns warnings or raises. ``watch`` records the events, for a caller that goes on after a failure.
     """
     cluster = look()
     problem = check_switchover(cluster, to)
@@ -136,6 +145,8 @@ def hand_over(
     if leader.key in wanted:
         return result
     others = [node for node in cluster.in_sync if node.key not in wanted]
+    watch = watch or timeline.Watch()
+    watch.add(cluster, time.monotonic())
     try:
         for node in others:
             post(node, PRIORITY.format(LAST))
@@ -143,7 +154,7 @@ def hand_over(
             if result.resigned == ATTEMPTS:
                 problem = Problem(
                     "master-stays",
-                    f"{result.after} is leader after {ATTEMPTS} elections",
+                    f"{result.after} is leader after {ATTEMPTS} elections{_describe_events(watch)}",
                     "On an overloaded host the same node can win each time: run it again later, or restart the "
                     "service of that node",
                     remedies=[Remedy("To try again", Again())],
@@ -153,26 +164,36 @@ def hand_over(
                 result.warnings += protect(cluster)
             post(_get_leader(cluster), RESIGN)
             result.resigned += 1
-            epoch = _get_epoch(cluster) or 0
-            cluster = _await_election(cluster, look, wanted)
-            result.elections += max(0, (_get_epoch(cluster) or 0) - epoch)
+            cluster = _await_election(cluster, look, wanted, watch)
             result.after = _get_leader(cluster).name
     finally:
         result.warnings += filter(None, [_restore(node, post) for node in others])
+    result.watched = watch.facts()
+    summary, *incidents = timeline.describe_switchover(result.watched)
+    if incidents:
+        result.warnings.append(f"In {summary}: {'; '.join(incidents)}")
     return result
 
 
+def _describe_events(watch: timeline.Watch) -> str:
+    """Return the end of an error's text."""
+    return "".join(f"; {event}" for event in timeline.describe_watched({**watch.facts(), "elections": 0}))
+
+
 def _await_election(
-    before: ClusterView, look: t.Callable[[], ClusterView], wanted: t.Container[Endpoint]
+    before: ClusterView, look: t.Callable[[], ClusterView], wanted: t.Container[Endpoint], watch: timeline.Watch
 ) -> ClusterView:
-    """Wait until an election is over, or none has come, and all nodes that were in sync are so again."""
+    """Wait until an election is over, or none has come, and the cluster is stable with all its nodes."""
     began = time.monotonic()
-    there = {node.key for node in before.in_sync}
     processes = _list_processes(before)
 
     def is_over(now: ClusterView) -> bool:
         processes.update(_list_processes(now))
-        if now.master is None or not (now.has_quorum and now.agreed and {node.key for node in now.in_sync} >= there):
+        watch.add(now, time.monotonic())
+        if now.master is None or not (now.has_quorum and now.agreed) or _list_away(before, now, watch):
+            return False
+        unstable_s = time.monotonic() - began - watch.calm_s
+        if watch.calm_s < min(unstable_s, CALM_S):
             return False
         return (
             now.master.key in wanted or _get_epoch(now) != _get_epoch(before) or time.monotonic() - began > ELECTION_S
@@ -185,16 +206,28 @@ def _await_election(
             return waited.last
         if len(processes) == known:
             break
-    back = {node.key for node in waited.last.in_sync}
-    away = ", ".join(node.name for node in before.in_sync if node.key not in back)
+    away = ", ".join(_list_away(before, waited.last, watch))
     problem = Problem(
-        "not-back",
+        NOT_BACK,
         f"{time.monotonic() - began:.0f} s after {_get_leader(before).name} resigned, the cluster is not as before: "
-        + (f"{away} not in sync" if away else "the nodes do not agree"),
+        + (f"{away} not in sync" if away else "the nodes do not agree")
+        + _describe_events(watch),
         "Read the logs of these nodes",
         remedies=[SEE_STATUS],
     )
     raise ServiceError.of(problem)
+
+
+def _list_away(before: ClusterView, now: ClusterView, watch: timeline.Watch) -> list[str]:
+    """Name the nodes that are not back: voters that were in sync, and read-only replicas that have exited."""
+    exited = watch.facts()["ended"]
+    awaited = [*before.in_sync, *(node for node in _list_replicas(before) if node.name in exited)]
+    back = {node.key for node in (*now.in_sync, *_list_replicas(now))}
+    return [node.name for node in awaited if node.key not in back]
+
+
+def _list_replicas(cluster: ClusterView) -> list[ServerView]:
+    return [node for node in cluster.nodes if node.own and node.own.state == members.REPLICA]
 
 
 def _list_processes(cluster: ClusterView) -> set[str]:

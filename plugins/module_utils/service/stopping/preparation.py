@@ -12,7 +12,7 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import backlogs, group_health, nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Groups, Name
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, timeline
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Again, EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
 
@@ -87,14 +87,14 @@ class Caller:
 class HandedOver(t.NamedTuple):
     """The result of a switchover: ``warnings``, and ``cost``, one more warning if the leader is stopped.
 
-    ``elections``: how many the switchover has caused. ``skipped``: a warning if the endpoints of the task do not show
+    ``watched``: the events of the switchover. ``skipped``: a warning if the endpoints of the task do not show
     whether the service is the leader. ``moved``: a sentence that names the new leader.
     """
 
     warnings: t.Sequence[str] = ()
     cost: str = ""
     has_ended: t.Callable[[], bool] = bool
-    elections: int = 0
+    watched: timeline.Watched | None = None
     skipped: str = ""
     moved: str = ""
 
@@ -141,6 +141,7 @@ def prepare(
 ) -> HandedOver:
     """Make the switchover of ``turn``. Raise ServiceError if the stop would make a subscription skip events.
 
+    Unless the stop is forced, also raise it if a node does not come back after the switchover.
     ``decide`` gives all hosts of a forced stop the same verdict on the subscriptions.
     """
 
@@ -167,21 +168,25 @@ def prepare(
     if turn.refusal:
         return HandedOver(warnings, _COST.format(leader.name, turn.refusal), has_ended)
     consumers = caller.count_consumers(turn.cluster, trust)
+    watch = timeline.Watch()
     try:
         post = nodes.make_command_sender(turn.cluster, trust, caller.user, caller.password)
         done = handover.hand_over(
-            look, post, turn.successors, lambda now: caller.protect_subscriptions(now, trust, stop.wait_s)
+            look, post, turn.successors, lambda now: caller.protect_subscriptions(now, trust, stop.wait_s), watch
         )
     except EventStoreError as error:
-        if backlogs.CODE in error.codes:
+        if backlogs.CODE in error.codes or (handover.NOT_BACK in error.codes and not stop.is_forced):
             raise
         # The attempts can have taken minutes, and the stop causes one more election.
         warnings = list(dict.fromkeys([*warnings, *(protect(look()) or ())]))
-        return HandedOver(warnings, _COST.format(leader.name, error), has_ended)
+        watched = watch.facts()
+        return HandedOver(
+            warnings, _COST.format(leader.name, error), has_ended, watched if watched["sweeps"] > 1 else None
+        )
     if consumers:
         warnings += caller.await_consumers(consumers, look, trust)
-    moved = f"{done.after} is the leader in place of {done.before}, which can be stopped now"
-    return HandedOver([*warnings, *done.warnings], elections=done.elections, moved=moved)
+    moved = done.describe(", which can be stopped now")
+    return HandedOver([*warnings, *done.warnings], watched=done.watched, moved=moved)
 
 
 def _ends_leadership(cluster: ClusterView, hosts: t.Container[str], *, is_forced: bool) -> bool:

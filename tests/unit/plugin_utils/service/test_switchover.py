@@ -46,10 +46,12 @@ class Cluster(preparation.Caller):
         self.asked |= how
         return handover.Switchover(self.view, self.successors, self.refusal)
 
-    def switch(self, _look: object, _post: object, _successors: object, protect: t.Any) -> SimpleNamespace:
+    def switch(
+        self, _look: object, _post: object, _successors: object, protect: t.Any, watch: t.Any
+    ) -> handover.Result:
         if self.failure:
             raise self.failure
-        return SimpleNamespace(before="n1", after="n2", warnings=protect(self.view), elections=1)
+        return handover.Result("n1", "n2", 1, protect(self.view), {**watch.facts(), "elections": 1})
 
     def protect_subscriptions(self, *_asked: object) -> list[str]:
         verdict = self.verdicts.pop(0)
@@ -145,10 +147,10 @@ def test_a_switchover_is_never_exempt_from_the_check_nor_made_in_a_dry_run(clust
     cluster.successors = ["n2"]
     assert cluster.stop(1, check=True) == HandedOver(["first"])
     done = cluster.stop(1, override="c", removes=True)
-    assert (done.elections, done.after({"changed": True})) == (1, ["second", "third"])
+    assert (done.watched["elections"], done.after({"changed": True})) == (1, ["second", "third"])
 
 
-def test_after_a_failed_switchover_only_a_backlog_prevents_the_stop(cluster: Cluster) -> None:
+def test_after_a_failed_switchover_a_backlog_prevents_the_stop(cluster: Cluster) -> None:
     cluster.successors, cluster.failure = ["n2"], ServiceError("no answer")
     done = cluster.stop(1)
     assert (done.warnings, "no answer" in done.cost) == (["first", "second"], True)
@@ -156,6 +158,19 @@ def test_after_a_failed_switchover_only_a_backlog_prevents_the_stop(cluster: Clu
     cluster.failure, cluster.verdicts = BACKLOG, ["", ""]
     with pytest.raises(ServiceError, match="would skip"):
         cluster.stop(1)
+
+
+def test_only_a_forced_stop_goes_on_while_a_node_is_not_back_from_the_switchover(cluster: Cluster) -> None:
+    cluster.successors, cluster.failure = ["n2"], ServiceError("n3 not in sync", codes=[handover.NOT_BACK])
+    with pytest.raises(ServiceError, match="n3 not in sync"):
+        cluster.stop(1)
+    assert "n3 not in sync" in cluster.stop(1, override="c").cost
+
+
+@pytest.mark.usefixtures("cluster")
+def test_the_switchover_of_an_earlier_task_is_reported_once_for_the_former_leader() -> None:
+    switchover.note_switchover("host1", {"elections": 2})
+    assert list(map(switchover.take_noted_switchover, ("host2", "host1", "host1"))) == [None, {"elections": 2}, None]
 
 
 def test_the_cost_of_a_refused_switchover_is_told_once_the_leader_is_stopped(cluster: Cluster) -> None:

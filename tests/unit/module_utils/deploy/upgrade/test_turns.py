@@ -122,3 +122,10 @@ def test_no_name_is_cut_however_much_has_happened(name, domain):
 def test_no_host_is_taken_for_the_leader_if_none_was_seen(facts: t.Any) -> None:
     found = plan_rolling_restart({"cluster_name": "orders"}, {"node1": facts}, "orders")
     assert found == {"wanted": {"node1": []}, "master": "", "refusal": ""}
+
+
+def test_the_table_has_the_outage_and_the_exits_of_a_switchover():
+    switchover = {**CALM, "elections": 2, "no_quorum_s": 48.0, "ended": ["node2/database"]}
+    lines = format_restart_table(machines(node1=[{**CALM, "switchover": switchover}]), CALM)
+    assert "a switchover with 2 elections and 48.0 s without a leader; node2/database exited" in lines[1]
+    assert "no quorum for 48.0 s" in lines[-1]

@@ -206,7 +206,7 @@ def test_each_further_resignation_is_checked_first():
 
 
 def test_the_elections_of_a_switchover_are_counted():
-    assert Cluster(1, 0, 2).hand_over().elections == 2
+    assert Cluster(1, 0, 2).hand_over().watched["elections"] == 2
 
 
 # -- clusters that are not healthy -------------------------------------------------------------------------------------
@@ -269,7 +269,8 @@ def test_a_stop_that_may_lose_the_quorum_waits_for_no_node_that_is_down() -> Non
 )
 def test_a_switchover_ends_with_its_election(clock: SimpleNamespace, meanwhile: view.ClusterView) -> None:
     result = handover.hand_over(replay(WHOLE, meanwhile, ELECTED), lambda *_request: None)
-    assert (result, clock.seconds) == (handover.Result("node1", "node2", 1), 1)
+    stable_s = 0 if meanwhile.has_quorum and not meanwhile.agreed else 1  # as long as the election has taken
+    assert (result, clock.seconds) == (handover.Result("node1", "node2", 1), 1 + stable_s)
 
 
 @pytest.mark.parametrize(("first", "seconds"), [(1, 0), (0, 16)])
@@ -291,3 +292,12 @@ def test_a_node_gets_its_own_priority_back_and_not_that_of_a_killed_switchover(b
 def test_no_leader_resigns_for_a_long_stop_while_another_node_is_away(whole: bool) -> None:
     look = replay(see("Leader", "Follower", "Follower", "Follower", DOWN))
     assert bool(handover.await_switchover(look, "host1", (), wait_s=0, whole=whole).refusal) == whole
+
+
+def test_a_second_election_that_makes_both_other_nodes_exit_is_awaited_and_reported():
+    exiting = see("Leader", "ShuttingDown", "ShuttingDown")
+    sweeps = [WHOLE, WHOLE, WHOLE, ELECTED, ELECTED, exiting, *[see("Unknown", DOWN, DOWN)] * 47]
+    done = handover.hand_over(lambda: sweeps.pop(0) if sweeps else ELECTED, lambda _node, _path: None)
+    assert (sweeps, done.watched["ended"]) == ([], ["node2", "node3"])
+    assert "48.0 s without a leader" in done.describe()
+    assert "node2 exited unexpectedly; see its log; node3 exited" in done.warnings[0]
