@@ -75,6 +75,7 @@ class Traits:
     checks_own_chain: bool = False  # at its start; read in CertificateUtils.cs and ClusterVNode.cs
     key_usages: bool = False  # a certificate whose usages are not those of a node is another client's
     gossip: str = "internalHttpIp"  # the field of /gossip in which the others address a node
+    replicates_with_proto3: bool = False  # an older follower stops at the end of the chunk (measured on 21.10.11)
     # -- places
     user: str = "eventstore"
     unit: str = "eventstore.service"
@@ -151,7 +152,7 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ("21.10.0", {"unread_in_passwords": r"[^\x00-\x7f]", "checks_own_chain": True}),
     ("21.10.0", {"reads_first_index_format": False, "exits_on_first_index_format": True}),
     ("21.10.3", {"cluster_dns_in_certificates": True}),
-    ("22.10.0", {"scavenge": BY_CURRENT, "scavenge_points": True}),
+    ("22.10.0", {"scavenge": BY_CURRENT, "scavenge_points": True, "replicates_with_proto3": True}),
     ("23.0.0", {"shows_idle_progress": True, "exits_on_first_index_format": False}),
     ("23.6.0", {"encrypted_keys": True}),
     (
@@ -257,6 +258,13 @@ def describe_rollback_loss(start: str, end: str) -> str:
     """Say what a rollback from ``end`` to ``start`` loses once a node of ``start`` leads again; empty if nothing."""
     finds_checkpoints = has(start, "24.10.0", earlier=("23.10.8",)) or not has(end, "24.10.0")
     return "" if finds_checkpoints else "persistent subscriptions would begin at event 0 again"
+
+
+def can_replicate(leader: str, follower: str) -> bool:
+    """Tell whether a leader of one version can replicate to a node of another. True if either version is unknown."""
+    if not (is_supported(leader) and is_supported(follower)):
+        return True
+    return traits(follower).replicates_with_proto3 or not traits(leader).replicates_with_proto3
 
 
 def find_newest_sample(family: str) -> str:

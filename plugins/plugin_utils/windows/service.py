@@ -607,7 +607,9 @@ class WindowsService:
 
         if staged:
             may_revive = self._params["upgrade"]["revive"]
-            stays = functools.partial(upgrade.stays_stopped, staged.start, staged.end, revive=may_revive)
+            stays = functools.partial(
+                upgrade.stays_stopped, staged.start, staged.end, revive=may_revive, peers=self._peers
+            )
             return upgrade.Rollback(self._name, staged.start, staged.end, stays, self._stop_failed, revive)
         new = self._registration.planned(self._program)
         start, end, advice = old.wrapper or "the plain service", new.wrapper or "the plain service", ""

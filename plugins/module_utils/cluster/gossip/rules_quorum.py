@@ -258,6 +258,18 @@ def check_nodes_in_sync(cluster: ClusterView) -> Findings:
         yield Problem("not-in-sync", f"{node.label} is {node.state}{behind}", hint)
 
 
+def check_can_replicate(cluster: ClusterView) -> Findings:
+    """Report nodes that are too old for the leader. This is a warning, so that the upgrade can still finish."""
+    if not cluster.master:
+        return
+    for node in filter(cluster.is_too_old, cluster.nodes):
+        yield Problem(
+            "cannot-replicate",
+            f"{node.label} runs {node.version}, to which a leader of {cluster.master.version} cannot replicate",
+            "It receives no events after the end of the current chunk. Stop no other node, and finish the upgrade",
+        )
+
+
 def check_agreement(cluster: ClusterView) -> Findings:
     if cluster.agreed or cluster.never_formed or len({collect_live_states(view) for view in cluster.trusted}) < 2:
         return

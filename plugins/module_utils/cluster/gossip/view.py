@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import can_replicate
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
 
 if t.TYPE_CHECKING:
@@ -181,6 +182,11 @@ class ServerView:
         return self.member.state if self.member else ""
 
     @property
+    def version(self) -> str:
+        """The version that the server reports; empty if it has not answered."""
+        return self.view.es_version if self.view else ""
+
+    @property
     def addresses(self) -> frozenset[Endpoint]:
         """All known HTTP addresses of the server."""
         member = self.member
@@ -259,6 +265,13 @@ class ClusterView:
         if master is None or node.member is None or node.member.writer_checkpoint < 0:
             return None
         return max(0, master.writer_checkpoint - node.member.writer_checkpoint)
+
+    def is_too_old(self, node: ServerView) -> bool:
+        """Tell whether the leader's version cannot replicate to a node, although gossip shows nothing wrong.
+
+        Such a node stays in ``in_sync``: every upgrade has one between its last switchover and its last stop.
+        """
+        return self.master is not None and not can_replicate(self.master.version, node.version)
 
     def node_at(self, key: Endpoint) -> ServerView | None:
         return self._by_key.get(key)

@@ -44,7 +44,7 @@ def explain_no_pause(plan: Plan, old: str, new: str) -> str:
         return obstacle
     if server_traits.traits(old).managers:
         return "nodes up to 5.x cannot make a switchover"
-    if server_traits.has(new, "22.10.0") and not server_traits.has(old, "22.10.0"):
+    if not server_traits.can_replicate(new, old):
         return f"a leader of {new} cannot replicate to a node of {old}"
     return ""
 

@@ -40,6 +40,7 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.restart_check import NodeAtStop
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+    from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import ClusterClient
 
 AnyPath = t.TypeVar("AnyPath", bound=PurePath)
 
@@ -226,9 +227,8 @@ class StagedFiles:
 class Upgrade(Change):
     """The service in another version, with the files of that.
 
-    ``revive``: whether the previous version may run next to others of the new one. It does not if it would lose what a
-    leader of the new version has written (``lost_on_return``): the other nodes have quorum, and it could
-    become leader.
+    ``revive``: whether the previous version may run next to others of the new one. Even then it stays stopped if it
+    could not follow a leader of the new version, or would lose what that has written.
     """
 
     def __init__(
@@ -308,20 +308,34 @@ class Upgrade(Change):
         return activity.Work(lambda: activity.measure(process_tree.find_with_config([node.config]))).count_steps
 
     def stays(self, permitted: Permission) -> tuple[bool, str]:
-        return stays_stopped(self._start, self._end, permitted, revive=self._may_revive)
+        return stays_stopped(self._start, self._end, permitted, revive=self._may_revive, peers=self._cluster)
 
 
-def stays_stopped(start: str, end: str, permitted: Permission, *, revive: bool) -> tuple[bool, str]:
+def stays_stopped(
+    start: str, end: str, permitted: Permission, *, revive: bool, peers: ClusterClient | None
+) -> tuple[bool, str]:
     """Tell whether a node that failed in ``end`` must not run ``start`` again, and what to tell the operator."""
     lost = server_traits.describe_rollback_loss(start, end)
-    if not revive or not lost:
+    if not revive or (not lost and server_traits.can_replicate(end, start)):
         return not revive, ""
-    leader = permitted.find_leader_version()
+    leader = permitted.find_leader_version() or _ask_leader_version(peers)
+    if not server_traits.can_replicate(leader, start):
+        return True, f", because a node of {end} is the leader, and cannot replicate to {start}"
+    if not lost:
+        return False, ""
     if not leader:  # or none that can be asked
         return False, f". If a leader of {end} has written, then on {start} {lost}"
     if is_release(leader, end):
         return True, f", because a leader of {end} has written, and on {start} {lost}"
     return False, ""
+
+
+def _ask_leader_version(peers: ClusterClient | None) -> str:
+    """Ask for a node that was stopped already, as in a second attempt, and so has needed no permission."""
+    if not peers or peers.override or not peers.targets:  # after a forced stop, the quorum may depend on this node
+        return ""
+    cluster = peers.sweep()
+    return cluster.master.version if cluster.master and cluster.has_quorum and not cluster.single else ""
 
 
 def _add_suffix(path: AnyPath, version: str) -> AnyPath:
