@@ -19,7 +19,8 @@
     - name: Plan the cluster
       ansible.builtin.set_fact:
         preflight_plan: "{{ {'problems': check_problems} if check_problems else groups[check_group] | eventstore.cluster.es_plan(hostvars)
-          | eventstore.cluster.es_plan_for(check_playbook | default(''), ansible_play_hosts_all, check_lost, upgrade_abandon | default('')) }}"
+          | eventstore.cluster.es_plan_for(check_playbook | default(''), ansible_play_hosts_all, check_lost, upgrade_abandon | default(''),
+          preflight_last_version | default('')) }}"
       when: check_plan or check_problems | length > 0
       run_once: true
       no_log: true # the plan holds every option, secret ones too

@@ -8,7 +8,6 @@ import typing as t
 from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import tolerated_problems, unmanaged
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import abandoned
@@ -27,7 +26,7 @@ description:
   - Adds a problem to the plan if the play has Windows hosts, and the playbook does not run on Windows.
   - For playbook site, also adds the reasons why the cluster cannot have its continuous backup.
   - Turns the problems into a warning if all are about settings that the playbook does not deploy.
-positional: _input, playbook, hosts, lost, abandon
+positional: _input, playbook, hosts, lost, abandon, last_version
 options:
   _input:
     description: The result of P(eventstore.cluster.es_plan#filter).
@@ -50,11 +49,16 @@ options:
     default: []
     version_added: 2.3.0
   abandon:
-    description: The option C(upgrade_abandon). Playbooks site and start then leave out the package of the inventory,
-      and the settings that the planned version does not have.
+    description: The option C(upgrade_abandon). Playbooks site, start and rolling_upgrade then leave out the settings
+      that the planned version does not have. The first two also leave out the package of the inventory.
     type: str
     default: ""
     version_added: 2.10.0
+  last_version:
+    description: The option C(preflight_last_version), with which playbook restore leaves out those settings.
+    type: str
+    default: ""
+    version_added: 2.11.0
 """
 
 EXAMPLES = r"""
@@ -69,7 +73,12 @@ _value:
 
 
 def es_plan_for(
-    plan: Plan, playbook: str, hosts: t.Sequence[str], lost: t.Sequence[str] = (), abandon: str = ""
+    plan: Plan,
+    playbook: str,
+    hosts: t.Sequence[str],
+    lost: t.Sequence[str] = (),
+    abandon: str = "",
+    last_version: str = "",
 ) -> Plan:
     """Return the plan, with a refusal as its only problem if the playbook does not run on one of the hosts."""
     machines = [host for host, machine in plan["hosts"].items() if host in hosts and machine["platform"] == "windows"]
@@ -83,8 +92,8 @@ def es_plan_for(
         # A backup matters most while a host is down, and one voter fewer in the inventory leaves the quorum as it is.
         Display().warning("{text}. {hint}".format_map(plan["problems"][0]))
         plan = {**plan, "problems": []}
-    if playbook in abandoned.PLAYBOOKS and is_newer(str(abandon), plan["version"]):
-        plan = _go_back(plan)
+    if (abandon or last_version) and abandoned.goes_back(playbook, plan["version"], str(abandon), str(last_version)):
+        plan = _go_back(plan, playbook)
     if plan["problems"] and tolerated_problems.can_leave_problems(plan, playbook):
         plan = _leave_problems(plan, playbook)
     if playbook == "site":
@@ -92,13 +101,13 @@ def es_plan_for(
     return {**plan, "problems": [refusal.facts()]} if refusal else plan
 
 
-def _go_back(plan: Plan) -> Plan:
-    usable, left_out = abandoned.leave_out_new_settings(detach_problems(plan)[0])
+def _go_back(plan: Plan, playbook: str) -> Plan:
+    usable, left_out = abandoned.fit_to_version(detach_problems(plan)[0], playbook)
     if left_out:
         heading = (
             f"This run leaves out settings that {plan['version']} does not have. Correct the inventory afterwards:"
         )
-        Display().warning("\n".join([heading, *format_problem_lines(left_out)]))
+        Display().warning("\n".join([heading, *left_out]))
     return attach_problems(usable)
 
 

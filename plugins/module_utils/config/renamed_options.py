@@ -8,6 +8,7 @@ import difflib
 import functools
 import re
 import typing as t
+from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
@@ -15,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
     OptionSet,
     flatten_name,
     list_all_options,
+    option_set,
 )
 
 # What 20.6 renamed; the second ones have the opposite value too. What 23.10 renamed is in the generated table.
@@ -49,9 +51,36 @@ def find_present_option(options: OptionSet, name: str) -> tuple[Option | None, b
         option = options.find({flatten_name(old): new, flatten_name(new): old}.get(flatten_name(name), ""))
         if option:
             return option, True
-    there = [option for alias in _group_names().get(flatten_name(name), (name,)) if (option := options.find(alias))]
+    there = [option for alias in list_names(name) if (option := options.find(alias))]
     certain = [option for option in there if not options.doubt(option)]
     return next(iter([*certain, *there]), None), False
+
+
+def list_names(name: str) -> tuple[str, ...]:
+    """List the names that an option has had, the newest first."""
+    return _group_names().get(flatten_name(name), (name,))
+
+
+def is_of_any_version(name: str) -> bool:
+    """Tell whether the database nodes of some version have this option or section, so that it is no typo."""
+    newest = option_set("database", server_traits.RELEASES[-1])
+    return bool(_find(list_all_options("database"), name)) or not newest.section_problem(name)
+
+
+def extend_for_file(options: OptionSet, unknown: t.Iterable[str]) -> OptionSet:
+    """Add the ``unknown`` options of a file that another version may have written.
+
+    Those that were renamed keep their types, and also count under this version's names. All others are strings.
+    """
+    renamed, others = [], []
+    for name in unknown:
+        option = _find(list_all_options(options.kind), name) if flatten_name(name) in _group_names() else None
+        if option:
+            present, _is_opposite = find_present_option(options, name)
+            renamed.append(replace(option, renamed=present.name if present else ""))
+        else:
+            others.append(name)
+    return OptionSet(options.kind, options.version, [*options, *renamed]).extended(others)
 
 
 @functools.cache

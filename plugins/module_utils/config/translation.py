@@ -11,14 +11,17 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import (
     OptionSet,
     flatten_name,
     list_all_options,
+    option_set,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import (
     CLIENT_TCP,
     find_present_option,
+    is_of_any_version,
 )
 
 # What a server can do without, and why. Sources: the vendor's upgrade guides, and its changelog.
@@ -71,6 +74,40 @@ def translate_options(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple
         elif options.find(name) or not _is_default(name, value):
             result[name] = value
     return result, changes
+
+
+def translate_environment(version: str, given: t.Mapping[str, str]) -> tuple[dict[str, str], list[Change]]:
+    """Rename or leave out the variables of other versions, and list the changes. A misspelt variable stays."""
+    options = option_set("database", version)
+    result, changes = {}, []
+    for variable, value in given.items():
+        written, is_opposite = _translate_variable(options, variable)
+        if written == variable:
+            result[variable] = value
+        elif not written or written in given:
+            changes.append(Change(variable, "", f"{version} does not have it"))
+        else:
+            result[written] = str(_negate(value)) if is_opposite else value
+            changes.append(Change(variable, written, f"{version} has it under this name"))
+    return result, changes
+
+
+def _translate_variable(options: OptionSet, variable: str) -> tuple[str, bool]:
+    """Return this version's name of a variable, or "" if it has none, and whether it takes the opposite value."""
+    first, _separator, rest = variable.upper().partition("_")
+    section, is_nested, _setting = rest.lstrip("_").partition("__")
+    prefix, name = f"{first}_", section.replace("_", "")
+    if prefix not in server_traits.traits(server_traits.RELEASES[-1]).prefixes or not is_of_any_version(name):
+        return variable, False
+    is_read = prefix in options.traits.prefixes
+    if is_nested:
+        if not options.sections:
+            return "", False
+        return variable if is_read else options.traits.prefixes[0] + variable[len(prefix) :], False
+    if is_read and options.find(name):
+        return variable, False
+    option, is_opposite = find_present_option(options, name)
+    return option.environment_name if option else "", is_opposite
 
 
 def _explain_omission(options: OptionSet, name: str, given: t.Mapping[str, t.Any]) -> str:

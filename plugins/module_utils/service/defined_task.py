@@ -16,7 +16,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import DEPLOY
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
+    document,
+    file_text,
+    renamed_options,
+    translation,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.files import journal
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import find_python
@@ -134,9 +139,18 @@ def _make_upgrade(request: ServiceOptions, output: Output, given: t.Mapping[str,
     files = upgrade.StagedFiles(given["from"], request.version, tuple(map(Path, given["files"])))
     executable = given["executable"] or request.executable
     old = replace(request, version=given["from"], executable=executable, arguments=given["arguments"])
-    previous = _make_running(old, output)
+    environment, _changes = translation.translate_environment(old.version, _read_previous_environment(old))
+    previous = _make_running(replace(old, environment=environment), output)
     running = _make_running(request, output, previous=previous, current=files.current)
     return upgrade.Upgrade(running, Control(previous), files, revive=given["revive"], **control)
+
+
+def _read_previous_environment(old: ServiceOptions) -> t.Mapping[str, str]:
+    """Return the variables with which the old version has run, if its unit still has them; else those of the task."""
+    unit = systemd.read_installed(old.name) if systemd.runs(old.provider) else None
+    if unit and keep_installed.parse_command_version(unit.command) == old.version:
+        return unit.environment
+    return old.environment
 
 
 def _make_kept(request: ServiceOptions, output: Output) -> ServiceProcesses:
@@ -290,6 +304,10 @@ def _read_effective(
     output.hide(document.find_file_secrets(text))
     items = document.read(text, where=path, keyed=options.keyed).items
     unknown = [item.key for item in items if not options.find(item.key)]
+    # Until a restore or a rollback replaces it, the file can be another version's.
+    is_before_restore = request.state == "stopped" and request.cluster.hold == "restore"
+    expected = list(filter(renamed_options.is_of_any_version, unknown)) if is_before_restore or request.upgrade else []
     for name in unknown:  # a patch release may have it; if not, the server says so
-        output.warn(f"{path}: {name} is not known to be an option of a {request.kind} node {options.version}")
-    return start.read_options(options.extended(unknown), path, text=text)
+        if name not in expected:
+            output.warn(f"{path}: {name} is not known to be an option of a {request.kind} node {options.version}")
+    return start.read_options(renamed_options.extend_for_file(options, unknown), path, text=text)

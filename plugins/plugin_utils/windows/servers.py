@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import DEPLOY
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, layers, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import extend_for_file
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
     command,
     foreign,
@@ -335,7 +336,7 @@ def parse_options(
     options = option_set(kind, version)
     unknown = [item.key for item in document.read(text, where=path).items if not options.find(item.key)]
     return layers.effective(
-        options.extended(unknown),
+        extend_for_file(options, unknown),
         file=text,
         file_name=path,
         environment=variables,

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import Option, OptionSet, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translate_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.values import plain
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import NAME as VERSION
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import name_options_variable
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.starts import PLANNED
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.variables import HostVariables
@@ -54,7 +55,9 @@ def read_options(
         locating, wrong = _read_locating_options(options, given, windows=variables.windows)
         problems.append(Problem("wrong-option", error.problem, f"Fix it in {variable}", place, subject=wrong))
         return locating, notes
-    problems += [Problem("unknown-option", why, f"Fix it in {variable}", place) for why in checked.unknown.values()]
+    for name, why in checked.unknown.items():
+        subject = VERSION if not options.find(name) and renamed_options.is_of_any_version(name) else ""
+        problems.append(Problem("unknown-option", why, f"Fix it in {variable}", place, subject=subject))
     for name, value in checked.values.items():
         if name in COMMAND_LINE_ONLY:
             text = f"{name} cannot be in a file: {COMMAND_LINE_ONLY[name]}"
@@ -130,7 +133,7 @@ def _check_prefix(version: str, name: str) -> Problem | None:
     if not name.upper().startswith(every) or name.upper().startswith(read):
         return None
     text = f"{name} in {VARIABLE} is not read by {version}"
-    return Problem("environment-ignored", text, f"Begin the name with {read[0]}")
+    return Problem("environment-ignored", text, f"Begin the name with {read[0]}", subject=name)
 
 
 def _report_ignored(tables: list[OptionSet], name: str) -> Problem | None:
@@ -138,10 +141,13 @@ def _report_ignored(tables: list[OptionSet], name: str) -> Problem | None:
     if name.upper().startswith(PREFIX):
         meant = renamed_options.suggest_option(tables[0], name[len(PREFIX) :], lambda option: option.environment_name)
         hint = f"{meant[0].upper()}{meant[1:]}" if meant else f"Remove {name} from {VARIABLE}"
-        return Problem("environment-ignored", f"{name} in {VARIABLE} is unknown to the server, which ignores it", hint)
+        text = f"{name} in {VARIABLE} is unknown to the server, which ignores it"
+        return Problem("environment-ignored", text, hint, subject=name)
     close = difflib.get_close_matches(name.upper(), known, 1, 0.85)
     if close:
-        return Problem("environment-ignored", f"{name} in {VARIABLE} is not read by the server", f"Write {close[0]}")
+        return Problem(
+            "environment-ignored", f"{name} in {VARIABLE} is not read by the server", f"Write {close[0]}", subject=name
+        )
     return None
 
 

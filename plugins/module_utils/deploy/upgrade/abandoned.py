@@ -1,11 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Brings the old version back after a failed full stop, while the inventory is still that of the new one."""
+"""Plans the way back to a version while the inventory still has the settings of another one."""
 
 from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import format_problem_lines, read_problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import Change, translate_environment
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import NAME as VERSION
 
 if t.TYPE_CHECKING:
@@ -13,24 +17,56 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import MachinePlan, Plan
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostState
 
-PLAYBOOKS = ("site", "start")
+_AFTER_FULL_STOP = ("site", "start")
 
 
-def leave_out_new_settings(plan: Plan) -> tuple[Plan, list[ProblemFacts]]:
-    """Return the plan of the old version without the inventory's package, and the settings that this version lacks.
+def goes_back(playbook: str, version: str, abandon: str, last_version: str) -> bool:
+    """Tell whether upgrade_abandon or preflight_last_version asks this playbook for a return to ``version``."""
+    if playbook == "restore":
+        return last_version == version
+    return playbook in (*_AFTER_FULL_STOP, "rolling_upgrade") and is_newer(abandon, version)
 
-    The plan has left those out already. The old software is still installed.
+
+def fit_to_version(plan: Plan, playbook: str) -> tuple[Plan, list[str]]:
+    """Return the plan with only the settings that its version has, and a line for each that is left out or renamed.
+
+    The plan has left out unknown options already. After a full stop, the old software is still installed.
     """
-    left_out = [problem for problem in plan["problems"] if _is_of_another_version(problem)]
-    hosts = {host: _without_package(machine) for host, machine in plan["hosts"].items()}
+    changes: list[Change] = []
+    hosts = {host: _translate_machine(machine, plan["version"], changes) for host, machine in plan["hosts"].items()}
+    if playbook in _AFTER_FULL_STOP:
+        hosts = {host: _without_package(machine) for host, machine in hosts.items()}
+    left_out = [problem for problem in plan["problems"] if _is_of_another_version(problem, playbook)]
     problems = [problem for problem in plan["problems"] if problem not in left_out]
-    return {**plan, "hosts": hosts, "problems": problems}, left_out
+    fitted: Plan = {**plan, "hosts": hosts, "problems": problems}
+    if left_out or changes:
+        fitted["problems"] = _check_again(fitted, {change.given for change in changes})
+    return fitted, [*format_problem_lines(left_out), *dict.fromkeys(f"- {change}" for change in changes)]
 
 
-def _is_of_another_version(problem: ProblemFacts) -> bool:
-    if problem["code"] == "unknown-variable":
-        return problem.get("subject") == VERSION
-    return problem["code"] == "unknown-option"
+def _is_of_another_version(problem: ProblemFacts, playbook: str) -> bool:
+    if problem["code"] == "unknown-option" and playbook in _AFTER_FULL_STOP:  # not even a typo keeps the cluster down
+        return True
+    return problem["code"] in ("unknown-variable", "unknown-option") and problem.get("subject") == VERSION
+
+
+def _translate_machine(machine: MachinePlan, version: str, changes: list[Change]) -> MachinePlan:
+    """Return a copy of a machine with the environment of this version, and add to ``changes``."""
+    nodes = [node.copy() for node in machine["nodes"]]
+    manager = machine["manager"].copy() if machine["manager"] else None
+    for server in (*nodes, manager):
+        if server:
+            server["environment"], translated = translate_environment(version, server["environment"])
+            changes += translated
+    return {**machine, "nodes": nodes, "manager": manager}
+
+
+def _check_again(plan: Plan, translated: t.Container[str]) -> list[ProblemFacts]:
+    """Return the problems that remain. The check of a server's start has ended at its first one."""
+    kept = [each for each in plan["problems"] if each["code"] != "no-start" and each.get("subject") not in translated]
+    hosts: dict[str, MachinePlan] = {host: {**machine, "notes": []} for host, machine in plan["hosts"].items()}
+    found = starts.check({**plan, "hosts": hosts}, list(map(read_problem, kept)), ())  # it adds its notes once more
+    return [*kept, *(problem.facts() for problem in found)]
 
 
 def _without_package(machine: MachinePlan) -> MachinePlan:

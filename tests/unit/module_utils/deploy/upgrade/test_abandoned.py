@@ -36,11 +36,21 @@ def test_the_settings_and_the_package_of_the_new_version_are_left_out(playbook: 
     assert (options["MaxMemTableSize"], "EnableAtomPubOverHttp" in options, software["archive"]) == (5000, False, None)
 
 
+def test_an_abandoned_rolling_upgrade_leaves_out_a_new_variable_and_keeps_the_package() -> None:
+    given = make_plan(eventstore_version="22.10.5", eventstore_environment={"EVENTSTORE_TELEMETRY_OPTOUT": "true"})
+    made = es_plan_for(given, "rolling_upgrade", ["es1"], abandon="23.10.8")
+    machine = made["hosts"]["es1"]
+    assert (len(given["problems"]), made["problems"], machine["nodes"][0]["environment"]) == (3, [], {})
+    assert machine["software"] == given["hosts"]["es1"]["software"]
+
+
 def plan_cluster() -> object:
     return {name: value for name, value in make_plan()["cluster"].items() if "problems" not in name}
 
 
-@pytest.mark.parametrize(("playbook", "abandon"), [("site", ""), ("site", "5.0.11"), ("rolling_upgrade", "20.10.6")])
+@pytest.mark.parametrize(
+    ("playbook", "abandon"), [("site", ""), ("site", "5.0.11"), ("rolling_upgrade", ""), ("scale", "20.10.6")]
+)
 def test_other_runs_still_refuse_them(playbook: str, abandon: str) -> None:
     problems = es_plan_for(make_plan(), playbook, ["es1"], abandon=abandon)["problems"]
     assert {problem["code"] for problem in problems} == {"unknown-variable", "unknown-option"}
