@@ -33,6 +33,7 @@ class Cluster:
     """Installs and starts the nodes. ``options`` gives those of a host and its address, beyond the usual ones."""
 
     collections = ROOT / "collections"
+    settings: t.ClassVar[dict[str, str]] = {}  # more environment variables for Ansible
 
     def __init__(self, version: str, options: Options = lambda _host, _ip: {}, *, size: int = 3) -> None:
         self.shape, self.is_legacy = packages.shape(version), version.startswith("5.")
@@ -130,6 +131,7 @@ class Cluster:
             "ANSIBLE_PIPELINING": "1",
             "ANSIBLE_COLLECTIONS_PATH": str(self.collections),
             "ANSIBLE_CONNECTION_PLUGINS": str(HERE / "connection_plugins"),
+            **self.settings,
         }
         command = [*argv, "-i", "hosts.json"]
         done = subprocess.run(
