@@ -283,9 +283,9 @@ def _read_sizes_and_times(backup: Backup) -> list[tuple[int, int]]:
 
 
 @contextlib.contextmanager
-def reserve_scratch(scratch: Path) -> t.Iterator[None]:
-    """Keep other runs out of the scratch directory, and delete it at the end."""
-    with node_copy.lock_directory(scratch.parent, "another backup is being verified"):
+def reserve_scratch(scratch: Path, rival: str = "another backup is being verified") -> t.Iterator[None]:
+    """Keep other runs out of the scratch directory, and delete it at the end. ``rival``: says that one is there."""
+    with node_copy.lock_directory(scratch.parent, rival):
         try:
             yield
         finally:
@@ -358,12 +358,13 @@ def run_as_leader(
     adjust: t.Callable[[isolated.Options], isolated.Options] = dict,
     launcher: t.Sequence[str] = (),
     states: t.Sequence[str] = READY,
+    subject: str = "the backup",
 ) -> t.Iterator[Target]:
     """Run a node with the files in ``scratch``, and yield it once it is leader. Raise Failed if it does not start.
 
     ``tls``: it has the certificates of ``software.options``, and with them users from 20.6 on. ``adjust`` can change
     its options, also into those of a replica. ``launcher``: a command that runs it, and switches the account itself.
-    ``states``: those to wait for, if it is not to become leader.
+    ``states``: those to wait for, if it is not to become leader. ``subject``: what messages call its files.
     """
     given = software.options.items()
     access = {name: value for name, value in given if tls and name.startswith(_CERTIFICATES)} or {"Insecure": True}
@@ -401,11 +402,11 @@ def run_as_leader(
             extra_groups=[] if is_root else None,
         )
         try:
-            if not _await_leader(process, node, tls, timeout_s, states):
-                raise _build_start_error(process.returncode, _read_end(output), backup, software, timeout_s)
+            if not _await_leader(process, node, tls, timeout_s, states, subject):
+                raise _build_start_error(process.returncode, _read_end(output), backup, software, timeout_s, subject)
             yield node
         except Faulty:
-            _require_resources(process.poll(), _read_end(output), backup)
+            _require_resources(process.poll(), _read_end(output), backup, subject)
             raise
         finally:
             _stop_node(process)
@@ -418,12 +419,12 @@ def _read_end(output: t.BinaryIO) -> bytes:
     return _STACK_FRAME.sub(b"", output.read())
 
 
-def _require_resources(code: int | None, output: bytes, backup: Backup) -> None:
+def _require_resources(code: int | None, output: bytes, backup: Backup, subject: str) -> None:
     """Raise ServiceError if the exit code or the output of a node shows that this host has made it fail."""
     reasons = [text.decode() for text in _OUT_OF_RESOURCES if text in output]
     if reasons or code in _KILLED:
         raise ServiceError(
-            f"this host lacks the resources to start a node with the backup: {', '.join(reasons) or 'it was killed'}",
+            f"this host lacks the resources to start a node with {subject}: {', '.join(reasons) or 'it was killed'}",
             where=backup.name,
             hint="The backup was not marked as failed. Check free memory, disk space and the hard limit of open files",
         )
@@ -443,7 +444,8 @@ def _await_leader(
     node: Target,
     tls: ssl.SSLContext | None,
     timeout_s: float,
-    states: t.Sequence[str] = READY,
+    states: t.Sequence[str],
+    subject: str,
 ) -> bool:
     """Wait until the node is leader, for as long as it makes progress. Return False if it never is."""
     work = activity.Work(lambda: activity.measure(procfs.list_process_group(process.pid)))
@@ -453,13 +455,13 @@ def _await_leader(
         step.add(max(0, activity.count_read_bytes(procfs.list_process_group(process.pid)) - step.done))
         return process.poll() is not None or _is_leader(node, tls, states)
 
-    with meter.step("starting a node with the backup", read_only=True) as step:
+    with meter.step(f"starting a node with {subject}", read_only=True) as step:
         waited = activity.wait_while_working(has_exited_or_leads, bool, timeout_s=timeout_s, work=work.count_steps)
     return waited.ok and process.poll() is None
 
 
 def _build_start_error(
-    code: int | None, output: bytes, backup: Backup, software: Software, timeout_s: float
+    code: int | None, output: bytes, backup: Backup, software: Software, timeout_s: float, subject: str
 ) -> ServiceError:
     """Return the error for a node that did not start: Failed if the backup may be to blame, else a ServiceError.
 
@@ -468,7 +470,7 @@ def _build_start_error(
     said = make_printable(output[-OUTPUT_BYTES:].decode("utf-8", "replace"), OUTPUT_BYTES)
     if code is None:
         return ServiceError(
-            f"a node of {software.version} has not become ready with the backup, and has made no progress for "
+            f"a node of {software.version} has not become ready with {subject}, and has made no progress for "
             f"{timeout_s / 2:g} s. Its output: {said}",
             where=backup.name,
             hint="The backup was not marked as failed",

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Estimates the disk space and the outage of a migration."""
+
+from __future__ import annotations
+
+import statistics
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
+
+_LOG_BYTES_PER_INDEX_BYTE = 5  # of the secondary indexes, measured on 26.0.3 with small events
+# From tests/bench/migrate.py. The tasks of the outage take as long as so many calls to a host. The rest is spent
+# waiting for the services and the election, which a faster host does not shorten.
+_CALLS, _WAITS_S = 8, 4.0
+_INDEXED_BYTES_PER_S = 10 * 1024 * 1024
+_LEAST_COPIED_BYTES_PER_S = 1024 * 1024  # the rate of a small copy is mostly that of its connection's setup
+
+
+class Timing(t.NamedTuple):
+    """How long the server of a new host took to open its copy, and how long the call to that host took besides."""
+
+    start_s: float
+    call_s: float
+
+
+def estimate_space(log: Listing, software: Software) -> int:
+    """Return the bytes that a new node needs for this log, and for the secondary indexes that it builds later."""
+    needed = log.stored_bytes + log.chunks[-1].size + RESERVE_BYTES  # a trial node gets its own active chunk
+    if server_traits.traits(software.version).secondary_indexes:
+        settings = build_settings(software.version, software.options, software.environment)
+        if settings.is_on("SecondaryIndexing.Enabled", default=True):
+            needed += log.stored_bytes // _LOG_BYTES_PER_INDEX_BYTE
+    return needed
+
+
+def estimate_start(timings: t.Iterable[Timing]) -> float:
+    """Return the seconds until a majority of the new nodes have opened their copies, and can elect a leader."""
+    return statistics.median_high(timing.start_s for timing in timings)
+
+
+def estimate_outage(timings: t.Sequence[Timing], left_bytes: int, copied_bytes_per_s: float) -> float:
+    """Return the seconds without writes, if the switch still has to copy and index ``left_bytes``."""
+    tasks_s = _WAITS_S + _CALLS * statistics.mean(timing.call_s for timing in timings)
+    copy_s = left_bytes / max(copied_bytes_per_s, _LEAST_COPIED_BYTES_PER_S)
+    return tasks_s + copy_s + left_bytes / _INDEXED_BYTES_PER_S + estimate_start(timings)
