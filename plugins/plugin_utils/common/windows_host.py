@@ -13,6 +13,7 @@ import shlex
 import sys
 import time
 import typing as t
+import weakref
 from dataclasses import dataclass, field
 
 from ansible.errors import AnsibleError
@@ -21,7 +22,7 @@ from ansible.utils.display import Display
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, Problem, Remedy, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, script
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, foreign, script
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.ansible_internals import Base
@@ -33,6 +34,10 @@ _VERBOSITY_OF_OUTPUT = 3
 HELD_S = 20.0
 # The module that a connection of Ansible imports, and its package.
 _LIBRARIES = {"winrm": ("winrm", "pywinrm"), "psrp": ("pypsrp", "pypsrp")}
+# Windows counts each command of an open WinRM shell against a quota of 1,500 for the user, who may have several shells.
+# Ansible recovers from that only from 2.18 on, and only with pywinrm 0.5.0 (ansible/ansible#83656).
+COMMANDS_PER_SHELL = 250
+_commands_of_connection: weakref.WeakKeyDictionary[object, int] = weakref.WeakKeyDictionary()
 
 
 def encodes_commands(transport: str, core: str) -> bool:
@@ -215,7 +220,8 @@ class WindowsHost:
 
     def read_registry(self, key: str) -> dict[str, str]:
         """Return the values of a key below HKLM by their names; none if there is no such key."""
-        return {row[0]: row[1] for row in self.ask_rows(script.query_registry(key), 2, where=key)}
+        values = {row[0]: row[1] for row in self.ask_rows(script.query_registry(key), 2, where=key)}
+        return foreign.capitalize_options(values.items()) if key == foreign.MACHINE_VARIABLES else values
 
     def do(self, part: str, *, where: str) -> None:
         """Change something; what another program holds is tried again for some time."""
@@ -252,6 +258,7 @@ class WindowsHost:
     def send(self, source: str, path: str) -> None:
         """Copy a file of the controller to the host."""
         self._known.clear()
+        self._count_command()
         try:
             self.action.transfer_file(source, script.check_path(path, where="path"))
         except AnsibleError as error:
@@ -261,6 +268,7 @@ class WindowsHost:
     def put(self, path: str, content: bytes) -> None:
         """Write a file that no one reads yet."""
         self._known.clear()
+        self._count_command()
         self.action.transfer_data(script.check_path(path, where="path"), content)
 
     def make_directories(self, *paths: str) -> None:
@@ -317,6 +325,7 @@ class WindowsHost:
         text = script.together(parts, steps)
         encoded = script.encoded(text)
         command = text if encodes_commands(self._transport, ansible_version) else encoded
+        self._count_command()
         before = time.time()
         with self._hide_output():
             answer: dict[str, t.Any] = self.action.run_command(command, sudoable=False)
@@ -325,6 +334,15 @@ class WindowsHost:
         if printed is None:
             raise self._make_unanswered_error(parts[0].splitlines()[0], _describe_output(answer))
         return printed
+
+    def _count_command(self) -> None:
+        """Close a WinRM shell that has run many commands. The connection opens another for the next one."""
+        if self._transport != "winrm":
+            return
+        connection = self.action.connection
+        _commands_of_connection[connection] = _commands_of_connection.get(connection, 0) + 1
+        if _commands_of_connection[connection] % COMMANDS_PER_SHELL == 0:
+            connection.close()  # reset() would leave the shell open on the host
 
     def _hide_output(self) -> t.ContextManager[None]:
         """Keep the connection from printing answers, which hold files, command lines and variables with secrets.

@@ -12,6 +12,7 @@ import ntpath
 import re
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import command, network, nssm
@@ -77,7 +78,20 @@ def read_variables(service: t.Mapping[str, str], parameters: t.Mapping[str, str]
     """Return the environment variables that the values of a service, and those of NSSM, give to its program."""
     texts = (service.get("Environment"), parameters.get("AppEnvironment"), parameters.get("AppEnvironmentExtra"))
     lines = "\n".join(filter(None, texts)).splitlines()
-    return {line.partition("=")[0]: line.partition("=")[2] for line in lines if "=" in line}
+    return capitalize_options(line.partition("=")[::2] for line in lines if "=" in line)
+
+
+def capitalize_options(variables: t.Iterable[tuple[str, str]]) -> dict[str, str]:
+    """Return the variables with those of server options in capitals, because Windows ignores the case of a name.
+
+    The settings of plugins, which have ``__`` in their names, keep their spelling. They are read in any case.
+    """
+    prefixes = server_traits.traits(server_traits.SAMPLES[-1]).prefixes
+    found = {}
+    for name, text in variables:
+        is_option = name.upper().startswith(prefixes) and "__" not in name
+        found[name.upper() if is_option else name] = text
+    return found
 
 
 def list_left_behind(service: t.Mapping[str, str], parameters: t.Mapping[str, str]) -> list[str]:
