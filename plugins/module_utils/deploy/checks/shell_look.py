@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import re
+
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import FULL
@@ -28,6 +30,30 @@ SUDO_RS = (
     "If the host's sudo is sudo-rs, as on Ubuntu 26.04, Ansible does not recognize its password prompt: "
     "set ansible_become_exe: sudo.ws, which is the original sudo there"
 )
+PYTHON_OLD, _OLDEST_PYTHON = "python-old", (3, 9)
+_PRINT_PYTHON = """-c 'import sys; print("Python %d.%d.%d " % sys.version_info[:3] + sys.executable)'"""
+
+
+def build_python_query(python: str) -> str:
+    """Return a command that makes this Python, or else the host's default one, print its version. It works in 2.x."""
+    return f"{python} {_PRINT_PYTHON}" if python else f"python3 {_PRINT_PYTHON} || python {_PRINT_PYTHON}"
+
+
+def check_python(output: str) -> Problem | None:
+    """Report a Python that is too old, from the output of ``build_python_query``."""
+    found = re.search(r"^Python ((\d{1,3})\.(\d{1,3})\.\d+) ([ -~]+)", output, re.MULTILINE)
+    if not found or (int(found[2]), int(found[3])) >= _OLDEST_PYTHON:
+        return None
+    return report_old_python(found[4], found[1])
+
+
+def report_old_python(path: str, version: str) -> Problem:
+    text = f"{path} is Python {version}, expected {'.'.join(map(str, _OLDEST_PYTHON))} or newer"
+    hint = (
+        "Set ansible_python_interpreter to a newer Python with PyYAML. 'Old hosts' in the guide 'Installation' shows "
+        "how to add one without changing the system's"
+    )
+    return Problem(PYTHON_OLD, text, hint)
 
 
 def explain_failed_look(reason: str, output: str) -> Problem:
