@@ -40,8 +40,8 @@
 
     - name: Check that a running node was found on every host
       ansible.builtin.fail:
-        msg: "{{ adopt_stopped if adopt_found.stopped else adopt_contained if adopt_containers else adopt_elsewhere if adopt_addresses
-          else adopt_unset if adopt_found.elsewhere else adopt_none }}"
+        msg: "{{ adopt_found.without_systemd | default('') or (adopt_stopped if adopt_found.stopped else adopt_contained if adopt_containers
+          else adopt_elsewhere if adopt_addresses else adopt_unset if adopt_found.elsewhere else adopt_none) }}"
       vars:
         adopt_containers: "{{ adopt_found.containers | default([]) }}"
         adopt_contained: No inventory was written. {{ adopt_containers | join('. ') }}. To back up a single node in its container, write an
@@ -123,6 +123,11 @@
           else 'site' }}"
       when: not ansible_check_mode
       run_once: true
+
+    - name: Name the route for a host without systemd
+      eventstore.cluster.es_report:
+        outcome: ["{{ inventory_hostname }}: {{ adopt_found.without_systemd }}."]
+      when: adopt_found.without_systemd | default('') != ''
 
     - name: Say what a dry run would do
       eventstore.cluster.es_report:

@@ -9,6 +9,7 @@ import typing as t
 
 import yaml
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ProblemFacts, format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import tells_of_secret
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import (
@@ -75,7 +76,13 @@ def es_adopt(
 ) -> str:
     """Write the inventory."""
     running = {str(host): _to_plain(hostvars[host]["adopt_found"]["servers"]) for host in hosts}
-    resolved = addresses.find(find_unplaced_hosts(running), hostvars)
+    unplaced = find_unplaced_hosts(running)
+    resolved = addresses.find(unplaced, hostvars)
+    if len(hosts) == 1 and unplaced and not isinstance(resolved.get(unplaced[0]), str):
+        # No other host has to reach this one, so the address at which Ansible reaches it will do.
+        variables = hostvars[unplaced[0]]
+        address = str(variables.get("eventstore_int_ip") or variables.get("ansible_host") or unplaced[0])
+        resolved = {unplaced[0]: address} if is_ip(address) else {}
     inventory, unknown = adopt(running, name, {host: own for host, own in resolved.items() if isinstance(own, str)})
     if len(hosts) == 1 and (volume := hostvars[hosts[0]]["adopt_found"].get("volume")):
         inventory, unknown = adopt_volume(str(hosts[0]), _to_plain(volume), str(name))

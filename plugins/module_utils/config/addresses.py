@@ -56,7 +56,7 @@ _HTTP = {"NodePort": _FROM_23, "HttpPort": _FROM_20, "ExtHttpPort": _UNTIL_5}
 LISTENERS = {name: port.ip for ports in _HTTP.values() for name, port in ports.items()}
 # Gossip up to 23.10 has them in place of the addresses that a node advertises to the others.
 _CLIENTS = ("AdvertiseHostToClientAs", ("AdvertiseNodePortToClientAs", "AdvertiseHttpPortToClientAs"))
-# All that the functions below read.
+# All that the functions below read, apart from ClusterSize.
 OPTIONS = frozenset(
     {
         *(name for ports in _HTTP.values() for port in ports.items() for name in (port[0], *port[1])),
@@ -152,7 +152,16 @@ def list_http_listeners(options: Options, side: str) -> list[Endpoint]:
 def find_advertised_address(options: Options, name: str) -> Endpoint:
     """Return the address that is advertised for a port's option; that of the first HTTP port names the server."""
     port = find_port_options(options)[name]
-    return Endpoint(options.get(port.host_as) or options[port.ip], options.get(port.port_as) or options.get(name, 0))
+    host = options.get(port.host_as) or options[port.ip]
+    if is_any(host) and is_old_single_node(options):
+        # Such a node does not use IntIp, so that can say where it is. ExtIpAdvertiseAs would change its HTTP links.
+        host = options.get("IntIp") or host
+    return Endpoint(host, options.get(port.port_as) or options.get(name, 0))
+
+
+def is_old_single_node(options: Options) -> bool:
+    """Tell whether this is a cluster of one up to 5.x, which opens only its external ports and has no gossip."""
+    return options.get("ClusterSize") == 1 and find_port_options(options) is _UNTIL_5
 
 
 def find_client_address(options: Options) -> Endpoint:

@@ -35,6 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.find_ser
     PATH_OPTIONS,
     collect_addresses,
     convert_strings,
+    find_single_address,
     load_written_options,
     search_servers,
     select_options,
@@ -158,8 +159,11 @@ class Machine:
         for start in self._starts:
             readings = self._list_readings(start)
             addresses = collect_addresses(readings[0].given)
-            if ip not in addresses:
-                (elsewhere if elsewhere is not None else []).append(min(filter(None, addresses), default=""))
+            alone_at = find_single_address(readings[0].given)
+            if ip != alone_at and ip not in addresses:
+                (elsewhere if elsewhere is not None else []).append(
+                    alone_at or min(filter(None, addresses), default="")
+                )
                 continue
             if start.service and command.is_server(start.service.line, is_node=False):
                 managers[start.service] = None

@@ -104,13 +104,6 @@ def _check_cluster_size(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Pr
     if size == 0:
         text = "the cluster has no voting node, so it cannot elect a leader"
         yield Problem("no-voting-node", text, "Remove eventstore_role from three hosts")
-    elif size == 1 and server_traits.traits(plan["version"]).managers:
-        yield Problem(
-            "cluster-of-one",
-            "the cluster has one database node, which with ClusterSize 1 does not open its internal ports and never "
-            "answers GET /gossip, so its state cannot be checked",
-            "Add hosts to the group until there are three, or three nodes to eventstore_nodes",
-        )
     elif size % 2 == 0:
         text = (
             f"the cluster has {size} voting nodes, an even number: it tolerates no more failures than a cluster of "
@@ -158,7 +151,12 @@ def _map_advertised_hosts(server: PlannedServer) -> dict[str, str]:
 def _check_wildcards(plan: Plan, _inventory: t.Sequence[HostVariables]) -> Problems:
     for server in _list_servers(plan):
         wrong = [option for option, host in _map_advertised_hosts(server).items() if is_any(host)]
-        if wrong:
+        if addresses.is_old_single_node(server.options):
+            if is_any(server.advertised("ExtHttpPort").host):
+                text = f"the only node listens on {addresses.ANY_IP}, and the inventory has no address to query it at"
+                hint = f"Set eventstore_int_ip to the host's own address, and eventstore_ext_ip: {addresses.ANY_IP}"
+                yield Problem("cluster-of-one", text, hint, server.label)
+        elif wrong:
             yield Problem(
                 "wildcard-address",
                 f"{' and '.join(wrong)}: {addresses.ANY_IP} is not an address that other servers can connect to",

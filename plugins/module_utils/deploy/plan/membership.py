@@ -21,6 +21,7 @@ def locate_endpoint(options: Options, version: str) -> tuple[str, str]:
     traits = server_traits.traits(version)
     lists_clients = traits.one_http_port and traits.gossip == "httpEndPointIp"
     # A node that does not gossip outside answers 404 there.
-    port = addresses.list_http_ports(options)[-1 if options.get("GossipOnExt", True) else 0]
+    is_asked_outside = options.get("GossipOnExt", True) or addresses.is_old_single_node(options)
+    port = addresses.list_http_ports(options)[-1 if is_asked_outside else 0]
     internal = addresses.find_gossip_address(options, lists_clients=lists_clients)
     return str(addresses.choose_query_address(options, port)), str(internal)

@@ -88,7 +88,7 @@ def _add_http_port(options: dict[str, t.Any], release: str) -> dict[str, t.Any]:
 
 def _drop_cluster_options(options: dict[str, t.Any]) -> dict[str, t.Any]:
     """Drop the DNS name and the replication address that a single node has by default, and does not use."""
-    if not _is_alone(options):
+    if not is_alone(options):
         return options
     ports = addresses.find_port_options(options)
     others, clients = next(iter(ports.values())).ip, ports[addresses.list_http_ports(options)[-1]].ip
@@ -96,7 +96,8 @@ def _drop_cluster_options(options: dict[str, t.Any]) -> dict[str, t.Any]:
     return {**own, others: options.get(clients, options.get(others)), "DiscoverViaDns": False}
 
 
-def _is_alone(options: t.Mapping[str, t.Any]) -> bool:
+def is_alone(options: t.Mapping[str, t.Any]) -> bool:
+    """Tell whether a node with these options is a cluster of one."""
     return str(options.get("ClusterSize", 1)) == "1"
 
 
@@ -115,7 +116,7 @@ def differ(name: str, runs: t.Any, planned: t.Any, server: t.Mapping[str, t.Any]
         return False
     if name in server.get("real", {}) and is_same_place(name, str(planned), server):
         return False
-    if name in _FOR_OTHERS and is_others(server) and _is_alone(server["options"]):
+    if name in _FOR_OTHERS and is_others(server) and is_alone(server["options"]):
         return False
     if name != SEEDS or not isinstance(runs, list) or not isinstance(planned, list):
         return bool(runs != planned)

@@ -417,7 +417,8 @@ def _list_urlacls(running: list[PlannedServer]) -> list[str]:
 
 def _plan_endpoint(made: Plan, server: PlannedServer) -> PlannedEndpoint:
     traits = server_traits.traits(made["version"])
-    address, internal = locate_endpoint(server.options, made["version"])
+    size = {"ClusterSize": made["cluster_size"]} if server.kind == "database" else {}
+    address, internal = locate_endpoint({**size, **server.options}, made["version"])
     endpoint: PlannedEndpoint = {
         "name": server.label,
         "host": server.host,

@@ -96,6 +96,9 @@ def take_over(
             continue
         matches[host] = _match_nodes(host, planned, facts, leader.get("name"))
         for match in matches[host]:
+            if match.state == ABSENT and facts.get("without_systemd"):
+                problems.append(Problem("not-running", facts["without_systemd"], "", match.name))
+                continue
             if match.state == ABSENT and facts.get("containers"):
                 problems.append(
                     Problem("not-running", ". ".join(facts["containers"]), OWN_SERVICE, match.name, [ADOPT])
@@ -222,6 +225,8 @@ def _check_running_node(
     accept = Remedy("Or accept all such changes", Again({"take_over_changes": plan["cluster_name"]}))
     options, planned_secrets = split_secrets(_compute_planned_options(node, version), None)
     for difference in _find_differences(node, options, server, version):
+        if _only_locates_node(plan, difference, node):
+            continue
         if not accepted or difference.variable not in (OPTIONS, ENVIRONMENT):
             yield _report_difference(where, difference, accept, is_advertised=_is_advertised(difference, planned, node))
     if not accepted:
@@ -245,6 +250,18 @@ def _check_service(where: str, planned: MachinePlan, node: NodePlan, server: Fac
         hint = f"In these units, replace Requires=, BindsTo= or PartOf= by After={node['service']}.service"
         reload = Shell(where.partition("/")[0], "systemctl daemon-reload")
         yield Problem("has-dependants", text, hint, where, [Remedy("Then", reload, Again())])
+
+
+def _only_locates_node(plan: Plan, difference: Difference, node: NodePlan) -> bool:
+    """Tell whether this is the address that a single node on 0.0.0.0 needs in a plan, and that no client can miss.
+
+    Up to 5.x it would change the links in HTTP answers. With TLS, the node's certificate may lack it.
+    """
+    options = node["options"]
+    if plan["cluster_size"] != 1 or difference.running or not options.get("Insecure"):
+        return False
+    ports = addresses.find_port_options(options).values()
+    return any(port.host_as == difference.name and options[port.ip] == addresses.ANY_IP for port in ports)
 
 
 def _is_advertised(difference: Difference, planned: MachinePlan, node: NodePlan) -> bool:
@@ -356,7 +373,10 @@ def _check_cluster(plan: Plan, gossip: Facts, stopped: t.Container[str], stop: s
         if stop != plan["cluster_name"]:
             typed = Remedy("To accept that, type the cluster's name", Again({"stop_cluster": plan["cluster_name"]}))
             yield Problem(
-                "would-stop", "the cluster has one node, which is stopped for a few seconds", "", remedies=[typed]
+                "would-stop",
+                "the cluster has one node, so its restart is an outage of a few seconds",
+                "",
+                remedies=[typed],
             )
         return
     away = [member["name"] for member in gossip["members"] if not member["in_sync"] and member["name"] not in stopped]

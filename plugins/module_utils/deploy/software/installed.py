@@ -26,6 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import archive
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, locations
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import mono
 
 MARKER = ".es_distribution.json"
 TEMPORARY = ".es_distribution-"
@@ -114,9 +115,10 @@ def list_files_to_copy(source: Path, executable: str) -> list[Path]:
     Data are none of it: without the option Db, a node can have them below its program. A program in a directory of all
     programs, where packages of 5.x have it, is copied alone, with the libraries that it brings.
     """
-    if not (source / executable).is_file():
+    is_program = (source / executable).is_file()
+    if not is_program and not mono.build_launcher(source):
         raise DistributionError(f"{executable} is not there", where=str(source), hint="Nothing was copied")
-    if source.name == "bin":
+    if is_program and source.name == "bin":
         return [source / executable, *sorted((source.parent / "lib").glob("libjs1.so*"))]
     found = []
     for folder, folders, files in os.walk(source):
@@ -134,6 +136,7 @@ def locate_copy(source: Path, path: Path) -> Path:
 
 def copy(source: Path, files: t.Sequence[Path], home: Path, executable: str) -> None:
     """Copy the ``files`` of a directory to ``home``, which appears when all is on the disk."""
+    launcher = "" if (source / executable).is_file() else mono.build_launcher(source)
 
     def provide(temporary: Path) -> None:
         for path in files:
@@ -142,10 +145,13 @@ def copy(source: Path, files: t.Sequence[Path], home: Path, executable: str) -> 
             with open(target, "xb") as stream:  # without extended attributes: SELinux labels it for its new place
                 stream.writelines(_read_blocks(path))
             shutil.copymode(path, target)
+        if launcher:
+            (temporary / executable).write_text(launcher, "utf-8")
+            (temporary / executable).chmod(0o755)
         temporary.chmod(0o755)
 
     if is_emptied(home, executable):
-        if not (source / executable).stat().st_size:  # as where ``source`` is ``home``
+        if not launcher and not (source / executable).stat().st_size:  # as where ``source`` is ``home``
             raise DistributionError(f"{executable} is empty", where=str(source), hint="Copy it from an intact package")
         remove(home)
     _provide(home, executable, COPIED, sum(path.stat().st_size for path in files), provide)

@@ -8,6 +8,7 @@ take the place of the task's arguments.
 
 from __future__ import annotations
 
+import os
 import typing as t
 from dataclasses import replace
 from pathlib import PurePosixPath
@@ -20,6 +21,8 @@ if t.TYPE_CHECKING:
 ALL, VERSION, ENVIRONMENT, DIRECTORIES = "all", "version", "environment", "directories"
 PARTS = (ALL, VERSION, ENVIRONMENT, DIRECTORIES)
 NODE_EXECUTABLE = "--node-executable"
+LIBRARY_PATH = "LD_LIBRARY_PATH"
+_JAVASCRIPT_LIBRARY = "libjs1.so"
 
 
 class Installed(t.NamedTuple):
@@ -37,6 +40,23 @@ def parse_command_version(command: t.Sequence[str]) -> str:
     """Return the version whose directory holds the database node's program; "" if it is in none."""
     program = dict(zip(command, command[1:])).get(NODE_EXECUTABLE) or (command[0] if command else "")
     return next(filter(parse_release, reversed(PurePosixPath(program).parts[:-1])), "")
+
+
+def add_library_path(environment: t.Mapping[str, str], executable: str) -> dict[str, str]:
+    """Return the variables of a node up to 5.x, which needs its own directory on the library path.
+
+    A path that the task sets stays as it is, unless the node's library for projections would not be found with it.
+    """
+    home = os.path.dirname(executable)
+    variables = {LIBRARY_PATH: home, **environment}
+
+    def has_library(folder: str) -> bool:
+        return os.path.isfile(os.path.join(folder, _JAVASCRIPT_LIBRARY))
+
+    folders = str(variables[LIBRARY_PATH]).split(":")
+    if has_library(home) and not any(map(has_library, folders)):
+        variables[LIBRARY_PATH] = ":".join([*filter(None, folders), home])
+    return variables
 
 
 def keeps_anything(request: ServiceOptions) -> bool:
@@ -63,8 +83,7 @@ def follow_unit(request: ServiceOptions, unit: Installed) -> tuple[ServiceOption
     if VERSION in parts and is_other_version(request, unit.command):
         return followed, True  # another version may need other variables and directories
     followed = follow_command(followed, unit.command)
-    # The library path of an old node follows from its program, unless the task sets it.
-    with_library_path = {"LD_LIBRARY_PATH": str(PurePosixPath(followed.executable).parent), **request.environment}
+    with_library_path = add_library_path(request.environment, followed.executable)
     is_interrupted = unit.has_environment_file != bool(unit.environment)  # between the variables and the unit
     differs = is_interrupted or unit.environment not in (request.environment, with_library_path)
     has_new_variables = ENVIRONMENT in parts and differs

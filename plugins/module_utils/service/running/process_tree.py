@@ -17,7 +17,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, keyed, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import mono, server_start
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
@@ -165,12 +165,12 @@ def read_process_options(pid: int, kind: str = "database", source: Path | None =
 
 def is_node(pid: int) -> bool:
     """Tell whether a process runs a server's program, under whichever service."""
-    return any(map(server_start.is_node_program, procfs.command_line(pid)[:2]))
+    return any(map(server_start.is_node_program, mono.skip_runtime(procfs.command_line(pid))[:2]))
 
 
 def find_config_file(pid: int) -> str | None:
     """Return the file that the command line of any process chooses; for a node also its default file."""
-    words = procfs.command_line(pid)
+    words = mono.skip_runtime(procfs.command_line(pid))
     path = server_start.parse_config_argument(words)
     if not path and any(map(server_start.is_node_program, words[:2])):
         path = server_start.read_process(pid).find_config()

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import d
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, OptionSet, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import mono
 
 OPTION_VARIABLE = re.compile(
     f"(?:{'|'.join(server_traits.traits(server_traits.SAMPLES[-1]).prefixes)})_*(.+)", re.IGNORECASE
@@ -34,6 +35,7 @@ _LAST, _BEFORE = (
 )
 # Program of a node -> what it reads where nothing else is chosen, as by the vendor's packages: the first that exists.
 DEFAULT_FILES = {_BEFORE.executable: [_BEFORE.config], _LAST.executable: [_LAST.config, _BEFORE.config]}
+DEFAULT_FILES[mono.ASSEMBLY] = DEFAULT_FILES[mono.LAUNCHER]
 
 
 @dataclass
@@ -130,7 +132,7 @@ class Start:
 def read_process(pid: int) -> Start:
     """Read how a running server was started, without the interpreter before a node's program."""
     start = Start(environment=procfs.environment(pid), directory=procfs.directory(pid) or "/")
-    words = procfs.command_line(pid)
+    words = mono.skip_runtime(procfs.command_line(pid))
     if words[1:] and is_node_program(words[1]):
         words = words[1:]
     if words:
@@ -175,7 +177,7 @@ def parse_config_argument(command: t.Sequence[str]) -> str | None:
 
 
 def skip_program(command: t.Sequence[str]) -> list[str]:
-    return list(itertools.dropwhile(lambda word: not word.startswith("-"), command))
+    return list(itertools.dropwhile(lambda word: not word.startswith("-"), mono.skip_runtime(command)))
 
 
 def _read_keys(text: str, path: str) -> list[str]:
@@ -193,7 +195,7 @@ def _choose_option_sets(
     """Choose the option sets that know the most of a server's options: nothing says which version a process is."""
     given = _normalize_names(names, environment, arguments)
     newest = option_set(kind, VERSIONS[-1])  # it has all options of those before
-    if kind == "manager" or (not executable and all(map(newest.find, given))):
+    if kind == "manager" or executable == mono.ASSEMBLY or (not executable and all(map(newest.find, given))):
         return [newest]
     later = [version for version in reversed(server_traits.SAMPLES) if not server_traits.traits(version).managers]
     sets = [newest, *(option_set(kind, version) for version in later)]

@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host import pro
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     discovery,
+    mono,
     process_tree,
     server_start,
 )
@@ -145,6 +146,8 @@ def _refuse_unfit(unit: str, pid: int) -> None:
 def guess_version(program: str) -> str:
     """Return the newest version that has a program of this name, to read the options of an unknown version."""
     name = os.path.basename(program)
+    if name == mono.ASSEMBLY:
+        return server_traits.find_newest_sample(server_traits.LEGACY)
     return [version for version in server_traits.SAMPLES if name in ("", server_traits.traits(version).executable)][-1]
 
 

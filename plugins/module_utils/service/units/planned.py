@@ -18,7 +18,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
     Shell,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import ADOPT, OWN_SERVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import (
+    ADOPT,
+    OWN_SERVICE,
+    WITHOUT_SYSTEMD,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
@@ -117,6 +121,8 @@ def explain_port_holder(pid: int) -> tuple[str, str] | None:
             f"{service.title} runs a database node with its data in {directory}, which",
             f"{warning}. {Remedy('To take it over', foreign_services.TAKE_OVER)}",
         )
+    if not systemd.BOOTED.is_dir():
+        without_service = f"Plan another port, or move its data. {WITHOUT_SYSTEMD}"
     kind = f"without a service of its own, below {service.unit}," if service else "without a service"
     return f"{procfs.describe(pid)} is a database node {kind} with its data in {directory}, which", without_service
 

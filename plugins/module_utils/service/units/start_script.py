@@ -35,7 +35,7 @@ _SEPARATORS = frozenset(";&|")
 _BEFORE_A_COMMAND = ("then", "else", "do", "{", "export", "env", "nohup")
 # Programs that run the command among their arguments, with the same variables and in the same directory.
 _PLAIN_LAUNCHERS = ("chrt", "ionice", "nice", "numactl", "prlimit", "setsid", "stdbuf", "taskset")
-_LAUNCHERS = (*_PLAIN_LAUNCHERS, "runuser", "setpriv")
+_LAUNCHERS = (*_PLAIN_LAUNCHERS, "runuser", "setpriv", "mono", "mono-sgen")
 _ALL_EXPORT = re.compile(r"([-+])(?:[a-z]*a[a-z]*|o allexport)(?: |$)")
 
 # A value that means the same with and without quotes. Only such variables may occur in a plain script.
