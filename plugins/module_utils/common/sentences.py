@@ -17,9 +17,11 @@ OWN_SERVICE = (
     "Give the node a systemd service of its own first, one host at a time, as the guide 'Taking over an "
     "existing cluster' shows"
 )
+_IMPORT = Remedy("Then, limited to that host", Playbook("backup_import", {"import_path": "/srv/copy"}))
 WITHOUT_SYSTEMD = (
     "This host has no systemd, so take_over and migrate cannot control its node. Deploy a new cluster on other hosts, "
-    "stop this node, and copy its data directory to one of them. Then run the playbooks backup_import and restore there"
+    f"stop this node, and copy its data directory to /srv/copy on one of them. {_IMPORT}. It prints the command for "
+    "the restore"
 )
 EMPTY_HINT = (
     "To start a host without its data and replicate from scratch, if the other nodes have quorum: -e start_empty=<host>"

@@ -6,7 +6,12 @@ from __future__ import annotations
 
 import re
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Playbook,
+    Problem,
+    ProblemFacts,
+    Remedy,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import FULL
 
@@ -30,7 +35,7 @@ SUDO_RS = (
     "If the host's sudo is sudo-rs, as on Ubuntu 26.04, Ansible does not recognize its password prompt: "
     "set ansible_become_exe: sudo.ws, which is the original sudo there"
 )
-PYTHON_OLD, _OLDEST_PYTHON = "python-old", (3, 9)
+_OLDEST_PYTHON = (3, 9)
 _PRINT_PYTHON = """-c 'import sys; print("Python %d.%d.%d " % sys.version_info[:3] + sys.executable)'"""
 
 
@@ -53,7 +58,7 @@ def report_old_python(path: str, version: str) -> Problem:
         "Set ansible_python_interpreter to a newer Python with PyYAML. 'Old hosts' in the guide 'Installation' shows "
         "how to add one without changing the system's"
     )
-    return Problem(PYTHON_OLD, text, hint)
+    return Problem("python-old", text, hint)
 
 
 def explain_failed_look(reason: str, output: str) -> Problem:
@@ -70,6 +75,11 @@ def explain_failed_look(reason: str, output: str) -> Problem:
     text = f"the host answers, but could not be inspected: {found} ({reason.partition('. ')[0]})"
     hint = ". ".join(_FAULTS[fault][1] for fault in faults)
     return Problem("not-looked-at", text, hint, remedies=[Remedy("Then, if its node is down", Playbook("start"))])
+
+
+def report_unfit_host(reason: ProblemFacts) -> Problem:
+    """Report a machine on which no module runs, for a known reason."""
+    return Problem("not-looked-at", f"the host answers, but could not be inspected: {reason['text']}", reason["hint"])
 
 
 def report_sudo_rs(reason: str) -> Problem:

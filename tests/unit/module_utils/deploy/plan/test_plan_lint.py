@@ -489,7 +489,13 @@ WRONG = [
     # the size of the cluster
     pytest.param(machines(count=2), ["even-cluster"], ["2 voting nodes"], "use 3 nodes", id="two"),
     pytest.param(machines(count=4), ["even-cluster"], ["4 voting nodes"], "use 5 nodes", id="four"),
-    pytest.param(machines(count=1), ["cluster-of-one"], ["never answers GET /gossip"], "three", id="one"),
+    pytest.param(
+        {"node1": {**machines()["node1"], "eventstore_int_ip": "0.0.0.0", "eventstore_cluster_mode": "nodes"}},
+        ["cluster-of-one"],
+        ["no address to query"],
+        "eventstore_int_ip",
+        id="one",
+    ),
     pytest.param(
         machines(node2=database(ClusterSize=5)),
         ["cluster-size"],
