@@ -123,8 +123,8 @@ class Start:
         return None
 
     def resolve_program(self, program: str) -> str:
-        """Resolve the path of a program as a shell would."""
-        if "/" in program:
+        """Resolve the path of a program as a shell would, and that of an assembly as Mono would."""
+        if "/" in program or program == mono.ASSEMBLY:
             return os.path.normpath(os.path.join(self.directory, program))
         return shutil.which(program, path=self.environment.get("PATH")) or program
 
