@@ -117,7 +117,7 @@
           - "The inventory is in {{ adopt_path }}. Read its first lines, then check
             {{ 'what' if __adopt_is_unmanaged | bool else 'that nothing' }} would change:"
           - ansible-playbook eventstore.cluster.{{ adopt_next }} -i {{ adopt_path }} --check --diff{{
-            '' if adopt_group == 'eventstore' else ' -e eventstore_inventory_group=' ~ adopt_group }}
+            '' if adopt_group in ['eventstore', 'all', 'ungrouped'] else ' -e eventstore_inventory_group=' ~ adopt_group }}
       vars:
         adopt_next: "{{ 'take_over' if ansible_play_hosts | map('extract', hostvars, ['adopt_found', 'servers']) | flatten | selectattr('service', 'defined')
           else 'site' }}"

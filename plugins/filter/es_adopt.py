@@ -41,7 +41,7 @@ options:
     default: ""
     version_added: 2.1.0
   group_name:
-    description: The group of the cluster. Any other than V(eventstore) becomes a child of that group.
+    description: The group of the cluster. It gets the variables, and its adopted hosts also join V(eventstore).
     type: str
     default: eventstore
     version_added: 2.10.0
@@ -93,12 +93,28 @@ def es_adopt(
     )
     known = {**shared, **next(iter(group["hosts"].values()), {})}
     unknown = [line for line in dict.fromkeys(unknown) if line.partition(":")[0] not in known]
+    if group_name not in ("eventstore", "all", "ungrouped"):
+        members = hostvars[hosts[0]].get("groups", {}).get("eventstore", ()) if hosts else ()
+        inventory = _lay_out_group(_to_plain(group_name), group, hosts, members)
+        if left_out := ", ".join(host for host in hosts if host not in group["hosts"]):
+            unknown.append(f"If you use another inventory with this one, remove {left_out} from its group {group_name}")
     lines = [*(f"- {' '.join(line.split())}" for line in unknown), *format_problem_lines(differing)]
     comments = "".join(f"# {line}\n" for line in lines)
-    if group_name != "eventstore":  # its variables must not reach the other clusters of an inventory
-        inventory = {"eventstore": {"children": {_to_plain(group_name): group}}}
     text = yaml.safe_dump(inventory, sort_keys=False, allow_unicode=True, width=120)
     return f"# Made from the running cluster. Not known, to be checked by you:\n{comments}---\n{text}"
+
+
+def _lay_out_group(name: str, group: t.Any, hosts: t.Sequence[str], members: t.Sequence[str]) -> dict[str, t.Any]:
+    """Return an inventory that keeps the cluster's variables in its own group, away from other clusters.
+
+    It may be loaded together with the given inventory, in which that group has ``hosts``, and eventstore ``members``.
+    As a child of eventstore, the group could then make a loop, or bring back a host that was left out.
+    """
+    may_be_parent = bool(members) and set(members) <= set(hosts)
+    if set(hosts) <= set(group["hosts"]) and not may_be_parent:
+        return {"eventstore": {"children": {name: group}}}
+    variables = {"ansible_group_priority": 2, **group.get("vars", {})}  # they override those of eventstore
+    return {"eventstore": {"hosts": {host: {} for host in group["hosts"]}}, name: {**group, "vars": variables}}
 
 
 def _add_kept_variables(group: t.Any, kept: t.Mapping[str, dict[str, t.Any]], *, has_ca: bool) -> dict[str, t.Any]:

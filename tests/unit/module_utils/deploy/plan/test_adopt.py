@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ansible.inventory.helpers import get_group_vars
 from ansible.inventory.manager import InventoryManager
 from ansible.parsing.dataloader import DataLoader
 
@@ -216,6 +217,27 @@ def test_a_cluster_with_a_group_of_its_own_shares_no_variable_with_another(tmp_p
     assert inventory.get_groups_dict()["old"] == list(HOSTS)
     assert inventory.groups["eventstore"].get_vars() == {}
     assert inventory.groups["old"].get_vars() == {**BASE_SAID, "ansible_user": "old"}
+
+
+@pytest.mark.parametrize("spare", [[], ["spare"]])
+@pytest.mark.parametrize("name", ["all", "ungrouped", "db", "parent"])
+def test_any_group_loads_and_a_host_without_servers_stays_out(tmp_path: Path, name: str, spare: list[str]) -> None:
+    found = {**running({host: {**BASE, **own} for host, own in HOSTS.items()}), **dict.fromkeys(spare, ())}
+    given, adopted = tmp_path / "hosts.yml", tmp_path / "adopted.yml"
+    children = {"eventstore": {"hosts": dict.fromkeys(HOSTS)}} if name == "parent" else {}
+    other = {} if children else {"eventstore": {"vars": {"eventstore_version": "26.0.3"}}}
+    given.write_text(yaml.safe_dump({name: {"hosts": dict.fromkeys(found), "children": children}, **other}))
+    groups = InventoryManager(DataLoader(), [str(given)]).get_groups_dict()
+    hostvars = {host: {"adopt_found": {"servers": servers}, "groups": groups} for host, servers in found.items()}
+    adopted.write_text(es_adopt(list(found), hostvars, group_name=name))
+    for sources in ([given, adopted], [adopted]):
+        inventory = InventoryManager(DataLoader(), parse=False)
+        assert all(inventory.parse_source(str(source)) for source in sources)
+        hosts = inventory.groups["eventstore"].get_hosts()
+        assert [host.name for host in hosts] == list(HOSTS)
+        assert get_group_vars(hosts[0].get_groups()) == BASE_SAID
+    if name in ("db", "parent"):
+        assert inventory.get_groups_dict()[name] == list(HOSTS)
 
 
 def test_a_variable_is_common_only_if_every_host_has_its_value() -> None:
