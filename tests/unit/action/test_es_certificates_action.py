@@ -93,7 +93,7 @@ def test_a_key_is_replaced_only_if_it_is_unusable_due_or_given(controller: Contr
 
 def test_a_faulty_folder_installs_nothing_and_a_check_needs_no_fence(controller: Controller, monkeypatch) -> None:
     problems = [Problem(checks.ENDS_SOON, "advice", ""), Problem("certificate-missing", "fault", "")]
-    controller.folder.problems = lambda _lone_name: problems
+    controller.folder.problems = lambda **_how: problems
     with pytest.raises(TaskFailure, match="fault") as refusal:
         controller.run()
     problems.pop()
@@ -104,6 +104,13 @@ def test_a_faulty_folder_installs_nothing_and_a_check_needs_no_fence(controller:
     monkeypatch.setattr(es_certificates, "require_cryptography", mock.Mock(side_effect=TaskFailure("install")))
     with pytest.raises(TaskFailure, match="install"):
         controller.run(state="checked")
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_a_node_counts_as_single_before_it_is_deployed(controller: Controller, count: int) -> None:
+    controller.plan = {**controller.plan, "endpoints": controller.plan["endpoints"][:count]}
+    controller.run(state="checked")
+    controller.folder.problems.assert_called_once_with(is_single=count == 1)
 
 
 def test_only_a_promotion_changes_the_common_name_while_hosts_are_unseen(controller: Controller) -> None:
@@ -166,11 +173,3 @@ def test_the_certificates_of_a_task_take_the_place_of_the_plan(
     assert controller.list_keys(is_windows=is_windows, directory="/a", state="tried", key="own") == ["own"]
     with pytest.raises(TaskFailure, match="directory"):
         controller.run(is_windows=True)
-
-
-@pytest.mark.parametrize(("nodes", "name"), [([], None), ([{"is_ours": True}], "")])
-def test_a_deployed_single_node_may_have_no_common_name(controller: Controller, nodes: list, name: str | None) -> None:
-    controller.plan = {**controller.plan, "endpoints": controller.plan["endpoints"][:1]}
-    controller.looks = {"es1": {"deployed": {"nodes": nodes}}}
-    controller.run(state="checked")
-    controller.folder.problems.assert_called_once_with(name)

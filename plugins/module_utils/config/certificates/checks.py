@@ -109,8 +109,8 @@ class Cluster:
     """All nodes with what they trust; ``now``: seconds since 1970.
 
     ``authorities``: the certificates of each file of their folder, of which only the first counts. ``signer``:
-    thumbprint of the CA that signs for machines that are not among the nodes. ``lone_name``: the common name with which
-    a single node already runs, which may be empty.
+    thumbprint of the CA that signs for machines that are not among the nodes. ``is_single``: the cluster has only one
+    node, which no other needs to accept.
     """
 
     version: str
@@ -118,7 +118,7 @@ class Cluster:
     authorities: t.Mapping[str, tuple[Seen, ...]]
     nodes: tuple[Node, ...]
     signer: str = ""
-    lone_name: str | None = None
+    is_single: bool = False
 
     @property
     def roots(self) -> tuple[Seen, ...]:
@@ -341,7 +341,7 @@ def _check_own_name(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
     text = f"from 23.10 on, other nodes do not accept it as a node: its certificate {fault}"
     if server_traits.traits(cluster.version).shared_name:
         yield Problem(NAME, text, f"Replace it before an upgrade. {HINT_OF_NAME}")
-    elif cluster.lone_name == node.leaf.common_name:
+    elif cluster.is_single:
         yield Problem(NAME, text, f"Replace it before you add nodes. {HINT_OF_NAME}")
     else:
         yield Problem(DENIED, text, HINT_OF_NAME)

@@ -165,7 +165,7 @@ def is_refused_on_host(folder: Path, form: Form, version: str = VERSION, *, has_
     return bool(fault or server_rules.find_faults(files, version, form.reserved, has_peers=has_peers))
 
 
-def ask_site(folder: Path, form: Form, version: str = VERSION, lone_name: str | None = None) -> set[str]:
+def ask_site(folder: Path, form: Form, version: str = VERSION, *, is_single: bool = False) -> set[str]:
     """Return the codes of the problems that the controller finds in these files."""
     write(folder / "es1", form)
     (folder / "es1/ca").rename(folder / "ca")
@@ -176,8 +176,8 @@ def ask_site(folder: Path, form: Form, version: str = VERSION, lone_name: str | 
         "eventstore_int_ip": IP,
         "eventstore_database_options": {name: value for name, value in options.items() if value},
     }
-    found = Folder(str(folder), plan({"es1": variables}), lambda path: Path(path).read_bytes()).problems(lone_name)
-    return {problem.code for problem in found}
+    given = Folder(str(folder), plan({"es1": variables}), lambda path: Path(path).read_bytes())
+    return {problem.code for problem in given.problems(is_single=is_single)}
 
 
 @pytest.mark.parametrize("name", FORMS)
@@ -213,14 +213,15 @@ def test_before_23_10_a_name_with_an_underscore_works_and_site_warns(tmp_path: P
     assert ask_site(tmp_path / "3", form, "23.6.0") == {checks.NAME}
 
 
-def test_a_single_node_keeps_the_name_with_which_it_runs(tmp_path: Path) -> None:
+def test_a_single_node_may_have_a_name_that_no_other_would_accept(tmp_path: Path) -> None:
     assert not is_refused_on_host(tmp_path / "1", FORMS["underscore"], has_peers=False)
     assert is_refused_on_host(tmp_path / "2", FORMS["reserved-underscore"], has_peers=False)
-    assert ask_site(tmp_path / "3", FORMS["underscore"], lone_name="orders_node") == {checks.NAME}
+    assert ask_site(tmp_path / "3", FORMS["underscore"], is_single=True) == {checks.NAME}
+    assert checks.REFUSED in ask_site(tmp_path / "4", FORMS["reserved-underscore"], is_single=True)
 
 
-def test_a_single_node_keeps_a_certificate_without_a_subject(tmp_path: Path) -> None:
-    assert ask_site(tmp_path, FORMS["no-subject"], lone_name="") == {checks.NAME}
+def test_a_single_node_may_have_a_certificate_without_a_subject(tmp_path: Path) -> None:
+    assert ask_site(tmp_path, FORMS["no-subject"], is_single=True) == {checks.NAME}
 
 
 @pytest.mark.parametrize(
