@@ -376,6 +376,14 @@ codes:
       Schedule an outage. Run playbook `stop` with `-e stop_cluster=<cluster name>`, and then playbook `site`.
       If the change is a mistake, revert it in the inventory.
 
+  checkpoint-beyond-stream:
+    severity: [upgrade-notice]
+    meaning: >-
+      The checkpoint of a subscription group is beyond the last event of its stream, as a replay of parked messages can
+      leave it before 5.0.1. Under a new leader, the group skips unacknowledged events.
+    remedy: >-
+      Delete the group, and create it again from the first event that its consumers have not handled.
+
   checksum-missing:
     severity: [inventory]
     meaning: >-

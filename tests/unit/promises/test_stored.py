@@ -333,8 +333,11 @@ def test_the_name_of_a_restore_has_its_position() -> None:
 
 
 def open_upgrade_note(path: Path) -> None:
+    if path.parent.name == "2.11.0":
+        assert parse_note(path.read_text("utf-8")).disabled == ["$by_category", "$streams"]
+        return
     noted = ("24.10.14", "26.0.4", ["$streams", "order-count"], 1419, "2026-12-31T17:33:00Z")
-    assert parse_note(path.read_text("utf-8")) == (*noted, "20261231T173239Z-es1-database")
+    assert parse_note(path.read_text("utf-8")) == (*noted, "20261231T173239Z-es1-database", None)
 
 
 def open_stop_note(path: Path) -> None:
