@@ -240,6 +240,14 @@ codes:
       Bring back the hosts that could not be read, or scavenge the other nodes if they still have erased events.
       Otherwise let the node replicate from scratch with `start_empty`, or restore a backup.
 
+  cannot-replicate:
+    severity: [warning]
+    meaning: >-
+      The leader runs 22.10 or later, and this node an older version. It stops replicating at the end of the current
+      chunk, but still calls itself a follower. Playbook `status` does not count it as in sync.
+    remedy: >-
+      Finish the upgrade with `rolling_upgrade`. Until then, stop no other node.
+
   cannot-resign:
     severity: [refusal]
     meaning: >-

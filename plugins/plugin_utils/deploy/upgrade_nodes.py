@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import note_switchover
 
 if t.TYPE_CHECKING:
     import ssl
@@ -85,7 +86,8 @@ class Nodes:
             if node.own and node.own.node_priority == handover.LAST:  # left by a switchover that was killed
                 post(node, handover.PRIORITY.format(0))
         done = handover.hand_over(self._look, post, [node.key for node in wanted], protect)
-        show(f"{done.after}, which runs {version}, is the leader in place of {done.before}")
+        show(f"{done.describe()}. It runs {version}")
+        note_switchover(done.before.partition("/")[0], done.watched)
         return [*warnings, *done.warnings]
 
     def _log_in(self, cluster: ClusterView) -> handover.Post:

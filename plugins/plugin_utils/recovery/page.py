@@ -17,6 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_reachability import ENDS_NOW_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import (
     Watched,
+    describe_switchover,
     describe_watched,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts, MemberFacts
@@ -311,6 +312,9 @@ def _lay_out_timeline(turns: t.Sequence[tuple[str, Watched]]) -> list[View]:
 def _describe_restart(who: str, watched: Watched, began: datetime, offset_s: float, scale: float) -> View:
     alarming = set(list_write_loss_alarms(watched))
     said = [{"text": line, "tone": BAD if line in alarming else PLAIN} for line in describe_watched(watched)]
+    if "switchover" in watched:
+        summary, *incidents = describe_switchover(watched["switchover"])
+        said = [{"text": summary, "tone": PLAIN}, *({"text": line, "tone": BAD} for line in incidents), *said]
     label, bars, since = [], [], 0.0
     for name, tone, mark in _PARTS:  # of a span in which no restart was seen only the last
         until = t.cast("float | None", watched.get(mark))

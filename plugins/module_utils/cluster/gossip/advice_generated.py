@@ -7,6 +7,7 @@ from __future__ import annotations
 ADVICE = frozenset(
     {
         "auto-scavenge-off",
+        "cannot-replicate",
         "certificate-ends-soon",
         "clock-skew",
         "default-password",
