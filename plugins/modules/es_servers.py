@@ -122,6 +122,11 @@ containers:
   type: list
   elements: str
   version_added: 2.3.0
+without_systemd:
+  description: What to do about a node that others have started on a host without systemd; empty if there is none.
+  returned: without O(nodes)
+  type: str
+  version_added: 2.11.0
 stopped:
   description: Other services that are enabled and do not run their node, with the directory of its data.
   returned: without O(nodes)
