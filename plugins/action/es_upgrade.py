@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     EventStoreError,
     FormatError,
     GossipError,
+    HostError,
     Playbook,
     Remedy,
     read_remedy,
@@ -372,7 +373,7 @@ class ActionModule(HostAction):
             node = Node(leader.name, machine["nodes"][0]["config"], place.db, place.index, address)
             with visit_host(self, host) as visitor, migration.open_source(visitor, node, lambda: login) as source:
                 return source.ask(requests)[0]
-        except (ModuleFailed, AnsibleError) as error:
+        except (ModuleFailed, AnsibleError, HostError) as error:
             return 0, str(error)
 
     def _finish(self) -> Result:

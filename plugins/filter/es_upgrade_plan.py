@@ -87,6 +87,8 @@ def es_upgrade_plan(
     today = datetime.now(timezone.utc).date()
     advice = support.check_vendor_support(versions, today, hint=support.name_supported_releases(today))
     new = format_problem_lines([problem.facts() for problem in advice if problem.text not in told])
+    if found["hops"]:  # for the HTML report
+        found["overview"]["state"] += [problem.text for problem in advice if problem.text not in told]
     # As the lines above them, which fit next to what Ansible puts before them.
     return {
         **found,

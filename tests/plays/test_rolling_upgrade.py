@@ -67,7 +67,7 @@ def state(site: Site) -> dict[str, object]:
     return {"files": files, "pids": {each.pid for each in site.processes("")}}
 
 
-PLANNED = ["Hop 1 of 1: 4.0.3 -> 4.1.4, rolling, followers first, leader last", "ONE WAY", "Stop all pro"]
+PLANNED = ["Hop 1 of 1: 4.0.3 -> 4.1.4, rolling, followers first, leader last", "ONE WAY", "Projections can"]
 # What the planner says is the same without managers.
 ONE_MODE = pytest.mark.parametrize("site", ["managers"], indirect=True)
 

@@ -331,7 +331,8 @@ def test_the_report_is_the_plan(cluster: Cluster, tmp_path: Path) -> None:
     path = tmp_path / "plan.html"
     cluster.run("plan", "4.1.4", "20.10.6", eventstore_report=str(path))
     head, first, second = re.split(r"<h2>Hop \d of 2", path.read_text())
-    assert ("Hop 2 stops all nodes" in head, "playbook migrate" in head) == (True, True)
+    for text in ("Hop 2 stops all nodes", "need changes for 5.0.11, 20.10.6", "playbook migrate"):
+        assert text in head
     for text in ("Projections pause", "version 2 of the file indexmap", "Update TCP clients"):
         assert first.count(text) == 1
     for text in ("No reads or writes", "guide_legacy.rst#client-applications", "ExtHttpPort", "anonymous-access"):

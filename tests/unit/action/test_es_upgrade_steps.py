@@ -30,7 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.an
 from ansible_collections.eventstore.cluster.plugins.modules import es_upgrade as module
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import files, migration
 
 OLD, NEW = "24.10.14", "26.0.4"
 NOTE = Note(OLD, NEW, ["p"], 100)
@@ -314,3 +314,22 @@ def test_the_module_passes_check_mode_on(tmp_path: Path, monkeypatch: pytest.Mon
     monkeypatch.setattr(module, "finish", lambda _module, work: work())
     module.main()
     assert (make.call_args.kwargs["supports_check_mode"], (tmp_path / "note").exists()) == (True, not check)
+
+
+def test_the_password_is_sent_from_the_leaders_own_host(play: Play, monkeypatch: pytest.MonkeyPatch) -> None:
+    play.nodes.return_value.find_leader.return_value = SimpleNamespace(name="es2/database")
+    monkeypatch.setattr(upgrade_scan, "call_on", call := Mock(return_value=[(200, "linux")]))
+    given: Result = {"eventstore_admin_password": "set"}
+    send = play.make("turn", **given)._send_to_leader
+    assert send("GET", "/p") == (200, "linux")
+    _action, host, _function, *arguments = call.call_args.args
+    assert (host, arguments) == ("es2", ["10.0.0.2:2113", ("admin", "set"), [("GET", "/p")]])
+
+    play.plan["hosts"] = {"es2": {**PLAN["hosts"]["es2"], "platform": "windows"}}
+    source = Mock(ask=Mock(side_effect=[[(200, "windows")], AnsibleConnectionFailure("no route")]))
+    monkeypatch.setattr(es_upgrade, "visit_host", lambda _action, host: contextlib.nullcontext(host))
+    monkeypatch.setattr(migration, "open_source", opened := Mock(return_value=contextlib.nullcontext(source)))
+    send = play.make("turn")._send_to_leader
+    assert [send("GET", "/p") for _answer in range(2)] == [(200, "windows"), (0, "no route")]
+    host, node, login = opened.call_args.args
+    assert (host, node.address, login()) == ("es2", "10.0.0.2:2113", ("admin", "changeit"))

@@ -164,8 +164,8 @@ PROJECTIONS_REPLAY = Obstacle(
         "projection-replays",
         "They have read beyond their last checkpoint, so the new version replays the log from there. With invalid "
         "metadata in it, that can write links twice and end in a fault",
-        "Disable them on the old server just before the upgrade, which writes a checkpoint, and enable them "
-        "afterwards. See guide_upgrade.rst#stopping-the-projections",
+        "If the log has such metadata (metadata-invalid) or was not checked, disable them just before the hop, which "
+        "writes a checkpoint, and enable them afterwards. See guide_upgrade.rst#stopping-the-projections",
     ),
     "projection",
     "3.0.0",
