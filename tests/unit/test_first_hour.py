@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import support
 
@@ -94,3 +95,16 @@ def test_the_layouts_of_the_vendors_guide_are_planned() -> None:
     several_nodes, two_interfaces = (yaml.safe_load(block)["hosts"] for block in blocks)
     for hosts in (several_nodes, two_interfaces):
         assert plan({name: variables | own for name, own in hosts.items()})["problems"] == []
+
+
+def test_no_printed_inventory_deploys_a_version_with_an_advisory() -> None:
+    """The vendor's old cluster needs no exception, because the table has no advisory for 5.x or earlier."""
+    printed = set()
+    for pattern in ("README.md", "docs/**/*.rst", "examples/**/*.yml", "examples/**/*.md", "roles/*/README.md"):
+        for path in ROOT.glob(pattern):
+            versions = re.findall(r"""eventstore_version[:=] *["']?(\d+\.\d+\.\d+)""", path.read_text("utf-8"))
+            printed.update((path.relative_to(ROOT).as_posix(), version) for version in versions)
+    assert (DEPLOY, read_inventories(DEPLOY)[0]["eventstore_version"]) in printed
+    for defect in support.DEFECTS:
+        if defect.is_advisory:
+            assert [name for name, version in printed if defect.affects(Version.parse(version))] == [], defect.text
