@@ -11,6 +11,7 @@ A story that follows one of the six chapters of the manual takes them from a ``C
 from __future__ import annotations
 
 import json
+import os
 import re
 import shutil
 import sys
@@ -22,6 +23,7 @@ import yaml
 
 from tests.doubles.hosts.company import (
     ADDRESSES,
+    HERE,
     HOME,
     JUMP,
     NODES,
@@ -32,6 +34,7 @@ from tests.doubles.hosts.company import (
     run,
     serve_storage,
 )
+from tests.plays.migration_story import follow_migration_guide
 from tests.plays.reader import PASSWORDS, Chapter, Reader, read_blocks, read_commands
 
 DEPLOY = (ROOT / "docs/docsite/rst/guide_deploy.rst").read_text(encoding="utf-8")
@@ -124,6 +127,14 @@ def read_node_pids() -> set[tuple[str, str]]:
     return {(host, on(host, "systemctl show --property MainPID es-orders-database")) for host in ADDRESSES}
 
 
+def offer_update() -> None:
+    """Give the hosts a local package repository, with an update for es1 that needs a reboot."""
+    publish = ("env", f"PATH={HERE}:{os.environ['PATH']}", "molecule/patch/repository.sh")
+    run(*publish, 1, "es1")
+    on("es1", "apt-get update && apt-get install --yes lab-library")
+    run(*publish, 2, *ADDRESSES)
+
+
 def operate(reader: Reader, chapter: Chapter) -> None:
     """Change an option, restart the nodes, move the leader and patch the hosts."""
     assert "3 of 3 nodes in sync" in reader.enter(chapter.take(".status "))
@@ -140,9 +151,6 @@ def operate(reader: Reader, chapter: Chapter) -> None:
     reader.enter(chapter.take("move_leader_to=es2"))
     assert json.loads(request(NODES[1], "/info")[1])["state"] == "leader"
 
-    run("molecule/patch/repository.sh", 1, *ADDRESSES)
-    on("es1", "apt-get update && apt-get install --yes lab-library")
-    run("molecule/patch/repository.sh", 2, *ADDRESSES)
     for words, version in (("--check", "1"), (".patch ", "2")):
         reader.enter(chapter.take(words))
         assert on("es1", "dpkg-query --show lab-library").split() == ["lab-library", version]
@@ -153,6 +161,7 @@ def follow_first_chapters(venv: str) -> None:
     reader = Reader(Company(), venv)
     chapters = [Chapter(name) for name in ("guide_safety", "guide_requirements", "guide_deploy", "guide_options")]
     _safety, requirements, deploying, operation = chapters
+    offer_update()
     install_collection(reader, requirements)
     requirements.skip("eventstore_rclone_archive", "the story 'repository' uses it")
 
@@ -285,6 +294,7 @@ STORIES = {
     "undo": follow_undo_guide,
     "repository": follow_repository_guide,
     "deployment": follow_first_chapters,
+    "migration": follow_migration_guide,
 }
 
 if __name__ == "__main__":
