@@ -40,6 +40,7 @@ sections:
       - problems
       - details
       - repository_reference
+      - migration_reference
       - metrics
       - modules
       - porting_guide
