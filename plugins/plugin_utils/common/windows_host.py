@@ -13,7 +13,6 @@ import shlex
 import sys
 import time
 import typing as t
-import weakref
 from dataclasses import dataclass, field
 
 from ansible.errors import AnsibleError
@@ -37,7 +36,6 @@ _LIBRARIES = {"winrm": ("winrm", "pywinrm"), "psrp": ("pypsrp", "pypsrp")}
 # Windows counts each command of an open WinRM shell against a quota of 1,500 for the user, who may have several shells.
 # Ansible recovers from that only from 2.18 on, and only with pywinrm 0.5.0 (ansible/ansible#83656).
 COMMANDS_PER_SHELL = 250
-_commands_of_connection: weakref.WeakKeyDictionary[object, int] = weakref.WeakKeyDictionary()
 
 
 def encodes_commands(transport: str, core: str) -> bool:
@@ -340,8 +338,9 @@ class WindowsHost:
         if self._transport != "winrm":
             return
         connection = self.action.connection
-        _commands_of_connection[connection] = _commands_of_connection.get(connection, 0) + 1
-        if _commands_of_connection[connection] % COMMANDS_PER_SHELL == 0:
+        # Kept on the connection, because a task can use it through several instances of this class.
+        connection.es_commands = getattr(connection, "es_commands", 0) + 1
+        if connection.es_commands % COMMANDS_PER_SHELL == 0:
             connection.close()  # reset() would leave the shell open on the host
 
     def _hide_output(self) -> t.ContextManager[None]:
