@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # Brings a cluster of 5.x or earlier to a new one on other hosts. Run it for the group of the new cluster. Without options it only prepares and rehearses, while
-# the old cluster runs. The old data are only read. After an interruption, run the same command again.
+# the old cluster runs. The old data are only read. After an interruption, run the same command again. A switch or a return that fails is rolled
+# back, if that loses no event.
 #   eventstore_migrate_from          the group of the old cluster
 #   -e stop_cluster=<old name>       switches: stops the old cluster for good, copies the rest, and starts the new one
 #   -e accept_loss=<codes>           switches although these findings lose data
 #   -e migrate_back=true             returns to the old cluster; with stop_cluster=<new name> also if clients have written to the new one
-#   -e lost=<hosts>                  hosts that never return; they are left out
+#   -e lost=<hosts>                  hosts that never return, or whose nodes cannot start; they are left out
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
@@ -33,20 +34,17 @@
       run_once: true
       no_log: true # the plan holds every option, secret ones too
 
-    - name: Collect the state of each host
-      eventstore.cluster.es_migrate: {step: inspect}
+    - name: Take the steps
+      ansible.builtin.import_tasks: tasks/migrate_steps.yml
 
-    - name: Decide what this run has to do
-      eventstore.cluster.es_migrate: {step: decide}
-      register: __migrate_decided
+    - name: Check whether a step has failed
+      eventstore.cluster.es_migrate: {step: review}
+      register: __migrate_review
       run_once: true
 
-    - name: Include a task for each step
-      ansible.builtin.include_tasks: tasks/migrate_step.yml
-      loop: "{{ __migrate_decided.tasks }}"
-      loop_control:
-        loop_var: __migrate_task
-        label: "{{ __migrate_task.step }}"
+    - name: Roll back if that loses no event
+      ansible.builtin.include_tasks: tasks/migrate_steps.yml
+      when: __migrate_review.needs_rollback
 
     - name: Collect the result
       eventstore.cluster.es_migrate: {step: report}

@@ -138,6 +138,11 @@ def require_unused(directory: AnyPath, names: t.Iterable[str] | None = None) -> 
     refuse_users(str(directory), _find_users(directory, survey(directory).known if names is None else names))
 
 
+def require_unwritten(directory: AnyPath) -> None:
+    """Raise DistributionError if another process can write to a file of the database. Readers do not count."""
+    refuse_users(str(directory), _find_users(directory, survey(directory).known, counts_readers=False))
+
+
 def refuse_users(path: str, pids: t.Collection[int]) -> None:
     """Raise DistributionError that names the processes ``pids`` as users of a directory, if there are any."""
     if pids:
@@ -167,7 +172,7 @@ def list_names(names: t.Sequence[str]) -> str:
     return ", ".join(sorted(names)[:SHOWN_NAMES]) + (f" and {more} more" if more > 0 else "")
 
 
-def _find_users(directory: AnyPath, names: t.Iterable[str]) -> list[int]:
+def _find_users(directory: AnyPath, names: t.Iterable[str], *, counts_readers: bool = True) -> list[int]:
     """Return the other processes that write to one of these files, or have opened it through this directory.
 
     A reader of a hard link elsewhere does not count, because backups share their files that way.
@@ -183,7 +188,7 @@ def _find_users(directory: AnyPath, names: t.Iterable[str]) -> list[int]:
     for pid in set(procfs.all_pids()) - {os.getpid()}:
         for opened in procfs.open_files(pid, files):
             is_here = locations.is_same(os.path.dirname(opened.path), files[opened.inode].parent)
-            if opened.writes or (is_here and not _is_continuous_backup(pid)):
+            if opened.writes or (counts_readers and is_here and not _is_continuous_backup(pid)):
                 users.add(pid)
     return sorted(users)
 

@@ -28,7 +28,7 @@ class Record(t.NamedTuple):
 
     ``is_scavenged``: that log has scavenged chunks. ``indexed``: where it ended when its index was built.
     ``projections``: those that the switch stops, and that have to be enabled on the cluster that runs next.
-    ``stopped_at``: the Unix time at which the outage began.
+    ``stopped_at``: the Unix time at which the outage began; 0 once the switch has finished.
     ``fork``: where the old log ended, once the node may have run. ``database``: the ID of that log.
     ``index_limit``: how far the index can reach, even if its last build was interrupted.
     """

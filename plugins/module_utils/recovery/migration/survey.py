@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
@@ -13,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Problem,
     ProblemFacts,
     Remedy,
+    name_machine,
     read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer
@@ -119,8 +121,41 @@ def _describe_node(name: str, found: DeployedServer, hold: t.Mapping[str, t.Any]
         options=options,
         hold=hold.get("operation", ""),
         holder=hold.get("owner", ""),
-        group=hold.get("arguments", {}).get(GROUP, ""),
+        migration=holds.Hold(**hold).migration if hold else None,
     )
+
+
+def find_obstacles(host: str, plan: Plan, look: HostState) -> list[Problem]:
+    """Return what would keep the nodes of a host from starting or from finding the others, and es_service misses."""
+    found = [each for each in look.get("problems", ()) if each["code"] == "read-only"]
+    found += look.get("full_disks", ())
+    unreached = look.get("unreached_peers", [])
+    if {each["host"] for each in unreached} >= set(plan["hosts"]) - {host}:
+        found += unreached
+    found += _find_dns_faults(host, plan, look)
+    problems = [replace(read_problem(name_machine(each, host)), where=host) for each in found]
+    if plan["hosts"][host]["platform"] == "windows" and look.get("software_installed") is False:
+        text = f"its program is not in {plan['hosts'][host]['software']['home']}"
+        problems.append(Problem("cannot-start", text, "Put it back", host))
+    return problems
+
+
+def _find_dns_faults(host: str, plan: Plan, look: HostState) -> list[ProblemFacts]:
+    """Report a discovery name that leads to none of the hosts. One record is enough for the gossip to spread."""
+    dns, deployed = plan["dns"], look.get("deployed")
+    if not dns or not deployed:
+        return []
+    options = [server["options"] or {} for server in (*deployed["nodes"], *deployed["managers"]) if server["is_ours"]]
+    is_used = any(each.get("ClusterDns") == dns["name"] and each.get("DiscoverViaDns", True) for each in options)
+    if not is_used or len(plan["hosts"]) == 1:
+        return []
+    missing = [each for each in look.get("problems", ()) if each["code"] == "dns-missing"]
+    if {each.get("subject") for each in missing} >= set(dns["addresses"]):
+        text = f"the nodes find each other by the name {dns['name']}, which has none of their addresses"
+        return [Problem("dns-missing", text, f"Point it to {', '.join(dns['addresses'])} first").facts()]
+    if plan["hosts"][host]["platform"] == "windows":  # the controller has asked, whose name servers may differ
+        return []
+    return [each for each in look.get("problems", ()) if each["code"] == "dns-unresolved"]
 
 
 def could_be_started(look: HostState) -> bool:

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Counts the events that clients have written to an old node since the switch. It only reads, also on Windows."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log import records
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import (
+    Files,
+    Listing,
+    Part,
+    read_listing,
+)
+
+LONGEST_BYTES = 1024**3  # if more has been written, the count is unknown
+_BLOCK_BYTES, _EPOCH_BYTES = 4 * 1024 * 1024, 4096
+
+
+class Fork(t.NamedTuple):
+    """The ``position`` at which the old log ended at the switch, and the IDs of its last ``epochs`` until then."""
+
+    position: int
+    epochs: t.Sequence[str]
+
+
+def count(files: Files, fork: Fork) -> int | None:
+    """Return how many events of clients this log has that the copy lacks; None if that cannot be told."""
+    try:
+        log = read_listing(files)
+        start = _find_own_start(files, log, fork)
+        if log.end - start > LONGEST_BYTES:
+            return None
+        return sum(map(_is_of_client, _walk(files, log, start, _BLOCK_BYTES)))
+    except (FormatError, OSError):
+        return None
+
+
+def _is_of_client(record: records.Record) -> bool:
+    return bool(record.flags & (records.DATA | records.DELETES)) and emptiness.is_of_client(record)
+
+
+def _find_own_start(files: Files, log: Listing, fork: Fork) -> int:
+    """Return where the log leaves the copy. That is before the fork if the host was reset to an earlier snapshot."""
+    start, position = log.end, log.epoch
+    while 0 <= position < start:
+        record = next(_walk(files, log, position, _EPOCH_BYTES), None)
+        if record is None:
+            break
+        epoch = records.parse_epoch(record)
+        if epoch.id in fork.epochs:
+            return min(start, fork.position) if epoch.id == fork.epochs[-1] else start
+        start, position = position, epoch.previous
+    raise FormatError("the log has no epoch in common with the copy")
+
+
+def _walk(files: Files, log: Listing, start: int, block_bytes: int) -> t.Iterator[records.Record]:
+    """Yield the records from a position on. Raise FormatError where a scavenge has moved them."""
+    for chunk in log.chunks:
+        if chunk.end <= start:
+            continue
+        if chunk.is_scavenged:
+            raise FormatError(f"{chunk.name} has been scavenged")
+        block = b""
+        for offset in range(max(0, start - chunk.start), chunk.used, block_bytes):
+            block += files.read(Part(chunk.name, HEADER_BYTES + offset, min(block_bytes, chunk.used - offset)))
+            at = 0
+            while len(block) - at >= records.FRAME_BYTES:
+                length = records.read_length(block, at)
+                if at + length > len(block):
+                    break
+                yield records.parse_record(block, at, length)
+                at += length
+            block = block[at:]
+        if block:
+            raise FormatError(f"{chunk.name} ends inside a record")

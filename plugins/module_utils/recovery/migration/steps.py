@@ -1,0 +1,231 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The steps of playbook migrate, and what a run does when one of them fails.
+
+Each step is one task. It begins only if all earlier ones have succeeded, so safety does not depend on the playbook. A
+failure before or after the outage ends the run, because one cluster takes writes then. A failure in the outage is only
+recorded, so that the run can roll back.
+"""
+
+from __future__ import annotations
+
+import enum
+import time
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Problem,
+    ServiceError,
+    end_sentence,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import decision, record
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+    Failure,
+    Rollback,
+    Situation,
+    Wish,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import HELD, HOLD_LOST
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+
+FIRST_OLD, FIRST_NEW = "first old", "first new"
+
+
+class Kind(enum.Enum):
+    """What a step does, which decides whether a run can go on without a host on which it has failed."""
+
+    WORK = "always needed"
+    CHECK = "changes nothing, so a dry run does it too"
+    CLAIM = "takes over nodes that will be started"
+    STOP = "stops nodes; a rollback can do without it if they have stayed down"
+    RECORD = "only writes the phase; a rollback can do without it, as the disk may be full"
+    START = "starts nodes; a rollback can do without some, and so can a run that names their hosts as lost"
+    ELECT = "ends the outage"
+
+
+class Step(t.NamedTuple):
+    """The name of a task, and the hosts that do it."""
+
+    title: str
+    where: str
+    kind: Kind = Kind.WORK
+
+
+STEPS = {
+    "greet": Step("Check the password of the old cluster, and the disk space", FIRST_NEW, Kind.CHECK),
+    "try_stop": Step("Check that the old nodes could be stopped", OLD, Kind.CHECK),
+    "hold": Step("Stop the new nodes, and keep them down", NEW, Kind.STOP),
+    "clear": Step("Make the new nodes ready for the copy", NEW),
+    "copy": Step("Copy what is new in the old log", FIRST_NEW),
+    "spread": Step("Pass the copy on to the other new nodes", NEW),
+    "index": Step("Build the index", NEW),
+    "try_new": Step("Check that the new nodes could be started", NEW, Kind.CHECK),
+    "rehearse": Step("Check the copy, and compare a trial node with the old cluster", FIRST_NEW),
+    "copy_again": Step("Copy what was written meanwhile, if that is much", FIRST_NEW),
+    "spread_again": Step("Pass that on to the other new nodes", NEW),
+    "index_again": Step("Add that to the index", NEW),
+    "count": Step("Count what clients have written to the old cluster since the switch", FIRST_NEW, Kind.CHECK),
+    "approve": Step("Decide whether the running cluster may be stopped", FIRST_OLD, Kind.CHECK),
+    "announce": Step("Record that the switch begins", NEW),
+    "pause": Step("Stop the projections of the old cluster", FIRST_NEW),
+    "claim_new": Step("Take over the new nodes that are stopped", NEW, Kind.CLAIM),
+    "stop": Step("Stop the old nodes, and keep them down", OLD, Kind.STOP),
+    "abandon_old": Step("Check what clients have written to the old cluster until its stop", OLD),
+    "complete": Step("Copy the rest of the best log, and prove that each copy equals it", NEW),
+    "start": Step("Start the new nodes", NEW, Kind.START),
+    "elect": Step("Wait for a leader of the new cluster", FIRST_NEW, Kind.ELECT),
+    "conclude": Step("Enable the projections, and set the users", FIRST_NEW),
+    "finish": Step("Record that the switch has finished", NEW, Kind.RECORD),
+    "join": Step("Start the new nodes that have no data", NEW, Kind.START),
+    "release": Step("Start the new nodes again", NEW),
+    "try_old": Step("Check that the old nodes could be started", OLD, Kind.CHECK),
+    "claim": Step("Take over the old nodes that a switch has stopped", OLD, Kind.CLAIM),
+    "abandon": Step("Record that the new cluster is given up", NEW, Kind.RECORD),
+    "resume": Step("Start the old nodes", OLD, Kind.START),
+    "elect_old": Step("Wait for a leader of the old cluster", FIRST_OLD, Kind.ELECT),
+    "conclude_return": Step("Enable the projections", FIRST_OLD),
+    "finish_return": Step("Record that the old cluster has returned", NEW, Kind.RECORD),
+}
+
+
+class Refusal(Exception):
+    """A step must not be done, for these ``problems``."""
+
+    def __init__(self, problems: t.Sequence[Problem]) -> None:
+        super().__init__(problems)
+        self.problems = problems
+
+
+def list_hosts(step: str, now: Situation) -> list[str]:
+    where = STEPS[step].where
+    hosts = (now.old if where in (OLD, FIRST_OLD) else now.new).hosts
+    return hosts if where in (OLD, NEW) else hosts[:1]
+
+
+def describe_failure(step: str, host: str, error: Exception) -> Failure:
+    if isinstance(error, Refusal):  # without its advice, which is for a run that the operator has started
+        texts = [f"{each.where}: {each.text}" if each.where else each.text for each in error.problems]
+        return Failure(step, host, "; ".join(texts), is_refusal=True)
+    codes = error.result.get("codes", ()) if isinstance(error, ModuleFailed) else getattr(error, "codes", ())
+    return Failure(step, host, str(error) or type(error).__name__, HOLD_LOST in codes or HELD in codes)
+
+
+def format_failures(failures: t.Iterable[Failure]) -> list[str]:
+    """Return a line for each distinct failure, with all its hosts."""
+    hosts: dict[tuple[str, str], list[str]] = {}
+    for failure in failures:
+        hosts.setdefault((STEPS[failure.step].title, end_sentence(failure.text)), []).append(failure.host)
+    return [f"The task '{title}' has failed on {', '.join(names)}: {text}" for (title, text), names in hosts.items()]
+
+
+class Progress:
+    """How far the steps of a run, or those of its rollback, have come, and what they leave for each other."""
+
+    def __init__(self, now: Situation, wish: Wish, steps: t.Sequence[str], state: RunState) -> None:
+        self.now, self.wish, self.steps, self._state = now, wish, steps, state
+        self._prefix = "migrate rollback" if now.rollback else "migrate"
+
+    @classmethod
+    def begin(cls, now: Situation, wish: Wish, state: RunState) -> Progress:
+        """Decide on the steps, or raise Refusal. A dry run takes only the checks, and lists the others."""
+        steps, problems, lines = decision.decide(now, wish)
+        if problems:
+            raise Refusal(problems)
+        if wish.is_dry_run and steps:
+            planned = [f"- {STEPS[step].title}" for step in steps if STEPS[step].kind is not Kind.CHECK]
+            lines = [*lines, "Nothing was changed. A real run would do this:", *planned]
+            steps = [step for step in steps if STEPS[step].kind is Kind.CHECK]
+        progress = cls(now, wish, steps, state)
+        progress.remember("report", list(lines))
+        return progress
+
+    def remember(self, name: str, value: object) -> None:
+        self._state.store(f"{self._prefix} {name}", value)
+
+    def recall(self, name: str) -> t.Any:
+        return self._state.load(f"{self._prefix} {name}")
+
+    @property
+    def guarded(self) -> t.Sequence[str]:
+        """The steps whose failure does not end the run: those between the checks and the election, or a rollback's."""
+        if self.now.rollback:
+            return self.steps
+        kinds = [STEPS[step].kind for step in self.steps]
+        first = self.steps.index("approve") + 1 if "approve" in self.steps else 0
+        return self.steps[first : kinds.index(Kind.ELECT) + 1] if Kind.ELECT in kinds else ()
+
+    def may_begin(self, step: str, host: str) -> bool:
+        """Tell whether a host does a step. Raise ServiceError if an earlier failure should have ended the run."""
+        failures = self.list_failures(before=step)
+        blocking = [failure for failure in failures if not self.is_tolerated(failure)]
+        if blocking and blocking[0].step not in self.guarded:
+            hosts = ", ".join(failure.host for failure in blocking)
+            problem = f"the task '{STEPS[blocking[0].step].title}' has not succeeded on {hosts}"
+            raise ServiceError(problem, hint="Fix the error above, and run the same command again")
+        is_unclaimed = any(each.host == host and STEPS[each.step].kind is Kind.CLAIM for each in failures)
+        if blocking or (is_unclaimed and STEPS[step].kind is Kind.START):
+            return False
+        return host in list_hosts(step, self.now)
+
+    def end(self, step: str, host: str, failure: Failure | None = None) -> None:
+        self.remember(f"result {step} {host}", failure or True)
+
+    def list_failures(self, before: str = "") -> list[Failure]:
+        """List the failures, up to the first step without which the run cannot go on. No result is a failure too."""
+        failures: list[Failure] = []
+        for step in self.steps:
+            if step == before or not all(map(self.is_tolerated, failures)):
+                break
+            for host in list_hosts(step, self.now):
+                result = self.recall(f"result {step} {host}") or Failure(step, host, "it did not run to its end")
+                if isinstance(result, Failure):
+                    failures.append(result)
+        return failures
+
+    def is_tolerated(self, failure: Failure) -> bool:
+        """Tell whether the run goes on without the host of this failure."""
+        kind, (stopped, started) = STEPS[failure.step].kind, self.now.order(self.wish)
+        if failure.is_refusal:
+            return False
+        if not self.now.rollback:
+            is_spared = failure.host in self.wish.lost and started.can_spare(self.wish.lost)
+            return is_spared and failure.host in started.hosts and kind in (Kind.CLAIM, Kind.START, Kind.RECORD)
+        if kind is Kind.STOP:
+            return decision.has_stayed_down(self.now, stopped)
+        return kind in (Kind.CLAIM, Kind.START, Kind.RECORD)
+
+    @property
+    def projections(self) -> list[str]:
+        """The projections that ran before this switch or an interrupted one."""
+        return sorted({*self.now.projections, *(self.recall("running") or ())})
+
+    def note_stop(self, host: str) -> None:
+        self.remember(f"stopped at {host}", time.time())
+
+    def find_outage_start(self) -> float:
+        """Return when the cluster in use was stopped, by this run or by an interrupted one; 0 if it was not."""
+        stopped = self.now.order(self.wish)[0]
+        earlier = [each.stopped_at for each in self.now.records if each.stopped_at]
+        if earlier and not stopped.gossip.leader:
+            return min(earlier)
+        return float(min(filter(None, (self.recall(f"stopped at {host}") for host in stopped.hosts)), default=0))
+
+    def find_rollback(self) -> Rollback | None:
+        """After the last step, return what a rollback has to know; None if the run needs none."""
+        now, failures = self.now, self.list_failures()
+        if all(map(self.is_tolerated, failures)):
+            return None
+        *done, failed = self.steps[: self.steps.index(failures[-1].step) + 1]
+        was_old_down = now.phase != record.RETURNING and not now.old.can_take_writes
+        return Rollback(
+            failures,
+            is_allowed=decision.may_roll_back(now, self.wish),
+            was_down=was_old_down if self.wish.is_back else "clear" in done,
+            has_released=STEPS[failed].kind in (Kind.START, Kind.ELECT),
+            projections=self.projections,
+            stopped_at=self.find_outage_start(),
+        )
