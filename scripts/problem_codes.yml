@@ -1124,14 +1124,22 @@ codes:
       Playbook `migrate` cannot work with these two clusters, for the reason in the message: their inventory, their
       versions, their services, a password, or disk space.
     remedy: Fix what the message names, and run the playbook again.
+  migration-old-events:
+    severity: [refusal]
+    meaning: The old cluster of playbook `migrate` has run since the switch, and may have events that the new one lacks.
+    remedy: Export them, and add `-e accept_loss=migration-old-events`. Or return to the old cluster.
   migration-projections:
     severity: [refusal]
-    meaning: Projections that run on the old cluster of playbook `migrate` would not run on the new one.
+    meaning: Projections that ran before playbook `migrate` would not run on the new cluster, or could not be enabled.
     remedy: >-
       Set `RunProjections` on the new cluster. To go on without them, add `-e accept_loss=migration-projections`.
+  migration-rolled-back:
+    severity: [failure]
+    meaning: A switch or a return of playbook `migrate` has failed, and the cluster that was in use takes writes again.
+    remedy: Fix the cause in the message, and try again.
   migration-unfinished:
     severity: [alert, refusal]
-    meaning: A switch of playbook `migrate`, or a return to the old cluster, was interrupted. Both clusters may be down.
+    meaning: A switch of playbook `migrate`, or a return to the old cluster, has not ended. Both clusters may be down.
     remedy: Run the interrupted command again. The message has it, and the one that goes back.
   missing-member:
     severity: [unhealthy]

@@ -267,7 +267,9 @@ def _is_held_by_no_other(case: StartContext) -> Problems:
 
 
 def _can_run(case: StartContext) -> Problems:
-    if case.obstacles:
+    # A migration checks this in a dry run. Its real stop must also hold nodes that keep failing to start.
+    is_for_good = case.occasion is StartReason.HOLD and case.operation == holds.MIGRATE and not case.is_check
+    if case.obstacles and not is_for_good:
         yield Problem("cannot-start", "; ".join(dict.fromkeys(case.obstacles)), "Nothing was changed")
 
 
