@@ -20,6 +20,7 @@ from tests.lab_site import PLUGINS, curl, wait_for
 
 OLD, STATION, NEW = "21.10.11", "23.10.8", "26.0.3"
 NEW_HOSTS = {f"node{number}": f"192.168.1.1{number}" for number in (4, 5, 6)}
+LOGIN = ("--user", "admin:changeit")  # the default, without which 5.0 serves no stream
 CONFIRMED = "stop_cluster=orders"
 
 
@@ -51,12 +52,14 @@ class OldCluster(Cluster):
         """These nodes need none."""
 
     def ask(self, node: str, path: str) -> t.Any:
-        status, body = curl(f"http://{node}{path}", "-H", "Accept: application/json")
+        status, body = curl(
+            f"http://{node}{path}", "-H", "Accept: application/json", *(() if path == "/info" else LOGIN)
+        )
         return json.loads(body) if status == 200 else {}
 
     def append(self, name: str) -> None:
         body = json.dumps([{"eventId": str(uuid.uuid4()), "eventType": name, "data": {}}])
-        request = ("-H", "Content-Type: application/vnd.eventstore.events+json", "--data", body)
+        request = ("-H", "Content-Type: application/vnd.eventstore.events+json", "--data", body, *LOGIN)
         wait_for(lambda: curl(f"http://{self.hosts[self.find_leader()]}:2113/streams/orders", *request)[0] == 201, 30)
 
     def run(self, playbook: str, *options: str) -> str:
@@ -77,10 +80,12 @@ class OldCluster(Cluster):
             assert {entry["eventType"] for entry in entries} == set(events)
 
     def go_back(self, version: str, backup: str) -> None:
-        """Run the three commands that the upgrade prints. The inventory stays that of the new version."""
-        typed = (f"eventstore_version={version}", f"preflight_last_version={version}", backup, CONFIRMED)
+        """Run the three commands that the upgrade prints. The inventory keeps the settings of the new version."""
+        running = self.group["vars"]["eventstore_version"]
+        self.choose_version(version)
+        typed = (f"preflight_last_version={version}", backup, CONFIRMED)
         assert "is not known to be an option" not in self.run("restore", *typed, "--check")
-        self.run("stop", CONFIRMED)
+        self.run("stop", f"eventstore_version={running}", CONFIRMED)
         self.run("restore", *typed)
         assert self.is_whole()
         self.require(version, "old")
