@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The outage of playbook migrate, beside that of the same steps by hand with ssh and rsync, and with ten times the log.
 
-``ARCHIVES=DIR python tests/bench/migrate.py [MiB]``; exit 1 over a bar. DIR has the vendor's archives of 3.4.0 and
-5.0.11 for Linux, as the stand-in builds no index. Without them, or without machines, it says so and measures nothing.
+``ARCHIVES=DIR python tests/bench/migrate.py [MiB] [--once]``; exit 1 over a bar. DIR has the vendor's archives of 3.4.0
+and 5.0.11 for Linux, as the stand-in builds no index. Without them, or without machines, it says so and measures
+nothing. ``--once`` only compares one outage with its estimate.
 """
 
 from __future__ import annotations
@@ -34,24 +35,33 @@ FOLDER, DB, CONFIG = Path("/run/bench"), "/var/lib/eventstore", "/etc/eventstore
 SSH = f"-i {FOLDER}/key -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=error"
 SHARED = "-o ControlMaster=auto -o ControlPersist=900s"
 MIB, EVENT_BYTES, BATCH = 1024 * 1024, 8192, 32
-HAND_BAR, GROWTH_BAR, MOVED_BAR = 1.5, 1.2, 0.03
+HAND_BAR, GROWTH_BAR, MOVED_BAR, ESTIMATE_BAR = 1.5, 1.2, 0.03, 0.25
 
 
 class Outage(t.NamedTuple):
     """``cpu_s``: of all hosts and the controller, during the outage. ``lost``: acknowledged events.
 
     ``server_s``: the last part of the outage, from the start of the second new process to the first write.
+    ``expected_s``: what the playbook had estimated; 0 for a switch by hand.
     """
 
     seconds: float
     cpu_s: float
     lost: int
     server_s: float
+    expected_s: float
+
+    @property
+    def is_misjudged(self) -> bool:
+        return abs(self.expected_s / self.seconds - 1) > ESTIMATE_BAR
 
 
 def main() -> int:
     if "LAB_HOSTS_IMAGE" in os.environ:
-        return measure(int(sys.argv[1]) * MIB if sys.argv[1:] else 40 * MIB)
+        size = int(next((word for word in sys.argv[1:] if word != "--once"), 40)) * MIB
+        deploy()
+        fill(size)
+        return measure_once() if "--once" in sys.argv else measure(size)
     if not all(map(find_archive, VERSIONS.values())):
         print(f"not measured: set ARCHIVES to a directory with the archives of {' and '.join(VERSIONS.values())}")
         return 0
@@ -63,9 +73,12 @@ def find_archive(version: str) -> Path | None:
     return next(Path(os.environ.get("ARCHIVES", os.devnull)).absolute().glob(f"*-v{version}.tar.gz"), None)
 
 
+def measure_once() -> int:
+    outage = watch("migrate", lambda: play("migrate", "stop_cluster=old"))
+    return int(outage.is_misjudged or outage.lost > 0)
+
+
 def measure(size: int) -> int:
-    deploy()
-    fill(size)
     by_hand = watch("by hand", switch_by_hand)
     reset()
     small = watch("migrate", lambda: play("migrate", "stop_cluster=old"))
@@ -82,7 +95,9 @@ def measure(size: int) -> int:
     growth = (large.seconds - large.server_s) / (small.seconds - small.server_s)
     print(f"ten times the log / migrate   {growth:5.2f}  (bar {GROWTH_BAR:g}, without the server's start)")
     over = (small.seconds > HAND_BAR * by_hand.seconds, growth > GROWTH_BAR, moved > MOVED_BAR)
-    return int(any(over) or any(outage.lost for outage in (by_hand, small, large)))
+    return int(
+        any(over) or small.is_misjudged or large.is_misjudged or any(outage.lost for outage in (by_hand, small, large))
+    )
 
 
 def deploy() -> None:
@@ -114,12 +129,12 @@ def deploy() -> None:
     play("site")
 
 
-def play(playbook: str, *options: str, group: str = "new") -> None:
+def play(playbook: str, *options: str, group: str = "new") -> str:
     command = ["ansible-playbook", "-i", f"{FOLDER}/hosts.yml", f"{ROOT}/playbooks/{playbook}.yml"]
     for option in (f"eventstore_inventory_group={group}", *options):
         command += ["-e", option]
     settings = {"SSH_ARGS": f"{SSH} {SHARED}", "SSH_CONTROL_PATH_DIR": "/run/control", "PIPELINING": "1"}
-    run("env", *(f"ANSIBLE_{name}={value}" for name, value in settings.items()), *command)
+    return run("env", *(f"ANSIBLE_{name}={value}" for name, value in settings.items()), *command)
 
 
 def on_each(hosts: t.Mapping[str, str], script: str) -> list[str]:
@@ -171,7 +186,7 @@ def reset() -> None:
     play("start", group="old")
 
 
-def watch(title: str, switch: t.Callable[[], None], *, is_due: bool = True) -> Outage:
+def watch(title: str, switch: t.Callable[[], str | None], *, is_due: bool = True) -> Outage:
     """Return the longest pause of a client's writes. ``is_due``: a preparation has to come first."""
     if is_due:
         play("migrate")
@@ -185,16 +200,20 @@ def watch(title: str, switch: t.Callable[[], None], *, is_due: bool = True) -> O
 
     with Client([f"{ip}:2113" for ip in (*OLD.values(), *NEW.values())]) as writer:
         wait_for(lambda: writer.acknowledged)
-        switch()
+        estimate = re.search(r"Expected outage: about (\d+) (s|min)", switch() or "")
         before = len(writer.acknowledged)
         wait_for(lambda: len(writer.acknowledged) > before + 20)
     began, ended = max(writer.pauses, key=lambda pause: pause[1] - pause[0])
     used = [cpu_s for at, cpu_s in samples if began <= at <= ended]
     starts = on_each(NEW, "systemctl show --value -p ExecMainStartTimestampMonotonic es-new-database")
     server_s = ended - statistics.median(map(int, starts)) / 10**6
-    outage = Outage(ended - began, used[-1] - used[0], len(writer.lost(f"{NEW['new1']}:2113")), server_s)
+    expected_s = int(estimate[1]) * (60 if estimate[2] == "min" else 1) if estimate else 0
+    outage = Outage(ended - began, used[-1] - used[0], len(writer.lost(f"{NEW['new1']}:2113")), server_s, expected_s)
     parts = f"{server_s:4.1f} s of it for the server's start, {outage.cpu_s:5.1f} CPU s"
     print(f"{title:28}  outage {outage.seconds:5.1f} s, {parts}, {outage.lost} events lost", flush=True)
+    if estimate:
+        error = expected_s / outage.seconds - 1
+        print(f"{'':26}  estimate {expected_s:5.1f} s, {error:+.0%}  (bar {ESTIMATE_BAR:.0%})", flush=True)
     return outage
 
 
