@@ -20,8 +20,8 @@ OWN_SERVICE = (
 _IMPORT = Remedy("Then, limited to that host", Playbook("backup_import", {"import_path": "/srv/copy"}))
 WITHOUT_SYSTEMD = (
     "This host has no systemd, so take_over and migrate cannot control its node. Deploy a new cluster on other hosts, "
-    f"stop this node, and copy its data directory to /srv/copy on one of them. {_IMPORT}. It prints the command for "
-    "the restore"
+    f"stop this node, and copy its data directory to /srv/copy on one of them. {_IMPORT}. Finally restore the backup "
+    "that it names"
 )
 EMPTY_HINT = (
     "To start a host without its data and replicate from scratch, if the other nodes have quorum: -e start_empty=<host>"

@@ -46,7 +46,9 @@ class Direct(WithoutTask):
         self.left = float("inf")
         self.sent: list[str] = []
         self._play_context = types.SimpleNamespace(no_log=False, remote_addr="127.0.0.1")
-        self._connection = types.SimpleNamespace(transport="winrm", _play_context=self._play_context)
+        self._connection = types.SimpleNamespace(
+            transport="winrm", close=lambda: None, _play_context=self._play_context
+        )
 
     def host(self, *, check_mode: bool = False) -> WindowsHost:
         return WindowsHost(t.cast("t.Any", self), "win1", check_mode)

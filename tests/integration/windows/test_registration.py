@@ -33,7 +33,9 @@ class Node(WithoutTask):
     def __init__(self, folder: pathlib.Path, ip: str = IP) -> None:
         self.ip = ip
         self._play_context = types.SimpleNamespace(no_log=False, remote_addr=ip)
-        self._connection = types.SimpleNamespace(transport="winrm", _play_context=self._play_context)
+        self._connection = types.SimpleNamespace(
+            transport="winrm", close=lambda: None, _play_context=self._play_context
+        )
         self.machine = Machine(folder, "CD")
         self.set()
         for version, program in PROGRAMS.items():

@@ -48,7 +48,7 @@ class Wine(Prefix, WithoutTask):
 
     def __init__(self, folder: pathlib.Path) -> None:
         super().__init__(folder)
-        self._connection = types.SimpleNamespace(transport="winrm")
+        self._connection = types.SimpleNamespace(transport="winrm", close=lambda: None)
         self.ran: list[list[str]] = []
         built = folder / "service.exe"
         subprocess.run([COMPILER, "-Wall", "-Wextra", "-Werror", "-O1", "-o", built, SOURCE], check=True)

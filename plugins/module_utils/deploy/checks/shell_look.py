@@ -55,8 +55,8 @@ def check_python(output: str) -> Problem | None:
 def report_old_python(path: str, version: str) -> Problem:
     text = f"{path} is Python {version}, expected {'.'.join(map(str, _OLDEST_PYTHON))} or newer"
     hint = (
-        "Set ansible_python_interpreter to a newer Python with PyYAML. 'Old hosts' in the guide 'Installation' shows "
-        "how to add one without changing the system's"
+        "Set ansible_python_interpreter to a newer Python with PyYAML. 'Old hosts' in the guide 'Requirements and "
+        "installation' shows how to add one without changing the system's"
     )
     return Problem("python-old", text, hint)
 

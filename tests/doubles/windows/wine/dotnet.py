@@ -82,7 +82,9 @@ class Engine(WithoutTask):
     def __init__(self, windows: Windows, process: subprocess.Popen[bytes]) -> None:
         self.windows, self._process = windows, process
         self._play_context = types.SimpleNamespace(no_log=False, remote_addr="127.0.0.1")
-        self._connection = types.SimpleNamespace(transport="winrm", _play_context=self._play_context)
+        self._connection = types.SimpleNamespace(
+            transport="winrm", close=lambda: None, _play_context=self._play_context
+        )
 
     def run(self, text: str) -> str:
         """Run a script that must write no error, and return its output."""

@@ -38,6 +38,7 @@ class MemoryHost(WindowsHost):
     """
 
     plan: t.Any = None
+    _transport = "memory"
 
     def __init__(self, files: t.Mapping[str, bytes] | None = None, *, check_mode: bool = False) -> None:
         super().__init__(t.cast("t.Any", self), "win1", check_mode)

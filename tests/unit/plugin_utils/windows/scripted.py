@@ -124,7 +124,7 @@ class Scripted(WithoutTask):
         self._steps = list(steps)
         self._came: set[str] = set()
         self.starts = 0
-        self._connection = types.SimpleNamespace(transport=transport)
+        self._connection = types.SimpleNamespace(transport=transport, close=lambda: None)
         self._play_context = types.SimpleNamespace(remote_addr="192.168.1.11")
         self.host = WindowsHost(t.cast("t.Any", self), "win1", check_mode)
         if not ahead:

@@ -384,7 +384,7 @@ def test_a_task_that_could_not_run_as_written_is_refused(
     only_psrp = types.SimpleNamespace(find_spec={"pypsrp": True}.get)
     monkeypatch.setattr(windows_host, "importlib", types.SimpleNamespace(util=only_psrp))
     action: t.Any = types.SimpleNamespace(
-        connection=types.SimpleNamespace(transport=transport),
+        connection=types.SimpleNamespace(transport=transport, close=lambda: None),
         play_context=types.SimpleNamespace(become=refused_for == "become"),
         _task=types.SimpleNamespace(async_val=refused_for == "async"),
     )
