@@ -358,3 +358,9 @@ def test_adopt_refuses_nodes_that_share_a_file(hosts: Hosts) -> None:
     hosts.start()
     with pytest.raises(ServiceError, match="several nodes have this configuration file"):
         hosts.adopt()
+
+
+def test_memdb_false_does_not_hide_that_no_database_is_open(hosts: Hosts) -> None:
+    machine = install_page(hosts, MemDb="false")
+    machine.put(by_hand.NODE_FILE, machine.get(by_hand.NODE_FILE).replace(b"es-data", b"es-dta"))
+    assert "node1: no process has a database open in d:\\es-dta" in hosts.adopt()

@@ -13,7 +13,8 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import installed
-from tests.doubles.windows import registry, services
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows.service import WindowsService
+from tests.doubles.windows import registry, services, software
 from tests.doubles.windows.machine import Machine
 from tests.integration.windows import by_hand
 from tests.integration.windows.direct import Direct
@@ -97,3 +98,21 @@ def test_turning_memdb_off_causes_a_warning_unless_an_open_database_is_found(run
     else:
         with pytest.raises(EventStoreError, match="would be left behind"):
             restart(machine, "MemDb: false\nDb: d:\\new")
+
+
+def test_a_program_in_another_directory_does_not_leave_the_default_db_behind(
+    running: tuple[Machine, str | None],
+) -> None:
+    (machine, db), home = running, "c:\\EventStore\\3.4.0"
+    machine.make_directory(home)
+    for program in software.NAMES:
+        machine.put(f"{home}\\{program}", b"3.4.0")
+    params = {**TASK, "kind": "manager", "version": "3.4.0", "config": f"{by_hand.CONFIG}\\manager.yaml"}
+    params |= {"executable": f"{home}\\{software.NAMES[1]}", "redefine": ["all"], "writable": []}
+    service = WindowsService(Direct(machine).host(check_mode=True), params)
+    if db:
+        assert service.bring_to("restarted", None)["changed"]
+    else:
+        with pytest.raises(EventStoreError, match="would be left behind") as refused:
+            service.bring_to("restarted", None)
+        assert f"they are in {DEFAULT}" in str(refused.value)
