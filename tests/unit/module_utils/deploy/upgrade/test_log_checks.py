@@ -291,3 +291,19 @@ def test_writes_after_a_delete_need_a_confirmation_in_any_hop_that_rebuilds_the_
     found = {"written-after-delete": ["orders"], "old-index-tables": tables}
     scan: t.Any = {"found": found, "counts": {}, "caught_up": [], "unchecked": []}
     assert bool(assess("4.0.2", "4.0.3", scan).refuse(())) == needs_confirmation
+
+
+def test_the_cache_is_not_used_for_another_history_with_as_many_epochs(log: Old, tmp_path: Path) -> None:
+    restored = log.fork(tmp_path / "restored")
+    for each, flags in ((log, 0x127), (restored, NOT_JSON)):
+        each.elect()
+        each.write(b"$$orders", 0, b'{"$maxAge":60}', flags=flags, kind=b"$metadata")
+    assert scan_log(log.close(), cache=tmp_path / "cache")["found"] == {}
+    assert scan_log(restored.close(), cache=tmp_path / "cache")["found"] == {"metadata-not-json": ["orders"]}
+
+
+def test_a_deleted_stream_that_begins_again_at_0_is_found(log: Old) -> None:
+    log.write(b"orders", 0)
+    log.delete(b"orders")
+    log.write(b"orders", 0)
+    assert log.scan() == {"written-after-delete": ["orders"]}
