@@ -23,8 +23,9 @@ options:
     type: str
     default: admin
   password:
-    description: The password of O(user), which is sent only over TLS. Without it, nodes from 23.6 on report nothing
-      unless they run with C(Insecure), and those from 5.0 on report only the free space.
+    description: The password of O(user), which is sent only over TLS, or with O(support) from the leader's own host.
+      Without it, nodes from 23.6 on report nothing unless they run with C(Insecure), and those from 5.0 on report only
+      the free space.
     type: str
   enable:
     description: Projections to enable again if they are faulted or stalled. V(*) stands for all of them.
@@ -91,6 +92,6 @@ ansible_facts:
     es_gossip:
       description: The fact of M(eventstore.cluster.es_gossip_facts). C(healthy) and C(problems) include what was found.
         C(members) have C(free_bytes), the free space on the disk of their data, or null. C(needs_user) says whether
-        something stayed unknown because O(password) is missing.
+        something stayed unknown because O(password) is missing, and C(unchecked) lists what else did.
       type: dict
 """

@@ -57,7 +57,6 @@ _POINTER = re.compile(r" The (?:problems and their )?remedies are listed above\.
 # The banner says these in words.
 _SILENCE = ("no-answer", "not-running", "machine-unreachable", "no-quorum", "no-master", QUORUM_UNKNOWN)
 # The last one is also reported for a refused password, after which nothing more is asked.
-_UNREAD_CONSUMERS = ("projections-unknown", "subscriptions-unknown", "options-unknown")
 _TIME = "%Y-%m-%dT%H:%M:%SZ"
 
 
@@ -119,7 +118,7 @@ def view(
 def _make_banner(
     gossip: ClusterFacts, names: Names, backups: t.Sequence[t.Mapping[str, str]], *, has_failed: bool
 ) -> Banner:
-    faults = list(_list_faults(gossip, names))
+    faults = [] if gossip.get("is_held") else list(_list_faults(gossip, names))
     if overview.has_two_sites(gossip) or not gossip["has_quorum"]:
         verdict, tone = overview.format_quorum_verdict(gossip).capitalize(), BAD
     elif not gossip["healthy"]:
@@ -128,8 +127,8 @@ def _make_banner(
         verdict, tone = "Healthy, but the playbook failed", DOUBTFUL
     else:  # the cluster's health does not depend on its jobs
         verdict, tone = ("Needs attention", DOUBTFUL) if faults else ("Healthy", GOOD)
-    lines = [*faults, _describe_writes(gossip)]
-    unchecked = list(_list_unchecked(gossip, names, backups))
+    lines = [*faults, _describe_writes(gossip), *filter(None, [gossip.get("migration")])]
+    unchecked = list(_list_unchecked(gossip, backups))
     return Banner(verdict, tone, lines, overview.format_node_counts(gossip), unchecked)
 
 
@@ -159,18 +158,9 @@ def _describe_writes(gossip: ClusterFacts) -> str:
     return "The cluster accepts writes."
 
 
-def _list_unchecked(gossip: ClusterFacts, names: Names, backups: t.Sequence[t.Mapping[str, str]]) -> t.Iterator[str]:
+def _list_unchecked(gossip: ClusterFacts, backups: t.Sequence[t.Mapping[str, str]]) -> t.Iterator[str]:
     """Name what the verdict does not cover."""
-    needs_user = gossip.get("needs_user")  # None if es_health has not run
-    reason = ": set eventstore_admin_password" if needs_user else ""
-    if unmeasured := [names[node["name"]] for node in gossip["members"] if node["free_bytes"] is None]:
-        where = "" if len(unmeasured) == len(gossip["members"]) else f" on {', '.join(unmeasured)}"
-        yield f"Free disk space{where}{'' if where else reason}"
-    codes = {problem["code"] for problem in gossip["problems"]}
-    if needs_user is not False or not gossip["master"] or not codes.isdisjoint(_UNREAD_CONSUMERS):
-        yield f"Projections and subscriptions{reason}"
-    if hosts := [problem["where"] for problem in gossip["problems"] if problem["code"] == "not-looked-at"]:
-        yield f"The services, data and backups on {', '.join(hosts)}"
+    yield from overview.list_unchecked(gossip)
     if not backups:
         yield f"Backups and scheduled jobs: {Playbook('backups')}"
     if all(fact["name"] != verification.TITLE for fact in backups):

@@ -12,7 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin i
     licences,
     projections,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin, Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Groups
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import is_healthy_with
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits, space
@@ -27,7 +27,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Result
@@ -57,7 +56,7 @@ class Health:
 
     ``free``: node -> free bytes on the disk of its data. ``running``, ``enabled``: names of projections.
     ``consuming``: the subscription groups that have a consumer.
-    ``needs_user``: something could not be checked, because no user was given.
+    ``needs_user``: something could not be checked, because no user was given. ``unchecked``: for other reasons.
     """
 
     free: dict[str, int] = field(default_factory=dict)
@@ -66,6 +65,7 @@ class Health:
     problems: list[Problem] = field(default_factory=list)
     needs_user: bool = False
     consuming: list[str] = field(default_factory=list)
+    unchecked: list[str] = field(default_factory=list)
 
     def add_projections(
         self, found: projections.Found, stalled: projections.Found, enabled: t.Sequence[str], watch_s: float
@@ -96,6 +96,7 @@ class Health:
             "problems": [*gossip["problems"], *(problem.facts() for problem in self.problems)],
             "healthy": gossip["healthy"] and is_well,
             "needs_user": self.needs_user,
+            "unchecked": self.unchecked,
         }
         return t.cast("_Facts", {**gossip, **found})
 
@@ -114,10 +115,12 @@ def check_health(
     *,
     watch: Watch | None = None,
     licensed: t.Sequence[Target] = (),
+    ask_own_host: t.Callable[[Target], Health] | None = None,
 ) -> Health:
     """Query the nodes that answer. ``enable``: projections to enable if faulted or stalled; ``*`` is all.
 
-    ``licensed``: the nodes whose licence is checked.
+    ``licensed``: the nodes whose licence is checked. ``ask_own_host``: checks the projections of a leader that needs
+    a user, but has no TLS.
     """
     health = Health()
     answers = admin.get(nodes, "/stats", as_user=False)
@@ -130,14 +133,32 @@ def check_health(
     health.problems += _check_auto_scavenge(nodes, admin, plan)
     health.problems += licences.check_licences(licensed, admin)
     if leader:
-        asked = projections.Projections(leader, admin, only_system=_plans_only_system_projections(plan))
+        asked = projections.Projections(leader, admin, only_system=plans_only_system_projections(plan))
         watch = watch or Watch()
         _check_projections(health, asked, enable, watch.seconds, after_start=watch.after_start)
+        if asked.needs_user and ask_own_host:
+            found = ask_own_host(leader)
+            health.running, health.enabled, health.unchecked = found.running, found.enabled, found.unchecked
+            health.problems += found.problems
+            health.needs_user = refused is not None
         version = versions.get(str(leader.address), "")
         if server_traits.is_supported(version) and not server_traits.traits(version).managers:
             _check_subscriptions(health, Groups(leader, admin), watch)
+        else:
+            health.unchecked.append("Persistent subscriptions: only from 20.6 on")
     if plan.get("cluster_size") == 1:
         health.problems = [_advise_single_node(problem, plan["cluster_name"]) for problem in health.problems]
+    return health
+
+
+def check_from_own_host(
+    leader: Target, user: str, password: str, *, enable: t.Sequence[str], watch_s: float, only_system: bool
+) -> Health:
+    """On the leader's host, check the projections. 5.x lists them only for a user, and has no TLS for the password."""
+    health, asked = Health(), projections.Projections(leader, Admin(None, user, password), only_system=only_system)
+    _check_projections(health, asked, enable, watch_s)
+    if health.needs_user:
+        health.unchecked.append("Projections: the leader refuses eventstore_admin_password")
     return health
 
 
@@ -151,7 +172,7 @@ def _advise_single_node(problem: Problem, cluster: str) -> Problem:
     return replace(problem, hint=hint, remedies=remedies)
 
 
-def _plans_only_system_projections(plan: Plan) -> bool:
+def plans_only_system_projections(plan: Plan) -> bool:
     for machine in plan["hosts"].values():
         for node in machine["nodes"]:
             if str(node["options"].get("RunProjections")).lower() == "system":

@@ -78,9 +78,12 @@ class StandbyFacts(t.TypedDict):
 
 
 class HealthFacts(t.TypedDict, total=False):
-    """The key that es_health adds: ``needs_user`` is true if it skipped checks because it had no user."""
+    """The keys that es_health and es_report add."""
 
-    needs_user: bool
+    needs_user: bool  # checks were skipped because there was no user
+    unchecked: list[str]  # what else was skipped, and why
+    migration: str  # its phase and the live cluster, as a sentence
+    is_held: bool  # a migration keeps all nodes down
 
 
 class ClusterFacts(HealthFacts):

@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""5.x lists its projections only for a user, and has no TLS. Playbook status asks from the leader's own host."""
+
+from __future__ import annotations
+
+import json
+import typing as t
+from unittest.mock import MagicMock
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.action import es_health
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import health, projections
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import calls
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.deploy import upgrade_scan
+from tests.doubles import pages
+from tests.doubles.gossip.server import Act, ScriptedCluster
+
+ADDRESS = "127.1.93.41:2113"
+LEADER = Target(Endpoint.parse(ADDRESS), "host1/database", "host1")
+FAULTED = {"projections": [{"name": "totals", "status": "Faulted", "stateReason": "a typo"}]}
+
+
+def call_here(_action: object, host: str, function: t.Any, *arguments: object, **keywords: object) -> object:
+    assert host == LEADER.host
+    return calls.unpack(host, function, calls.serve(calls.pack(function, arguments, keywords), check_mode=False))
+
+
+@pytest.mark.parametrize(
+    ("password", "platform", "seen", "said"),
+    [
+        ("right", "linux", [{}], "projections-faulted: totals is Faulted"),
+        ("wrong", "linux", [{}], "Not checked: projections (the leader refuses eventstore_admin_password)"),
+        ("", "linux", [{}], "Not checked: projections (set eventstore_admin_password)"),
+        ("right", "windows", [{}], "Not checked: projections (on Windows"),
+        ("right", "linux", [], "Not checked: projections (the leader is asked from its host host1"),
+    ],
+)
+def test_a_faulted_projection_is_named_or_not_checked(
+    monkeypatch: pytest.MonkeyPatch, password: str, platform: str, seen: list[object], said: str
+) -> None:
+    monkeypatch.setattr(projections, "CONFIRM_S", 0.0)
+    monkeypatch.setattr(upgrade_scan, "call_on", call_here)
+    action = es_health.ActionModule(*(MagicMock() for _argument in range(6)))
+    action.plan = {"hosts": {"host1": {"platform": platform, "nodes": []}}}
+    action.variables = {"hostvars": {"host1": {"status_services": {"nodes": seen}}}}
+
+    def ask(leader: Target) -> health.Health:
+        return action._ask_own_host({"support": True, "user": "admin", "password": password}, [], 0.0, leader)
+
+    with ScriptedCluster({"admin": "right"}) as cluster:
+        cluster.answer(ADDRESS, "/info", Act(b'{"state": "master", "projectionsMode": "All"}'))
+        cluster.answer(ADDRESS, "/projections/any", Act(json.dumps(FAULTED).encode(), needs_user=True))
+        found = health.check_health(
+            [LEADER], LEADER, Admin(None), action.plan, [], {ADDRESS: "5.0.11"}, ask_own_host=ask
+        )
+    plan = pages.plan("host1", "host2", "host3")
+    lines = overview.format_cluster_table(found.added_to(pages.healthy()), plan, is_status=True)
+    text = "\n".join(line.text for line in lines)
+    assert said in text
+    assert "Not checked: persistent subscriptions" in text
