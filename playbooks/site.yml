@@ -2,8 +2,10 @@
 ---
 # Deploys the cluster of the inventory, and waits until it has quorum. The next run changes only what differs, and restarts no running node.
 # If an option must change on all nodes together, it only stages the files: playbooks stop and start then deploy them.
+# New nodes that playbook migrate holds get their changes, and stay down.
 #   -e start_empty=<host>           starts a machine without its data, if the other nodes have quorum
 #   -e new_cluster=<cluster name>   lets new machines form a cluster although others may have data, which they lose when they return
+#   -e renew_days=<days>            as for playbook renew_certificates, but only for nodes that playbook migrate holds
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
@@ -30,7 +32,8 @@
         name: eventstore.cluster.services
         tasks_from: deploy
       vars:
-        services_parts: "{{ ['staged'] if preflight_together.staging else ['software', 'certificates', 'files', 'services'] }}"
+        services_parts: "{{ ['staged'] if preflight_together.staging else ['software', 'certificates', 'files', __site_services] }}"
+        __site_services: "{{ 'held' if 'migration' in preflight_together else 'services' }}"
 
     - name: Wait until the cluster is healthy
       ansible.builtin.import_role:

@@ -2,7 +2,7 @@
 ---
 # Shows the cluster and its problems. Needs only one of the nodes' HTTP port and ssh. Fails if the cluster is not healthy. On machines that it can reach over
 # ssh, it also finds out why nodes do not run, whether all have the same database, and whether another service would start a node at the next boot. It waits
-# 12 s for a machine, and names those that it could not look at.
+# 12 s for a machine, and names those that it could not look at. In a migration, it also looks at the other cluster, and names the phase.
 #   -e eventstore_report=FILE.html   also writes an HTML report, as site, rolling_restart and upgrades do
 #   -e status_fail=false             succeeds even if the cluster is not healthy
 #   -e status_require_backups=true   also fails if backups do not work
@@ -35,9 +35,17 @@
   tasks:
     - name: Inspect the nodes and services of each host
       eventstore.cluster.es_servers:
-        nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
+        nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes if __status_is_own else [] }}"
         jobs: true
-      when: status_can_ask and inventory_hostname in groups[status_group]
+      vars:
+        __status_is_own: "{{ inventory_hostname in groups.get(status_group, []) }}"
+        __status_source: "{{ hostvars[groups[status_group][0]].eventstore_migrate_from | default('') }}"
+        # The other cluster of a migration. This run may lack its credentials, and must not fail because of that.
+        __status_is_partner: "{{ __status_source != status_group
+          and (inventory_hostname in groups.get(__status_source, []) or eventstore_migrate_from | default('') == status_group) }}"
+      when: status_can_ask and (__status_is_own or __status_is_partner)
+      ignore_errors: "{{ not __status_is_own }}"
+      ignore_unreachable: "{{ not __status_is_own }}"
       register: status_services
 
     - name: Compare the backup repository with the log

@@ -15,7 +15,7 @@ description:
     when it started, to the journal or to its own log, wherever they came from.
   - On Linux, recognizes only the built-in manager.
   - On Windows, reads the options from the command line, the file and the registry. With O(nodes), says only whether
-    they run.
+    they run, and whether a migration holds them.
   - Leaves out the values of options and variables that hold secrets.
 extends_documentation_fragment:
   - eventstore.cluster.attributes
@@ -92,6 +92,12 @@ lost_logs:
   type: list
   elements: dict
   version_added: 2.3.0
+partner_nodes:
+  description: As RV(nodes), and in place of all other values. Empty if the host could not be inspected.
+  returned: with O(nodes), for a host of the other cluster of a migration
+  type: list
+  elements: dict
+  version_added: 2.11.0
 roles:
   description: The role with which each node of the cluster is deployed on a Linux host; null if it is unknown.
   returned: with O(nodes)

@@ -438,7 +438,7 @@ def test_accounts_that_have_to_be_made_and_who_cannot_make_them(
 def test_files_of_another_account(machine, look, tmp_path):
     # As after a change of eventstore_user: its node could not write its own database.
     (tmp_path / "data").mkdir()
-    for name in ("lost+found", "before-restore-20261223T160000Z", ".restore-20261223T160000Z"):
+    for name in ("lost+found", "before-restore-20261223T160000Z", ".restore-20261223T160000Z", ".migration-incoming"):
         (tmp_path / "data" / name).mkdir()
     (tmp_path / "log/manager").mkdir(parents=True)  # directories of the plan are given away by a later role
     assert look(machine())["problems"] == []

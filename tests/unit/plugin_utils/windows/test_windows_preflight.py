@@ -426,6 +426,13 @@ def test_a_node_is_down_only_without_a_running_service_and_a_listener(
     assert (node["running"], node["is_down"], "reason" in node) == (runs, not runs, not runs)
 
 
+def test_status_sees_the_hold_of_a_migration(host: Host) -> None:
+    machine = plan_once(eventstore_version="26.1.0")
+    assert "hold" not in preflight.inspect_nodes(host, machine)[0]
+    host.add({f"{CONFIG['database.yaml']}.hold": b'{"operation": "migrate", "owner": "ann", "since": "noon"}'})
+    assert preflight.inspect_nodes(host, machine)[0]["hold"]["operation"] == "migrate"
+
+
 def test_data_without_a_service_of_ours_may_belong_to_a_stopped_foreign_one(host: Host) -> None:
     assert host.inspect()["codes"] == []
     host.add(DATA)

@@ -1,0 +1,114 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Decides what playbook site may deploy on the new cluster of a migration, whose nodes stay held with their copy."""
+
+from __future__ import annotations
+
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    Playbook,
+    Problem,
+    ProblemFacts,
+    Remedy,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import (
+    CONFIG,
+    DIRECTORY,
+    DROPPED,
+    LEAVING,
+    NAME,
+    ROLE,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostStates
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import index_seen_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.all_machines import check_all_machines
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.changes import find_changes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.checks import check_record
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import record
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.progress import Side
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
+
+INVALID = "migration-invalid"
+# These would part a node from its copy, its hold or its record, or change which nodes are a majority.
+_FIXED = (DIRECTORY, CONFIG, NAME, DROPPED, LEAVING, ROLE)
+# A log of 5.x or earlier can be opened only with the defaults of these.
+_OF_THE_LOG = ("ChunkSize", "DbLogFormat", "MemDb")
+_NEVER_STARTED = (record.COPYING, record.SWITCHING)
+
+
+def find_migration(plan: Plan, looks: HostStates, planned: holds.Migration | None) -> holds.Migration | None:
+    """Return the migration for which the whole cluster is to stay down; None if its holds refuse the playbook.
+
+    A node may lack the hold only if nothing would start it with data, as after a reinstallation of its host.
+    """
+    side, deployed = Side(plan["cluster_name"], index_seen_nodes(looks)), index_own_nodes(looks)
+    if not side.is_held_as_new(planned) or side.running:
+        return None
+    for name, node in side.nodes.items():
+        has_service = name in deployed and bool(deployed[name]["service"])
+        is_removed = name in side.held and name not in deployed
+        is_free = name not in side.held and has_service and node.get("has_data") is not False
+        if is_removed or is_free:
+            return None
+    return side.migration
+
+
+def find_problems(gossip: GossipFacts, plan: Plan, looks: HostStates) -> list[ProblemFacts]:
+    """Return the reasons to refuse. Those against a start are left to playbook migrate, which makes it."""
+    side = Side(plan["cluster_name"], index_seen_nodes(looks))
+    if refused := [*_check_copy_stays_usable(plan, looks, side), *_check_unrecorded_copies(side)]:
+        return [problem.facts() for problem in refused]
+    found = check_all_machines(gossip, plan, looks, sizes_change=True)
+    if side.phase in _NEVER_STARTED:  # the first copy may not have begun
+        found = [problem for problem in found if problem["code"] != "data-missing"]
+    return found or [problem.facts() for problem in check_record("site", plan, looks, gossip, writes_files=True)]
+
+
+def _check_copy_stays_usable(plan: Plan, looks: HostStates, side: Side) -> t.Iterator[Problem]:
+    remedies = []
+    if side.phase == record.COPYING:
+        purpose = "If you need it now, deploy the cluster again after removing it without the change"
+        remedies.append(Remedy(purpose, _make_removal(side), discards="the copy"))
+    for name, text in _list_refused_changes(plan, looks):
+        hint = "Nothing was changed. Take this change out of the inventory"
+        yield Problem(INVALID, f"it {text}, which cannot change during a migration", hint, name, remedies)
+
+
+def _list_refused_changes(plan: Plan, looks: HostStates) -> t.Iterator[tuple[str, str]]:
+    """Yield a node and what differs."""
+    for change in find_changes(plan, looks):
+        if change.kind in _FIXED:
+            yield f"{change.host}/{change.server}", change.text
+    deployed, known = index_own_nodes(looks), option_set("database", plan["version"])
+    for host, machine in plan["hosts"].items():
+        for node in machine["nodes"]:
+            name = f"{host}/{node['name']}"
+            if name not in deployed:
+                continue
+            version, options = deployed[name]["version"], deployed[name]["options"]
+            if version not in (None, plan["version"]):
+                yield name, f"has version {version}, and the inventory has {plan['version']}"
+            for option in filter(None, map(known.find, ("ClusterSize", *_OF_THE_LOG) if options else ())):
+                old, new = ((each or {}).get(option.name, option.default) for each in (options, node["options"]))
+                allowed = (old, option.default) if option.name in _OF_THE_LOG else (old,)
+                if str(new).lower() not in (str(value).lower() for value in allowed):
+                    yield name, f"has {option.name} {old}, and the inventory has {new}"
+
+
+def _check_unrecorded_copies(side: Side) -> t.Iterator[Problem]:
+    """Refuse a reinstalled host that has kept its data disk. Without the record, no preparation may use these data."""
+    for name, node in side.nodes.items():
+        if side.phase in _NEVER_STARTED and node.get("has_data") and name not in side.held:
+            remove = _make_removal(side, name.rpartition("/")[0])
+            remedy = Remedy("If they are its former copy", remove, Again(), discards=f"the data of {name}")
+            yield Problem(INVALID, "it has data, but no record of the migration", "Nothing was changed", name, [remedy])
+
+
+def _make_removal(side: Side, *hosts: str) -> Playbook:
+    return Playbook("remove", {"stop_cluster": side.name, "database_remove_data": side.name}, hosts)
