@@ -123,7 +123,8 @@ def _report_running(migration: holds.Migration, old: Side, new: Side) -> t.Itera
     has_returned = bool(old.running) and new.phase in (record.RETURNING, record.ABANDONED)
     stop_new = migration.preparation if new.phase in ("", record.COPYING) else migration.way_back
     for side, is_replaced, command in ((old, is_switched, migration.switch), (new, has_returned, stop_new)):
-        if names := [name for name in side.running if is_replaced or name in side.held]:
+        names = [name for name in side.running if is_replaced or name in side.held]
+        if names:
             yield Problem(
                 HELD_NODE_RUNS,
                 f"nodes of {side.name} run although the migration has stopped them, so both clusters may take writes",
@@ -148,10 +149,11 @@ def add_to_report(gossip: GossipFacts, own: Side, progress: Progress, *, is_new:
             is_held and problem["code"] in _SYMPTOMS
         ):
             others.append(problem)
+    is_split = any(problem.code == HELD_NODE_RUNS for problem in found)
     return {
         **gossip,
         "problems": [*(problem.facts() for problem in found), *others],
-        "healthy": gossip["healthy"] and all(problem.code != HELD_NODE_RUNS for problem in found),
+        "healthy": gossip["healthy"] and not is_split,
         "migration": progress.sentence,
         "is_held": is_held,
     }
