@@ -191,7 +191,9 @@ def test_hosts_stop_in_turn_until_one_fails(name: str) -> None:
 def test_no_failure_is_ignored() -> None:
     harmless = {"es_collect", "es_gossip_facts", "es_preflight"}
     ignoring = [task for task in TASKS if task.get("ignore_errors") or task.get("failed_when") is not None]
-    assert [task for task in ignoring if task.module not in harmless] == [find("tasks/back_up_node", "es_backup")]
+    look = find("status", "es_servers")
+    assert look.get("ignore_errors") == "{{ not __status_is_own }}"  # only on the other cluster of a migration
+    assert [task for task in ignoring if task.module not in harmless] == [look, find("tasks/back_up_node", "es_backup")]
 
 
 def test_every_rescue_fails_again() -> None:
