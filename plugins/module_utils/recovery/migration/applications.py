@@ -106,10 +106,12 @@ class Applications(t.NamedTuple):
             who = f"That cuts off {cut_off}" if cut_off else "No such client was seen, but one may connect only rarely"
             warnings.append(f"{self._describe_tcp_gaps(gaps)}. {who}. {self._advise_on_tcp()}.")
         if self.uncovered:
-            renew = Remedy("To renew them", Playbook("renew_certificates", {"renew_days": "400"}))
+            early = {"renew_days": "400"}  # longer than a certificate lasts
+            held = Remedy("To renew them while the nodes are held", Playbook("site", early))
+            running = Remedy("While they run", Playbook("renew_certificates", early))
             warnings.append(
                 f"Clients that use {self.settings.name} with TLS will reject the certificates of "
-                f"{', '.join(self.uncovered)}, which lack that name. {renew}"
+                f"{', '.join(self.uncovered)}, which lack that name. {held}. {running}"
             )
         return warnings
 
