@@ -104,6 +104,7 @@ def test_a_trial_cluster_is_not_taken_for_the_live_one() -> None:
     assert "orders26 is the live cluster" in show("old", **states)[0]
     assert "because orders is held for orders26" in show("trial", **states)[0]
     assert "cluster.migrate" not in show("trial", **states)[0]
+    assert "not possible" in show("new", old=HELD, new=in_phase("copying", HELD))[0]  # it has the same names
 
 
 @pytest.mark.parametrize("group", ["old", "new"])

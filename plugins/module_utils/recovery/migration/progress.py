@@ -72,8 +72,11 @@ class Progress(t.NamedTuple):
 def describe(migration: holds.Migration, old: Side, new: Side) -> Progress:
     """Describe a migration from what was seen of its clusters. Either of them may not have been seen at all."""
     title = f"Migration from {old.name} to {new.name}"
-    if (other := old.migration) and other.is_other_than(migration):
-        text = f"{title}: not possible, because {old.name} is held for {other.new or 'the group ' + other.group}."
+    # No switch to these nodes is under way, so a stopped old cluster is held for others with the same names.
+    is_trial = new.phase in (record.COPYING, record.ABANDONED) and old.is_down and len(old.held) == len(old.nodes)
+    if (other := old.migration) and (is_trial or other.is_other_than(migration)):
+        target = " at ".join(filter(None, [other.new or "another cluster", ", ".join(other.addresses)]))
+        text = f"{title}: not possible, because {old.name} is held for {target}."
         return Progress(text, problems=list(_report_running(migration, Side(old.name), new)))
     state, remedies, problems = _describe_phase(migration, old, new)
     running = list(_report_running(migration, old, new))
@@ -99,7 +102,8 @@ def _describe_phase(migration: holds.Migration, old: Side, new: Side) -> Progres
     elif phase == record.FINISHED:
         state, remedies = "finished, but new nodes are held", [switch, back]
     else:
-        state, remedies = "the return has not finished", [Remedy("To finish it", migration.way_back), switch]
+        state, remedies = "the return has not finished", [Remedy("To finish it", migration.way_back)]
+        remedies += [switch] if phase == record.RETURNING else []
     text = "playbook migrate still runs, or was interrupted. Projections may be disabled"
     if phase == record.STARTED:
         text += ", and the old passwords may still apply"
