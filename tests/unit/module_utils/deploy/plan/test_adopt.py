@@ -233,6 +233,7 @@ def test_any_group_loads_and_a_host_without_servers_stays_out(tmp_path: Path, na
     for sources in ([given, adopted], [adopted]):
         inventory = InventoryManager(DataLoader(), parse=False)
         assert all(inventory.parse_source(str(source)) for source in sources)
+        inventory.reconcile_inventory()
         hosts = inventory.groups["eventstore"].get_hosts()
         assert [host.name for host in hosts] == list(HOSTS)
         assert get_group_vars(hosts[0].get_groups()) == BASE_SAID
