@@ -94,24 +94,28 @@ def es_adopt(
     known = {**shared, **next(iter(group["hosts"].values()), {})}
     unknown = [line for line in dict.fromkeys(unknown) if line.partition(":")[0] not in known]
     if group_name not in ("eventstore", "all", "ungrouped"):
-        members = hostvars[hosts[0]].get("groups", {}).get("eventstore", ()) if hosts else ()
-        inventory = _lay_out_group(_to_plain(group_name), group, hosts, members)
-        if left_out := ", ".join(host for host in hosts if host not in group["hosts"]):
-            unknown.append(f"If you use another inventory with this one, remove {left_out} from its group {group_name}")
+        groups = hostvars[hosts[0]].get("groups", {})
+        inventory = _lay_out_group(_to_plain(group_name), group, hosts, groups.get("eventstore", ()), unknown)
     lines = [*(f"- {' '.join(line.split())}" for line in unknown), *format_problem_lines(differing)]
     comments = "".join(f"# {line}\n" for line in lines)
     text = yaml.safe_dump(inventory, sort_keys=False, allow_unicode=True, width=120)
     return f"# Made from the running cluster. Not known, to be checked by you:\n{comments}---\n{text}"
 
 
-def _lay_out_group(name: str, group: t.Any, hosts: t.Sequence[str], members: t.Sequence[str]) -> dict[str, t.Any]:
+def _lay_out_group(
+    name: str, group: t.Any, hosts: t.Sequence[str], members: t.Sequence[str], unknown: list[str]
+) -> dict[str, t.Any]:
     """Return an inventory that keeps the cluster's variables in its own group, away from other clusters.
 
     It may be loaded together with the given inventory, in which that group has ``hosts``, and eventstore ``members``.
-    As a child of eventstore, the group could then make a loop, or bring back a host that was left out.
+    As a child of eventstore, the group could then make a loop, or bring back a host that was left out, which
+    therefore gets a line in ``unknown``.
     """
     may_be_parent = bool(members) and set(members) <= set(hosts)
-    if set(hosts) <= set(group["hosts"]) and not may_be_parent:
+    left_out = ", ".join(sorted(set(hosts) - set(group["hosts"])))
+    if left_out:
+        unknown.append(f"If you use another inventory with this one, remove {left_out} from its group {name}")
+    elif not may_be_parent:
         return {"eventstore": {"children": {name: group}}}
     variables = {"ansible_group_priority": 2, **group.get("vars", {})}  # they override those of eventstore
     return {"eventstore": {"hosts": {host: {} for host in group["hosts"]}}, name: {**group, "vars": variables}}
