@@ -80,6 +80,13 @@ class Applications(t.NamedTuple):
             seen += answer["clients"]
         return self._replace(seen=seen)
 
+    def omit_new_users(self, existing: t.Collection[str]) -> Applications:
+        """Return a copy that names only the passwords of these users. No application has that of a new one."""
+        if not (existing and self.settings.passwords):
+            return self
+        passwords = [name for name in self.settings.passwords if name in existing]
+        return self._replace(settings=self.settings._replace(passwords=passwords))
+
     # -- who is cut off ------------------------------------------------------------------------------------------------
 
     def refuse(self, accepted: t.Sequence[str]) -> list[Problem]:

@@ -134,8 +134,10 @@ def make_plan(**variables: object) -> t.Any:
 @pytest.mark.parametrize(("password", "users"), [("as-before", "ops"), ("another", "admin, ops")])
 def test_the_users_whose_passwords_change_are_named(password, users):
     wanted = [{"name": "ops", "password": "x"}, {"name": "kept"}, {"name": "admin", "password": password}]
+    wanted.append({"name": "created", "password": "x"})
     settings = client_settings.read_inventory(make_plan(), Login("admin", "as-before"), wanted)
-    text = str(inspect(describe("new", "26.0.4", {}), settings=settings).describe_changes(has_switched=False))
+    found = inspect(describe("new", "26.0.4", {}), settings=settings).omit_new_users(["admin", "ops", "kept"])
+    text = str(found.describe_changes(has_switched=False))
     assert f"password of {users}." in text
     assert "Point" not in text  # the default of eventstore_cluster_dns is nobody's name
 
