@@ -133,7 +133,9 @@ def survive(world: Migration, target: str, step: str, host: str, fault: str, the
         assert len(world.list_serving()) == 1
     world.repair_hosts()
     towards = [wish for wish in printed if wish.is_back == (then == OLD) and not wish.lost]
-    assert towards or world.list_serving()
+    if not (towards or world.list_serving()):
+        world.play(printed[0])
+        assert world.list_serving()
     if world.list_serving() == [OLD] and record.read(world.new.nodes[0].config) and then == OLD:
         world.write(world.old)
     if then == OLD and not all(record.read(node.config) for node in world.new.nodes):  # the copy has not begun
@@ -200,6 +202,13 @@ def test_a_new_node_that_was_never_released_is_not_needed_for_the_rollback(
         world.meanwhile["complete"] = lambda: world.break_host(host, fault)
         assert "migration-rolled-back" in fail(world, SWITCH)
         world.check_serves(OLD)
+
+
+@pytest.mark.parametrize("broken", [["new1"], ["new1", "new2"]], ids=["minority", "majority"])
+def test_a_rollback_must_hold_a_majority_of_the_nodes_that_have_run(world: Migration, broken: list[str]) -> None:
+    world.meanwhile["new is late"] = lambda: world.faults.update(dict.fromkeys(broken, DISK_FULL))
+    assert "No space left on device" in fail(world, SWITCH)
+    assert world.list_serving() == [OLD if len(broken) == 1 else NEW]
 
 
 def test_a_new_host_that_may_have_started_prevents_the_rollback(world: Migration) -> None:

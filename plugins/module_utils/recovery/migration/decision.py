@@ -309,7 +309,7 @@ def _decide_return(now: Situation, wish: Wish) -> Decision:
         return Decision(lines=[f"The old cluster {now.old.name} is not held by a switch, so nothing has to be undone."])
     problems = [*_check_reached(now.old, wish.lost), *_check_new_can_be_stopped(now, wish)]
     if not problems and not now.is_given_up:
-        problems += check_abandoned(now, now.usage, wish)
+        problems += check_abandoned(now, now.usage, wish, is_held=bool(now.new.held))
     if problems:
         return Decision(problems=problems)
     return Decision(_list_return_steps(now), lines=warn_of_consumers(now, now.usage) if wish.is_dry_run else ())
@@ -499,7 +499,7 @@ def describe_events(count: int | None, cluster: Cluster, other: Cluster) -> str:
     return f"clients have written {amount} to {cluster.name}, which {other.name} does not have"
 
 
-def check_abandoned(now: Situation, usage: t.Mapping[str, Usage], wish: Wish) -> t.Iterator[Problem]:
+def check_abandoned(now: Situation, usage: t.Mapping[str, Usage], wish: Wish, *, is_held: bool) -> t.Iterator[Problem]:
     """Refuse to leave events behind on the new cluster, unless the operator has typed its name."""
     count = count_new_events(usage)
     if count != 0 and wish.stop_cluster != now.new.name:
@@ -508,6 +508,8 @@ def check_abandoned(now: Situation, usage: t.Mapping[str, Usage], wish: Wish) ->
             advise_to_export(now, usage),
             Remedy("To go back", again, discards="these events, until you replay them"),
         ]
+        if is_held:
+            remedies.append(Remedy(f"If {now.new.name} is down, to start it again", now.switch))
         hint = f"No data were changed. {warn_of_checkpoints(now.new.name, now.fork)}"
         yield Problem(HAS_EVENTS, describe_new_events(now, count), hint, remedies=remedies)
 

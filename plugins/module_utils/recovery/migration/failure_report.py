@@ -54,9 +54,11 @@ def describe(progress: Progress, rollback: Rollback, typed: Wish, hosts: Hosts) 
     if failures or {*now.old.silent, *now.new.silent} - set(typed.lost):
         see = Playbook("status", {GROUP: former.group})
         remedies.insert(0, Remedy("To finish the rollback when all hosts work again", undo, see))
-    outage = f"The outage took {format_duration(elected_at - rollback.stopped_at)}"
+    outage = "It has kept its quorum" if former.gossip.leader else ""
+    if rollback.stopped_at and not outage:
+        outage = f"The outage took {format_duration(elected_at - rollback.stopped_at)}"
     text = f"{failed}, and was rolled back: {former.name} takes writes, and has every event"
-    return lines, Problem(ROLLED_BACK, text, outage if rollback.stopped_at else "It was not stopped", remedies=remedies)
+    return lines, Problem(ROLLED_BACK, text, outage, remedies=remedies)
 
 
 def _advise_to_repeat(now: Situation, typed: Wish, failures: t.Sequence[Failure]) -> list[Remedy]:

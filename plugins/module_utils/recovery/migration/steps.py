@@ -41,7 +41,7 @@ class Kind(enum.Enum):
     WORK = "always needed"
     CHECK = "changes nothing, so a dry run does it too"
     CLAIM = "takes over nodes that will be started"
-    STOP = "stops nodes; a rollback can do without it if they have stayed down"
+    STOP = "stops nodes; a rollback can do without a minority, or without all if they have stayed down"
     RECORD = "only writes the phase; a rollback can do without it, as the disk may be full"
     START = "starts nodes; a rollback can do without some, and so can a run that names their hosts as lost"
     ELECT = "ends the outage"
@@ -180,11 +180,14 @@ class Progress:
         for step in self.steps:
             if step == before or not all(map(self.is_tolerated, failures)):
                 break
-            for host in list_hosts(step, self.now):
-                result = self.recall(f"result {step} {host}") or Failure(step, host, "it did not run to its end")
-                if isinstance(result, Failure):
-                    failures.append(result)
+            failures += self._list_failures_of(step)
         return failures
+
+    def _list_failures_of(self, step: str) -> t.Iterator[Failure]:
+        for host in list_hosts(step, self.now):
+            result = self.recall(f"result {step} {host}") or Failure(step, host, "it did not run to its end")
+            if isinstance(result, Failure):
+                yield result
 
     def is_tolerated(self, failure: Failure) -> bool:
         """Tell whether the run goes on without the host of this failure."""
@@ -194,8 +197,9 @@ class Progress:
         if not self.now.rollback:
             is_spared = failure.host in self.wish.lost and started.can_spare(self.wish.lost)
             return is_spared and failure.host in started.hosts and kind in (Kind.CLAIM, Kind.START, Kind.RECORD)
-        if kind is Kind.STOP:
-            return decision.has_stayed_down(self.now, stopped)
+        if kind is Kind.STOP:  # a stopped majority has every acknowledged event, and the others can elect no leader
+            failed = [each.host for each in self._list_failures_of(failure.step)]
+            return stopped.can_spare(failed) or decision.has_stayed_down(self.now, stopped)
         return kind in (Kind.CLAIM, Kind.START, Kind.RECORD)
 
     @property

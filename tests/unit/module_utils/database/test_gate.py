@@ -183,6 +183,14 @@ def test_a_process_with_another_hard_link_counts_only_if_it_writes(tmp_path: Pat
     assert list_files(tmp_path) == {CHUNK}
 
 
+def test_only_a_writer_keeps_a_log_from_being_copied(tmp_path: Path) -> None:
+    create(tmp_path, CHUNK, "writer.chk")
+    with opened_by_another_process(tmp_path / CHUNK, "rb"):
+        gate.require_unwritten(tmp_path)
+    with opened_by_another_process(tmp_path / CHUNK, "ab"), pytest.raises(DistributionError, match="is used by"):
+        gate.require_unwritten(tmp_path)
+
+
 def test_only_the_named_files_have_to_be_unused(tmp_path: Path) -> None:
     create(tmp_path, CHUNK, "writer.chk")
     with opened_by_another_process(tmp_path / CHUNK, "rb"):
