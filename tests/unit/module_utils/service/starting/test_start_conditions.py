@@ -454,3 +454,9 @@ def test_a_restart_with_a_smaller_size_must_not_allow_two_leaders(occasion: Star
     shrinking = runs(replace(SOUND, place=place(size=size)))
     case = make_case(shrinking, occasion=occasion, size_before=5)
     assert find_refusal_code(case, [node(number, five) for number in range(1, 6)]) == code
+
+
+@pytest.mark.parametrize("is_check", [False, True])
+def test_a_migration_holds_a_node_that_cannot_start_and_its_dry_run_refuses_it(is_check: bool) -> None:
+    start = Start(SOUND, {"hold": "migrate"}, occasion=StartReason.HOLD, obstacles=["port"], is_check=is_check)
+    assert bool(decide(start)) == is_check
