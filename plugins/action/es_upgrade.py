@@ -324,8 +324,8 @@ class ActionModule(HostAction):
         return {"changed": upgrade.changed, "warnings": upgrade.warnings, "checked": True, "paused": upgrade.pause}
 
     def _disable_projections(self) -> Result:
-        """Do it before each host, as someone may have enabled one. Without a stopped host, there may be no leader."""
-        if set(self._params["hosts"]) <= set(self._list_stopped_hosts()):
+        """Do it before each running host, because StartStandardProjections lets a new leader enable some again."""
+        if set(self._params["hosts"]) <= set(self._list_stopped_hosts()):  # there may be no leader until they run
             return {}
         try:
             self._make_pause().disable(self._disabled)

@@ -54,7 +54,8 @@ class Briefing(t.NamedTuple):
             unplaced = [each for each in unplaced if each.code not in codes]
             if hop["mode"] == matrix.STOP_ALL:
                 risks.append(f"Hop {number} stops all nodes.")
-        if versions := [hop["to"] for hop in self.hops if hop["clients"]]:
+        versions = [hop["to"] for hop in self.hops if hop["clients"]]
+        if versions:
             risks.append(f"Applications may need changes for {', '.join(versions)}.")
         return [*risks, "Once a hop has finished, only a restore goes back, which discards all later events."]
 

@@ -101,7 +101,8 @@ class Assessment(t.NamedTuple):
 
     def format_section(self, title: str) -> list[str]:
         findings = self.group_findings().get(title, [])
-        lines = ["", f"{title.upper() if title == LOSS else title}:"] if findings else []
+        heading = title.upper() if title == LOSS else title
+        lines = ["", f"{heading}:"] if findings else []
         for finding in findings:
             problem = finding.obstacle.problem
             lines += _wrap(f"- {finding.code}: {finding.summarize()}", "")
@@ -146,10 +147,13 @@ def needs_scan(start: str, target: str) -> bool:
 
 def assess_clients(start: str, target: str, answers: t.Sequence[NodeAnswers]) -> Assessment:
     """Assess an upgrade from 20.6 to 23.10, of which only the TCP clients are checked."""
-    clients = merge_clients(client for answer in answers for client in answer["clients"])
+    seen, gaps = [], [_OTHER_CLIENTS]
+    for answer in answers:
+        seen += answer["clients"]
+        gaps += answer["unchecked"]
+    clients = merge_clients(seen)
     names, obstacle = list(dict.fromkeys(map(name_client, clients))), catalog.MODERN_TCP_CLIENTS
     findings = [Finding(obstacle, names, len(names), is_later=not meets(obstacle, start, target))] if names else []
-    gaps = [_OTHER_CLIENTS, *(text for answer in answers for text in answer["unchecked"])]
     return Assessment(start, target, findings, clients, list(dict.fromkeys(gaps)))
 
 
