@@ -310,12 +310,12 @@ def test_all_tcp_clients_of_a_later_version_are_named(cluster: Cluster) -> None:
 @pytest.mark.parametrize(
     ("old", "command"),
     [
-        ("3.4.0", "rolling_upgrade -e eventstore_version=3.9.4 -e upgrade_accept=3.9.4"),
+        ("3.4.0", "rolling_upgrade -e eventstore_version=3.9.4 -e stop_cluster=cluster1 -e upgrade_accept=3.9.4"),
         (
             "5.0.11",
             "full_stop_upgrade -e eventstore_version=20.10.6 -e stop_cluster=cluster1 -e upgrade_accept=20.10.6",
         ),
-        ("26.0.3", "rolling_upgrade -e eventstore_version=26.0.4"),
+        ("26.0.3", "rolling_upgrade -e eventstore_version=26.0.4 -e stop_cluster=cluster1"),
     ],
 )
 def test_the_plan_ends_with_the_next_command(cluster: Cluster, tmp_path: Path, old: str, command: str) -> None:

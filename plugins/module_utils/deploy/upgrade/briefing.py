@@ -43,6 +43,10 @@ class Briefing(t.NamedTuple):
             return "The cluster is not ready"
         return "The upgrade needs preparation" if self.needs_preparation else "The upgrade can begin"
 
+    @property
+    def _needs_every_node(self) -> bool:
+        return self.plan["cluster_size"] < 3
+
     def list_risks(self) -> list[str]:
         """Return the sentences that follow the verdict."""
         risks = [] if self.overview["is_ready"] else ["The cluster is not healthy."]
@@ -54,6 +58,8 @@ class Briefing(t.NamedTuple):
             unplaced = [each for each in unplaced if each.code not in codes]
             if hop["mode"] == matrix.STOP_ALL:
                 risks.append(f"Hop {number} stops all nodes.")
+        if self._needs_every_node:
+            risks.append("Every hop has an outage.")
         versions = [hop["to"] for hop in self.hops if hop["clients"]]
         if versions:
             risks.append(f"Applications may need changes for {', '.join(versions)}.")
@@ -63,7 +69,7 @@ class Briefing(t.NamedTuple):
         if hop["mode"] == matrix.STOP_ALL or self.plan["cluster_size"] == 1:
             rebuilds = old_index.must_rebuild(hop["from"], hop["to"])
             text = f"No reads or writes until the nodes have {'rebuilt their indexes' if rebuilds else 'restarted'}."
-        elif self.plan["cluster_size"] == 2:
+        elif self._needs_every_node:
             text = "No writes while either node restarts."
         else:
             text = "The cluster stays up. Writes pause while a new leader is elected."
@@ -89,7 +95,9 @@ class Briefing(t.NamedTuple):
                 "eventstore_archive_checksum."
             )
         if hop["mode"] == matrix.STOP_ALL:
-            playbook, options["stop_cluster"] = "full_stop_upgrade", self.plan["cluster_name"]
+            playbook = "full_stop_upgrade"
+        if hop["mode"] == matrix.STOP_ALL or self._needs_every_node:
+            options["stop_cluster"] = self.plan["cluster_name"]
         if hop["before"] or hop["one_way"]:
             options["upgrade_accept"] = hop["to"]
         steps.append(str(Remedy("Make a dry run", Playbook(playbook, options, check=True))))

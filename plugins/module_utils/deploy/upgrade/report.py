@@ -124,8 +124,9 @@ def _describe_route(
         done = f"{plan['cluster_name']} runs {route.target} on every node; there is nothing to do"
         return {"hops": [], "lines": [done], "problems": []}
     versions = [hop.end for hop in route.hops]
+    count = _format_count(route, route.hops)
     overview = Overview(
-        title=f"{plan['cluster_name']} from {route.hops[0].start} to {route.target} {_format_count(route.hops)}",
+        title=f"{plan['cluster_name']} from {route.hops[0].start} to {route.target} {count}",
         state=list(filter(None, _describe_state(route, members, gossip, plan))),
         choices=[*_recommend_migration(route), *_describe_alternative(route)],
         configuration=configuration.check_upgrade_configuration(plan["hosts"], route.hops[0].start, versions),
@@ -233,9 +234,11 @@ def is_as_healthy_as_planned(gossip: ClusterFacts, plan: Plan) -> bool:
     return is_whole_without(gossip, list_lost(plan)) if list_lost(plan) else gossip["healthy"]
 
 
-def _format_count(hops: t.Sequence[routes.Hop]) -> str:
+def _format_count(route: routes.Route, hops: t.Sequence[routes.Hop]) -> str:
     stops = sum(hop.stops_all for hop in hops)
     count = "in 1 hop" if len(hops) == 1 else f"in {len(hops)} hops"
+    if len(route.running) == 1:  # every hop stops it
+        return count
     return f"{count}, {stops} of them with all nodes down" if stops else f"{count}, never all nodes down"
 
 
@@ -251,7 +254,7 @@ def _recommend_migration(route: routes.Route) -> t.Iterator[str]:
 def _describe_alternative(route: routes.Route) -> t.Iterator[str]:
     if route.alternative:
         steps = [str(route.alternative[0].start), *(f"{hop.end}{_format_remark(hop)}" for hop in route.alternative)]
-        yield f"Or {_format_count(route.alternative)}: {' -> '.join(steps)}"
+        yield f"Or {_format_count(route, route.alternative)}: {' -> '.join(steps)}"
 
 
 def _format_body(route: routes.Route, hops: t.Sequence[HopFacts], overview: Overview, plan: Plan) -> t.Iterator[str]:

@@ -10,6 +10,8 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.filter.es_upgrade_plan import FilterModule
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix, routes, support
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.briefing import Briefing
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import Assessment
 from tests.lab_site import ROOT
 
 es_upgrade_plan = FilterModule().filters()["es_upgrade_plan"]
@@ -370,3 +372,13 @@ def test_each_preparation_has_a_command_or_a_link():
             file, anchor = crossing.guide.split("#")
             lines = (ROOT / "docs/docsite/rst" / file).read_text().lower().splitlines()
             assert anchor in [re.sub(r"\W+", "-", line) for line in lines]
+
+
+@pytest.mark.parametrize(("size", "has_outage"), [(1, True), (3, False)])
+def test_only_a_rolling_hop_without_a_spare_node_has_an_outage_to_confirm(size, has_outage):
+    made = {**planned(), "cluster_size": size}
+    route = es_upgrade_plan(gossip(*["5.0.8"] * size), made, "5.0.11")
+    briefing = Briefing(made, route["hops"], route["overview"], Assessment("5.0.8", "5.0.11", [], [], []))
+    said = " ".join(briefing.format_lines(route["lines"]))
+    assert ("has an outage" in said, "never all nodes down" in said) == (has_outage, not has_outage)
+    assert ("stop_cluster=cluster1" in briefing.list_next_steps()[-1]) == has_outage
