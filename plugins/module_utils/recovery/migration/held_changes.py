@@ -62,7 +62,7 @@ def find_migration(plan: Plan, looks: HostStates, planned: holds.Migration | Non
 def find_problems(gossip: GossipFacts, plan: Plan, looks: HostStates) -> list[ProblemFacts]:
     """Return the reasons to refuse. Those against a start are left to playbook migrate, which makes it."""
     side = Side(plan["cluster_name"], index_seen_nodes(looks))
-    if refused := [*_check_copy_stays_usable(plan, looks, side), *_check_unrecorded_copies(side)]:
+    if refused := [*_check_copy_stays_usable(plan, looks, side), *_check_unrecorded_copies(plan, side)]:
         return [problem.facts() for problem in refused]
     found = check_all_machines(gossip, plan, looks, sizes_change=True)
     if side.phase in _NEVER_STARTED:  # the first copy may not have begun
@@ -74,7 +74,8 @@ def _check_copy_stays_usable(plan: Plan, looks: HostStates, side: Side) -> t.Ite
     remedies = []
     if side.phase == record.COPYING:
         purpose = "If you need it now, deploy the cluster again after removing it without the change"
-        remedies.append(Remedy(purpose, _make_removal(side), discards="the copy"))
+        remove = Playbook("remove", {"stop_cluster": side.name, "database_remove_data": side.name})
+        remedies.append(Remedy(purpose, remove, discards="the copy"))
     for name, text in _list_refused_changes(plan, looks):
         hint = "Nothing was changed. Take this change out of the inventory"
         yield Problem(INVALID, f"it {text}, which cannot change during a migration", hint, name, remedies)
@@ -101,14 +102,13 @@ def _list_refused_changes(plan: Plan, looks: HostStates) -> t.Iterator[tuple[str
                     yield name, f"has {option.name} {old}, and the inventory has {new}"
 
 
-def _check_unrecorded_copies(side: Side) -> t.Iterator[Problem]:
+def _check_unrecorded_copies(plan: Plan, side: Side) -> t.Iterator[Problem]:
     """Refuse a reinstalled host that has kept its data disk. Without the record, no preparation may use these data."""
     for name, node in side.nodes.items():
         if side.phase in _NEVER_STARTED and node.get("has_data") and name not in side.held:
-            remove = _make_removal(side, name.rpartition("/")[0])
-            remedy = Remedy("If they are its former copy", remove, Again(), discards=f"the data of {name}")
+            host, _slash, node_name = name.rpartition("/")
+            planned = next(each for each in plan["hosts"][host]["nodes"] if each["name"] == node_name)
+            remedy = Remedy(
+                f"If they are only its former copy, empty {' and '.join(planned['data'])}, and then", Again()
+            )
             yield Problem(INVALID, "it has data, but no record of the migration", "Nothing was changed", name, [remedy])
-
-
-def _make_removal(side: Side, *hosts: str) -> Playbook:
-    return Playbook("remove", {"stop_cluster": side.name, "database_remove_data": side.name}, hosts)

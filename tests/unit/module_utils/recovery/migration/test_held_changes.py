@@ -79,7 +79,7 @@ def test_a_reinstalled_host_is_deployed_unless_it_has_data() -> None:
     looks["es2"]["nodes"] = [{"name": "database", "running": False, "has_data": False}]
     assert (held_changes.find_migration(DEPLOYED, looks, MIGRATION), refuse(DEPLOYED, looks)) == (MIGRATION, "")
     looks["es2"]["nodes"][0]["has_data"] = True
-    assert "database_remove_data=orders --limit es2" in refuse(DEPLOYED, looks)
+    assert "empty /var/lib/eventstore" in refuse(DEPLOYED, looks)
 
 
 def test_the_state_of_a_node_has_the_phase_of_its_record(tmp_path: Path) -> None:
