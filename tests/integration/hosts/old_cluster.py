@@ -149,7 +149,7 @@ def copy_to_a_new_host() -> None:
     cluster.put("node4", "/srv/copy.tar", copy)
     on("node4", "mkdir /srv/copy; tar -xf /srv/copy.tar -C /srv/copy")
     variables = {"eventstore_cluster_name": "orders26", "eventstore_tls": "insecure", **cluster.connection}
-    variables["eventstore_database_options"] = {"EnableAtomPubOverHttp": True}
+    variables |= {"eventstore_discovery": "seeds", "eventstore_database_options": {"EnableAtomPubOverHttp": True}}
     cluster.group = {"hosts": {"node4": {"ansible_host": ip}}, "vars": variables}
     cluster.choose_version(NEW)
     cluster.run("site")
