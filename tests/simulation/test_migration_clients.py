@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import applications, run
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import applications, steps
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
 from tests.simulation.migrations import PREPARE, SWITCH, Migration, ModelHosts
 from tests.simulation.test_migration import begin, refuse
@@ -39,7 +39,7 @@ def test_a_tcp_client_refuses_only_an_unconfirmed_switch(world: Migration, monke
 
 def test_a_client_that_connects_during_the_copy_refuses_too(world: Migration, monkeypatch: pytest.MonkeyPatch) -> None:
     world.meanwhile["copy"] = lambda: connect_client(monkeypatch)
-    with pytest.raises(run.Refusal, match="migration-clients"):
+    with pytest.raises(steps.Refusal, match="migration-clients"):
         world.play(SWITCH)
     world.check_serves(OLD)
 

@@ -112,6 +112,8 @@ class Applications(t.NamedTuple):
             cut_off = _name_clients(self._list_cut_off())
             who = f"That cuts off {cut_off}" if cut_off else "No such client was seen, but one may connect only rarely"
             warnings.append(f"{self._describe_tcp_gaps(gaps)}. {who}. {self._advise_on_tcp()}.")
+        if warnings:
+            warnings[-1] += f" {_APPLY}"
         if self.uncovered:
             early = {"renew_days": "400"}  # longer than a certificate lasts
             held = Remedy("To renew them while the nodes are held", Playbook("site", early))
@@ -127,7 +129,6 @@ class Applications(t.NamedTuple):
         lines = [f"TCP clients of {self.old.name}: {_name_clients(self.seen)}."] if self.seen else []
         if warnings := self.list_warnings():
             lines += [f"Clients that {self.new.name} does not serve:", *(f"- {text}" for text in warnings)]
-            lines.append(str(_APPLY))
         return lines
 
     def advise_on_switch(self, switch: Playbook) -> list[str]:

@@ -16,7 +16,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.ser
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Login
 
 
 class ClientSettings(t.NamedTuple):
@@ -31,10 +30,12 @@ class ClientSettings(t.NamedTuple):
     passwords: t.Sequence[str] | None = ()
 
 
-def read_inventory(plan: Plan, old: Login, users: t.Iterable[t.Mapping[str, t.Any]] | None) -> ClientSettings:
+def read_inventory(
+    plan: Plan, old_login: tuple[str, str], users: t.Iterable[t.Mapping[str, t.Any]] | None
+) -> ClientSettings:
     """Return the settings of the new cluster. ``users``: the entries for es_user that the switch applies, if known."""
     logins = {(str(user.get("name")), str(user["password"])) for user in users or () if user.get("password")}
-    passwords = None if users is None else sorted(name for name, _password in logins - {old})
+    passwords = None if users is None else sorted(name for name, _password in logins - {old_login})
     return ClientSettings(plan.get("client_name", ""), (plan["tls"] or {}).get("ca", ""), passwords)
 
 
