@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.progress import Progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 
 # A restart that takes longer than this shows its progress, and again after each such time.
@@ -21,8 +22,12 @@ PROGRESS_INTERVAL_S = 10.0
 
 def announce_outage(cluster: t.Mapping[str, t.Any]) -> None:
     """Say what the stop of a cluster's only node means. A migration has its own estimate, and also stops idle nodes."""
-    if str(cluster.get("cluster_size")) == "1" and cluster.get("hold") != MIGRATE:
-        show(f"{cluster.get('name')} has one node, so its stop is an outage: clients can neither read nor write")
+    if str(cluster.get("cluster_size")) != "1" or cluster.get("hold") == MIGRATE:
+        return
+    name = cluster.get("name")
+    if not notes.read(f"outage of {name}"):  # a run can rehearse the stop first
+        notes.write(f"outage of {name}", True)
+        show(f"{name} has one node, so its stop is an outage: clients can neither read nor write")
 
 
 @contextlib.contextmanager
