@@ -76,14 +76,8 @@ def es_adopt(
 ) -> str:
     """Write the inventory."""
     running = {str(host): _to_plain(hostvars[host]["adopt_found"]["servers"]) for host in hosts}
-    unplaced = find_unplaced_hosts(running)
-    resolved = addresses.find(unplaced, hostvars)
-    if len(hosts) == 1 and unplaced and not isinstance(resolved.get(unplaced[0]), str):
-        # No other host has to reach this one, so the address at which Ansible reaches it will do.
-        variables = hostvars[unplaced[0]]
-        address = str(variables.get("eventstore_int_ip") or variables.get("ansible_host") or unplaced[0])
-        resolved = {unplaced[0]: address} if is_ip(address) else {}
-    inventory, unknown = adopt(running, name, {host: own for host, own in resolved.items() if isinstance(own, str)})
+    own = _find_own_addresses(find_unplaced_hosts(running), hostvars, is_alone=len(hosts) == 1)
+    inventory, unknown = adopt(running, name, own)
     if len(hosts) == 1 and (volume := hostvars[hosts[0]]["adopt_found"].get("volume")):
         inventory, unknown = adopt_volume(str(hosts[0]), _to_plain(volume), str(name))
     group = inventory["eventstore"]
@@ -119,6 +113,19 @@ def _lay_out_group(
         return {"eventstore": {"children": {name: group}}}
     variables = {"ansible_group_priority": 2, **group.get("vars", {})}  # they override those of eventstore
     return {"eventstore": {"hosts": {host: {} for host in group["hosts"]}}, name: {**group, "vars": variables}}
+
+
+def _find_own_addresses(
+    hosts: t.Sequence[str], hostvars: t.Mapping[str, t.Mapping[str, t.Any]], *, is_alone: bool
+) -> dict[str, str]:
+    """Return the addresses of hosts whose servers listen on 0.0.0.0, as far as they are known."""
+    found = {host: own for host, own in addresses.find(hosts, hostvars).items() if isinstance(own, str)}
+    if found or not (hosts and is_alone):
+        return found
+    # No other host has to reach this one, so the address at which Ansible reaches it will do.
+    variables = hostvars[hosts[0]]
+    address = str(variables.get("eventstore_int_ip") or variables.get("ansible_host") or hosts[0])
+    return {hosts[0]: address} if is_ip(address) else {}
 
 
 def _add_kept_variables(group: t.Any, kept: t.Mapping[str, dict[str, t.Any]], *, has_ca: bool) -> dict[str, t.Any]:

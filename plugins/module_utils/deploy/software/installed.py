@@ -24,9 +24,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.untruste
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import gate
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import archive
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import mono, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic, locations
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import mono
 
 MARKER = ".es_distribution.json"
 TEMPORARY = ".es_distribution-"

@@ -16,8 +16,8 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, keyed, layers
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import mono, server_start
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import mono, procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import server_start
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective

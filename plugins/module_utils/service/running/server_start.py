@@ -21,8 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, file_text, layers
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.layers import Effective
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, OptionSet, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import mono
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import mono, procfs
 
 OPTION_VARIABLE = re.compile(
     f"(?:{'|'.join(server_traits.traits(server_traits.SAMPLES[-1]).prefixes)})_*(.+)", re.IGNORECASE
