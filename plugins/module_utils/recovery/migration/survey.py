@@ -63,7 +63,8 @@ def check_plans(old: Plan, new: Plan, in_play: t.Collection[str], lost: t.Sequen
     hosts = [*old["hosts"], *new["hosts"]]
     if not server_traits.traits(old["version"]).managers:
         see = Remedy("To see its upgrade path", Playbook("upgrade_plan"))
-        yield Problem(INVALID, f"the old cluster has {old['version']}, expected 3.4 to 5.0", UNCHANGED, remedies=[see])
+        hint = f"{UNCHANGED}. Later versions take another route: see guide_migrate.rst#from-eventstoredb-20-to-23"
+        yield Problem(INVALID, f"the old cluster has {old['version']}, expected 3.4 to 5.0", hint, remedies=[see])
     if is_newer(old["version"], new["version"]):
         text = f"the new cluster has {new['version']}, which cannot open the log of {old['version']}"
         yield Problem(INVALID, text, f"{UNCHANGED}. Deploy a later version")
