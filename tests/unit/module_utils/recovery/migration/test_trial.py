@@ -4,6 +4,8 @@
 from __future__ import annotations
 
 import contextlib
+import os
+import shutil
 import struct
 import types
 import typing as t
@@ -137,6 +139,15 @@ def test_secondary_indexes_need_a_fifth_of_the_log(options: dict[str, object], m
     log = Listing(100 * MIB, 0, [ChunkFile("chunk-000000.000000", 0, 256 * MIB, 256 * MIB, 100 * MIB)])
     without = estimates.estimate_space(log, SOFTWARE._replace(version="24.10.14"))
     assert (estimates.estimate_space(log, SOFTWARE._replace(options=options)) - without) // MIB == more_mib
+
+
+def test_the_index_of_a_copy_does_not_shrink_its_room(server: Server, monkeypatch: pytest.MonkeyPatch) -> None:
+    disk = types.SimpleNamespace(free=10 * MIB)
+    monkeypatch.setattr(shutil, "disk_usage", lambda _path: disk)
+    before = server.node.inspect(counts=False).room
+    server.node.index.mkdir()
+    disk.free -= (server.node.index / str(uuid.uuid4())).write_bytes(os.urandom(MIB))
+    assert server.node.inspect(counts=False).room == before
 
 
 def test_the_outage_follows_the_start_of_a_majority_and_the_speed_of_the_hosts() -> None:
