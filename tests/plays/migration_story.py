@@ -105,4 +105,6 @@ def follow_migration_guide(venv: str) -> None:
     for name in old_hosts:
         assert on(name, "ss -Hltn sport = :2113") == ""
         assert on(name, "find /var/lib/eventstore -name writer.chk")
+    for playbook in ("upgrade_plan", "rolling_upgrade", "stop", "backup_import", "restore"):
+        chapter.skip(f".{playbook} ", "it needs a cluster of 21.10, which integration/hosts/test_old_cluster.py has")
     chapter.check_finished()
