@@ -41,8 +41,8 @@ def read_access(version: str, options: addresses.Options, plugin_port: int = 0) 
         plain, secure = (addresses.find_advertised_address(every, name) for name in ("ExtTcpPort", "ExtSecureTcpPort"))
         return Access(
             http,
-            None if every.get("DisableInsecureTCP") else plain,
-            secure if secure.port else None,
+            plain_tcp=None if every.get("DisableInsecureTCP") else plain,
+            tls_tcp=secure if secure.port else None,
             anonymous_option=_name_if_off(every, "DisableFirstLevelHttpAuthorization"),
         )
     port, is_secure = plugin_port, not every.get("Insecure")
@@ -53,8 +53,8 @@ def read_access(version: str, options: addresses.Options, plugin_port: int = 0) 
     has_tcp_tls = is_secure and not every.get("DisableExternalTcpTls")
     return Access(
         http,
-        None if has_tcp_tls else tcp,
-        tcp if has_tcp_tls else None,
+        plain_tcp=None if has_tcp_tls else tcp,
+        tls_tcp=tcp if has_tcp_tls else None,
         has_atompub=bool(every["EnableAtomPubOverHttp"]),
         has_grpc=True,
         has_tls=is_secure,

@@ -141,9 +141,14 @@ class Applications(t.NamedTuple):
         ]
 
     def _list_old_kinds(self) -> set[bool]:
-        """Return whether each kind of TCP port of the old cluster has TLS."""
-        nodes = self.old.nodes.values()
-        return {False for node in nodes if node.plain_tcp} | {True for node in nodes if node.tls_tcp}
+        """Return the kinds of TCP ports of the old cluster: True for one with TLS, and False for one without."""
+        kinds = set()
+        for node in self.old.nodes.values():
+            if node.plain_tcp:
+                kinds.add(False)
+            if node.tls_tcp:
+                kinds.add(True)
+        return kinds
 
     def _find_tcp_gaps(self) -> dict[bool, str]:
         """Map TCP with and without TLS, if the old cluster has it, to the new nodes that lack it, if there are any."""
