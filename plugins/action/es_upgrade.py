@@ -14,6 +14,7 @@ from pathlib import Path
 from ansible.errors import AnsibleError
 from ansible.utils.display import Display
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import default_password
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
@@ -24,11 +25,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     HostError,
     Playbook,
     Remedy,
+    UpgradeError,
     read_remedy,
     split_list,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.table import REPORT
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import get_host_state
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
@@ -36,6 +39,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade 
     configuration,
     encryption,
     matrix,
+    routes,
     way_back,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.briefing import Briefing
@@ -157,13 +161,14 @@ class ActionModule(HostAction):
         disabled = self._review_projections(note, warnings)
         if note and disabled:  # an interrupted run has stopped them, so they were not seen to run
             note = note._replace(disabled=disabled, projections=sorted({*(note.projections or ()), *disabled}))
+        elif note:
+            note = note._replace(disabled=None)
         return {**result, "note": format_note(note) if note else "", "disabled": disabled}
 
     def _review_hop(self, note: Note, warnings: list[str]) -> Note:
         self._check_chunk_sizes()
         upgrade = self._make_upgrade(note)
-        remaining = [machine for host, machine in self.plan["hosts"].items() if host not in list_lost(self.plan)]
-        has_begun = len(self._hop["nodes"]) < sum(len(each["nodes"]) for each in remaining)
+        has_begun = self._has_begun
         note = upgrade.review(has_begun=has_begun)
         if assessment.is_checked(note.old):
             warnings += self._review_obstacles(note, has_begun=has_begun)
@@ -177,23 +182,18 @@ class ActionModule(HostAction):
 
     def _review_projections(self, note: Note | None, warnings: list[str]) -> list[str]:
         """Return the projections that this run has to enable: those that it stops, and those of any earlier run."""
-        names: set[str] = set()
-        for result in self._collect(INSPECTED).values():
-            with contextlib.suppress(FormatError):  # there is no note, or _find_note has warned of it
-                names.update(parse_note(result.get("note", "")).disabled or ())
+        names = self._recall_disabled()
         must_stop = note and self._stops_projections and note.projections != []
         unstopped = "The projections can fault unless they are stopped for this hop, and this run cannot stop them"
         if not self.variables.get(RESUMES):
-            if names:
-                warnings.append(
-                    f"An interrupted upgrade has stopped {join_names(sorted(names))}. Enable them. {BY_HAND}"
-                )
-            elif must_stop:
+            if must_stop:
                 warnings.append(f"{unstopped}: only playbook rolling_upgrade does. {BY_HAND}")
             return []
         try:
             names.update(self._make_pause().list_running() if must_stop else ())
         except GossipError as error:
+            if note and isinstance(error, Unauthorized):
+                self._refuse_running_projections(note, error)
             warnings.append(f"{unstopped}: {error.problem}. {BY_HAND}")
         if names:
             show(
@@ -201,6 +201,36 @@ class ActionModule(HostAction):
                 "If the run is interrupted, repeat it to enable them"
             )
         return sorted(names)
+
+    def _recall_disabled(self) -> set[str]:
+        """Return the projections that an earlier run has left stopped. Refuse a play that would forget them."""
+        notes = []
+        for result in self._collect(INSPECTED).values():
+            with contextlib.suppress(FormatError):  # there is no note, or _find_note has warned of it
+                notes.append(parse_note(result.get("note", "")))
+        names: set[str] = set()
+        if any(note.disabled == [] for note in notes):
+            return names
+        for note in notes:
+            names.update(note.disabled or ())
+            if names and not self.variables.get(RESUMES):
+                raise UpgradeError(
+                    f"Nothing was changed, because the upgrade to {note.new} has yet to enable these projections: "
+                    f"{join_names(sorted(names))}",
+                    remedies=[routes.advise_to_finish(Version.parse(note.new))],
+                )
+        return names
+
+    def _refuse_running_projections(self, note: Note, error: Unauthorized) -> None:
+        """Refuse to begin while projections run that cannot be stopped. These versions list them without a user."""
+        ignored = self._read_list(way_back.IGNORE)
+        running = [name for name in note.projections or () if name not in ignored]
+        if running and not (self._has_begun or self._task.check_mode):
+            raise UpgradeError(
+                f"Nothing was changed, because {join_names(running)} must be stopped for this hop, and {error.problem}",
+                hint=f"Set it, or stop them yourself. {BY_HAND}",
+                remedies=[way_back.advise_to_ignore([*ignored, *running])],
+            )
 
     def _plan(self) -> Result:
         route, report = self.variables["upgrade_plan"], self._read_option(REPORT)
@@ -340,16 +370,22 @@ class ActionModule(HostAction):
         if self._params["hosts"]:
             self._resume_after_failure()
         else:
-            show("\n".join(self._make_pause().enable(self._disabled)))
+            self._enable_projections()
         return {"changed": True}
 
     def _resume_after_failure(self) -> None:
         """Enable the projections unless an election could change their version. No error may hide the first one."""
         with contextlib.suppress(EventStoreError):
             if not self._connect().are_mixed():
-                show("\n".join(self._make_pause().enable(self._disabled)))
+                self._enable_projections()
                 return
         Display().warning(f"Projections stay stopped until the upgrade is run again: {join_names(self._disabled)}")
+
+    def _enable_projections(self) -> None:
+        show("\n".join(self._make_pause().enable(self._disabled)))
+        if note := self._note:  # so that no later run enables one that the operator has disabled since
+            with contextlib.suppress(AnsibleError, HostError):  # this can be the host that has failed
+                self._run_on_host(format_note(note._replace(disabled=[])))
 
     def _make_pause(self) -> ProjectionPause:
         return ProjectionPause(self._send_to_leader, self._read_list(way_back.IGNORE))
@@ -460,3 +496,8 @@ class ActionModule(HostAction):
     @property
     def _disabled(self) -> list[str]:
         return list(self.variables[REVIEWED].get("disabled", ()))
+
+    @property
+    def _has_begun(self) -> bool:
+        remaining = [machine for host, machine in self.plan["hosts"].items() if host not in list_lost(self.plan)]
+        return len(self._hop["nodes"]) < sum(len(each["nodes"]) for each in remaining)

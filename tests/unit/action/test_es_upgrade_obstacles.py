@@ -322,6 +322,7 @@ def test_the_plan_ends_with_the_next_command(cluster: Cluster, tmp_path: Path, o
     cluster.run("plan", old, "26.0.4", eventstore_report=str(tmp_path / "plan.html"))
     assert cluster.said.endswith(f"`ansible-playbook eventstore.cluster.{command}`")
     assert f"{command}</code>" in (tmp_path / "plan.html").read_text()
+    assert "Next: 1. Make a backup" in cluster.said
     cluster.is_healthy = False
     lines = cluster.run("plan", old, "26.0.4")["lines"]
     assert (lines[0], lines[-1].endswith(".status`")) == ("The cluster is not ready.", True)

@@ -12,6 +12,7 @@ from urllib.parse import unquote
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_upgrade
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import UpgradeError
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from tests.doubles.waited_time import WaitedTime
@@ -21,10 +22,11 @@ PAUSED = {**BEFORE, "$streams": "Stopped", "a/b": "Stopped"}
 
 
 class Cluster:
-    """Only ``note`` and ``states`` outlive a run. ``deaf``: the projections that ignore commands."""
+    """Only the notes and ``states`` outlive a run. ``deaf``: the projections that ignore commands."""
 
     def __init__(self) -> None:
         self.states, self.note, self.status, self.is_mixed = dict(BEFORE), "", 200, False
+        self.first_note = ""  # of es1, which runs the steps
         self.deaf: list[str] = []
         self.shown: list[str] = []
 
@@ -42,21 +44,31 @@ class Cluster:
         known = {
             "preflight_plan": plan(hosts),
             "upgrade_hop": hop if old != new else {},
-            "hostvars": {"es1": {}, "es2": {"upgrade_inspected": {"note": self.note}}, "es3": {}},
+            "hostvars": {
+                "es1": {"upgrade_inspected": {"note": self.first_note}},
+                "es2": {"upgrade_inspected": {"note": self.note}},
+                "es3": {},
+            },
             es_upgrade.RESUMES: True,
             **given,
         }
+        running = [name for name, state in self.states.items() if state == "Running"]
         for step in ("review", *steps):
             arguments = {"step": step.replace("rescue", "resume"), "hosts": [] if step == "resume" else ["es1"]}
             action: t.Any = object.__new__(es_upgrade.ActionModule)
             action._task, action.variables = SimpleNamespace(args=arguments, check_mode=check), known
             action.read_arguments, action._read_option = Mock(return_value=arguments), known.get
-            action._send_to_leader, action._review_hop = self.send, lambda note, _warnings: note
+            action._send_to_leader, action._review_hop = (
+                self.send,
+                lambda note, _warnings: note._replace(projections=running),
+            )
+            action._run_on_host = lambda text: setattr(self, "first_note", text)
             action._connect = lambda: SimpleNamespace(are_mixed=lambda: self.is_mixed)
             result = action.act()
             self.shown += result.get("warnings", ())
             if step == "review":
                 known["upgrade_reviewed"], self.note = result, result["note"] or self.note
+                self.first_note = result["note"] or self.first_note
         return " ".join(self.shown)
 
 
@@ -88,18 +100,44 @@ def test_a_dry_run_and_other_hops_stop_none(cluster: Cluster) -> None:
     assert cluster.states == BEFORE
 
 
-def test_a_play_that_would_not_enable_them_only_warns(cluster: Cluster) -> None:
+def test_a_play_that_would_not_enable_them_neither_stops_nor_forgets_them(cluster: Cluster) -> None:
     own_play: dict[str, t.Any] = {es_upgrade.RESUMES: False}
     assert "only playbook rolling_upgrade does" in cluster.run("turn", **own_play)
     assert cluster.states == BEFORE
     cluster.run("turn")
-    assert "has stopped $streams, a/b" in cluster.run(**own_play)
+    with pytest.raises(UpgradeError, match=r"streams, a/b.*rolling_upgrade -e eventstore_version=4.1.4"):
+        cluster.run(old="4.1.4", new="5.0.11", **own_play)
 
 
-@pytest.mark.parametrize(("status", "reason"), [(401, "eventstore_admin_password"), (0, "no leader")])
-def test_without_access_the_hop_only_warns(cluster: Cluster, status: int, reason: str) -> None:
-    cluster.status = status
-    assert f"cannot stop them: {reason}" in cluster.run("turn")
+def test_a_silent_leader_is_only_a_warning(cluster: Cluster) -> None:
+    cluster.status = 0
+    assert "cannot stop them: no leader" in cluster.run("turn")
+
+
+def test_a_wrong_password_refuses_the_hop_while_projections_run(cluster: Cluster) -> None:
+    cluster.status = 401
+    with pytest.raises(UpgradeError, match="a/b must be stopped for this hop, and eventstore_admin_password"):
+        cluster.run()
+    assert "cannot stop them" in cluster.run(check=True)
+    cluster.run("turn", upgrade_ignore_projections="a/b,$streams")
+    cluster.states = dict(PAUSED)  # by hand
+    cluster.run("turn")
+
+
+def test_a_wrong_password_cannot_be_ignored_once_they_are_stopped(cluster: Cluster) -> None:
+    cluster.run("turn")
+    cluster.status = 401
+    with pytest.raises(Unauthorized, match="eventstore_admin_password"):
+        cluster.run("resume", upgrade_ignore_projections="a/b,$streams")
+
+
+@pytest.mark.parametrize("step", ["rescue", "resume"])
+def test_one_that_is_disabled_after_they_were_enabled_stays_so(cluster: Cluster, step: str) -> None:
+    cluster.run("turn", step)
+    cluster.states["a/b"] = "Stopped"
+    cluster.run("turn")
+    cluster.run("resume")
+    assert cluster.states == {**BEFORE, "a/b": "Stopped"}
 
 
 def test_one_that_does_not_stop_refuses_the_hop_and_the_others_run_again(cluster: Cluster) -> None:
@@ -111,7 +149,7 @@ def test_one_that_does_not_stop_refuses_the_hop_and_the_others_run_again(cluster
     assert cluster.states["$streams"] == "Stopped"
 
 
-@pytest.mark.parametrize("status", [200, 401, 0])
+@pytest.mark.parametrize("status", [200, 0])
 def test_the_run_fails_while_one_stays_stopped(cluster: Cluster, status: int) -> None:
     cluster.run("turn")
     cluster.deaf, cluster.status = ["a/b"], status

@@ -82,11 +82,11 @@ class Briefing(t.NamedTuple):
         if not self.overview["is_ready"]:
             return [f"Make the cluster healthy, and plan again. {SEE_STATUS}"]
         hop, steps = self.hops[0], []
-        if self.needs_preparation:
-            steps.append(f"Make the preparations above that concern the hop to {hop['to']}.")
         has_begun = len(hop["nodes"]) < sum(len(machine["nodes"]) for machine in self.plan["hosts"].values())
         if not has_begun:  # the old version cannot restore the backup of an upgraded node
             steps.append(str(Remedy("Make a backup", report.advise_backup(hop["from"]))))
+        if self.needs_preparation:  # only now, as the backup refuses variables that the running version lacks
+            steps.append(f"Make the preparations above that concern the hop to {hop['to']}.")
         playbook, options = "rolling_upgrade", {}
         if self.plan["version"] != hop["to"]:
             options["eventstore_version"] = hop["to"]  # or a forgotten edit would end in "nothing to upgrade"

@@ -23,7 +23,8 @@ class Note(t.NamedTuple):
 
     ``projections``: those that ran. ``position``: up to there, only ``old`` has written the log.
     A restore goes back to ``time`` if there is continuous backup, and otherwise to the newest ``backup``.
-    ``disabled``: the projections that the upgrade stops, and has to enable again.
+    ``disabled``: the projections that the upgrade stops, and has to enable again. An empty list on one host says
+    that this is done, whatever the notes of the other hosts have.
     """
 
     old: str

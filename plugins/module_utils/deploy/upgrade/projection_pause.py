@@ -61,12 +61,7 @@ class ProjectionPause(t.NamedTuple):
         def send(name: str) -> None:
             self._ask("POST", f"/projection/{quote(name, safe='')}/command/{command}")
 
-        try:
-            return projection_commands.bring_about(command, names, self._read, send)
-        except Unauthorized as error:
-            late = dict.fromkeys(names, "unknown")
-            self._require(f"been {command}d, because {error.problem}", late)
-            return late
+        return projection_commands.bring_about(command, names, self._read, send)
 
     def _require(self, done: str, late: t.Mapping[str, str]) -> None:
         if names := [name for name in late if name not in self.ignored]:
@@ -82,5 +77,8 @@ class ProjectionPause(t.NamedTuple):
     def _ask(self, method: str, path: str) -> tuple[int, str]:
         status, body = self.send(method, path)
         if status == 401:
-            raise Unauthorized("eventstore_admin_password is not that of an administrator")
+            raise Unauthorized(
+                "eventstore_admin_password is not that of an administrator",
+                hint="Set it, so that the upgrade can stop and enable the projections",
+            )
         return status, body

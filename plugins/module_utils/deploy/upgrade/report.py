@@ -196,7 +196,7 @@ def _describe_hop(hop: routes.Hop, plan: Plan) -> dict[str, t.Any]:
 
 
 def advise_backup(version: str) -> Playbook:
-    """Return the command for a backup, which also works if the inventory already has the next version."""
+    """Return the command for a backup. It names the running version, as eventstore_version may be the next."""
     return Playbook("backup", {"eventstore_version": version})
 
 
