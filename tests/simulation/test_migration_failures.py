@@ -276,6 +276,60 @@ def test_a_node_that_cannot_start_is_found_before_the_stop_and_can_be_left_out(w
     world.faults[f"{target}3"] = EXITS if target == NEW else DISK_FULL  # a switch needs the copy on every host
     world.play(without)
     assert (world.list_serving(), world.paused[target]) == ([target], False)
+    world.play(PREPARE)
+
+
+def test_a_new_host_that_cannot_be_held_can_be_left_out_of_a_return(world: Migration) -> None:
+    world.play(SWITCH)
+    world.break_host("new3", DISK_FULL)
+    reach(world, OLD, (attempt(world, BACK) or [])[-1])
+
+
+def test_the_new_cluster_can_be_used_again_if_the_old_one_is_lost_during_the_return(tmp_path: Path) -> None:
+    with begin(tmp_path, writes=1, size=1) as world:
+        world.play(SWITCH)
+        world.meanwhile["hold"] = lambda: world.break_host("old1", UNREACHABLE)
+        assert "NEITHER CLUSTER TAKES WRITES" in fail(world, BACK)
+        assert "-e lost=old1" in refuse(world, SWITCH)
+        assert "an unknown number of events to old" in refuse(world, SWITCH._replace(lost=["old1"]))
+        reach(world, NEW, SWITCH._replace(lost=["old1"], accepted=[OLD_EVENTS]))
+
+
+@pytest.mark.parametrize("then", [NEW, OLD])
+@pytest.mark.parametrize("target", [NEW, OLD])
+def test_the_commands_after_a_failed_rollback_lead_to_either_cluster(tmp_path: Path, target: str, then: str) -> None:
+    with begin(tmp_path, writes=1, size=1) as world:
+        world.play(SWITCH if target == OLD else PREPARE)
+        world.faults = dict.fromkeys(world.nodes, EXITS)
+        printed = attempt(world, WISHES[target]) or []
+        assert not world.list_serving()
+        world.faults.clear()
+        reach(world, then, next(wish for wish in printed if wish.is_back == (then == OLD)))
+
+
+def test_an_unused_copy_is_not_preferred_to_an_old_cluster_that_is_in_use_again(world: Migration) -> None:
+    break_all(world, world.new, EXITS)
+    assert "rollback elect_old on old1" in world.list_tasks(SWITCH)
+    world.repair_hosts()
+    world.write(world.old)
+    assert OLD_EVENTS not in refuse(world, SWITCH)
+    reach(world, NEW)
+
+
+def test_a_return_waits_for_old_nodes_that_are_opening_their_database(world: Migration) -> None:
+    world.play(SWITCH)
+    world.meanwhile = {"old is late": lambda: None, "opening": lambda: None}
+    world.play(BACK)
+    world.check_serves(OLD)
+
+
+def test_old_nodes_that_have_run_in_spite_of_their_holds_are_counted(world: Migration) -> None:
+    assert "start on new1" in world.list_tasks(SWITCH)
+    for node in world.old.nodes:
+        world.start(node)
+    world.write(world.old)
+    world.reboot()
+    assert OLD_EVENTS in refuse(world, SWITCH)
 
 
 def test_a_preparation_does_not_offer_a_switch_that_would_be_refused(world: Migration) -> None:

@@ -28,7 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 
 BACK = "migrate_back"
 INVALID, HAS_EVENTS, UNFINISHED = "migration-invalid", "migration-has-events", "migration-unfinished"
-OLD_EVENTS = "migration-old-events"
+OLD_EVENTS, OTHER_HOSTS = "migration-old-events", "migration-other-hosts"
 UNCHANGED = "Nothing was changed"
 
 PREPARE = ("hold", "clear", "copy", "spread", "index", "try_new", "rehearse")
@@ -113,7 +113,9 @@ class Wish(t.NamedTuple):
 
     def reverse(self) -> Wish:
         """Return the wish of a rollback, which accepts no loss."""
-        return Wish(is_back=not self.is_back, lost=self.lost)
+        return Wish(
+            is_back=not self.is_back, lost=self.lost, accepted=[OTHER_HOSTS] if OTHER_HOSTS in self.accepted else []
+        )
 
 
 class Failure(t.NamedTuple):
@@ -184,6 +186,13 @@ class Situation(t.NamedTuple):
         return self.phase in (record.RETURNING, record.ABANDONED) and not (self.new.free or self._has_record_of_use)
 
     @property
+    def is_copy_outdated(self) -> bool:
+        """Whether the old cluster is in use again, and a final copy has no events of its own for which to keep it."""
+        is_unused = not self.new.can_take_writes and any(each.events == 0 for each in self.usage.values())
+        has_events = any(self.usage[node.name].events != 0 for node in self.new.held)
+        return bool(self.fork and self.old.gossip.leader) and is_unused and not has_events
+
+    @property
     def empty(self) -> list[str]:
         """The new hosts that have no log, such as a reinstalled one."""
         return [node.host for node in self.new.nodes if self.usage[node.name].end == 0]
@@ -212,7 +221,7 @@ def decide(now: Situation, wish: Wish) -> Decision:
     if now.rollback:
         return _decide_rollback(now, wish, now.rollback)
     is_over = now.phase == record.FINISHED and not (now.new.held or wish.is_back or now.old.can_take_writes)
-    problems = [*_check_confirmation(now, wish), *_check_holds(now)]
+    problems = [*_check_confirmation(now, wish), *_check_holds(now, wish)]
     problems += () if is_over else (*now.old.problems, *now.new.problems)  # the old hosts may have been retired
     if problems:
         return Decision(problems=problems)
@@ -223,7 +232,8 @@ def decide(now: Situation, wish: Wish) -> Decision:
 
 def _decide_switch(now: Situation, wish: Wish) -> Decision:
     is_begun = now.phase not in ("", record.COPYING, record.ABANDONED)
-    if (is_begun and not wish.stop_cluster) or (now.old.held and not is_begun):
+    is_old_held = now.old.held and not now.old.gossip.leader
+    if (not wish.stop_cluster or now.is_copy_outdated) if is_begun else is_old_held:
         return Decision(problems=[_report_unfinished(now)])
     if now.phase in _IN_USE or (now.phase == record.RETURNING and now.fork):
         return _decide_start(now, wish)
@@ -253,7 +263,7 @@ def _decide_copy(now: Situation, wish: Wish) -> Decision:
 
 def _decide_start(now: Situation, wish: Wish) -> Decision:
     """Decide on the rest of a switch whose copies are final, also if the old cluster has run since."""
-    problems = [*_check_reached(now.old, wish.lost), *_check_reached(now.new, wish.lost)]
+    problems = [*_check_can_be_stopped(now, wish), *_check_reached(now.new, wish.lost)]
     if not now.records:
         text = f"the old cluster is held for a switch, but no host of {now.new.name} has a record of it"
         problems.append(Problem(UNFINISHED, text, UNCHANGED, remedies=[_advise_to_return(now)]))
@@ -263,7 +273,12 @@ def _decide_start(now: Situation, wish: Wish) -> Decision:
         problems.append(Problem(UNFINISHED, text, hint, ", ".join(now.empty), [_advise_to_return(now)]))
     if problems:
         return Decision(problems=problems)
-    return Decision(_list_start_steps(now, counts=now.phase == record.RETURNING or now.old.can_take_writes))
+    return Decision(_list_start_steps(now, counts=_may_old_have_run(now) or not now.new.gossip.leader))
+
+
+def _may_old_have_run(now: Situation) -> bool:
+    """Tell whether the hosts show a sign that the old cluster has run since the switch."""
+    return bool(now.rollback) or now.phase == record.RETURNING or now.old.can_take_writes or not now.old.has_majority
 
 
 def _list_start_steps(now: Situation, *, counts: bool) -> list[str]:
@@ -291,6 +306,11 @@ def _decide_after_switch(now: Situation, wish: Wish) -> Decision:
     if not now.records:
         return _decide_start(now, wish)
     lines = [f"The migration from {now.old.name} to {now.new.name} has finished, and nothing is copied again."]
+    if not now.new.gossip.leader:  # as after a rollback that has failed too
+        restart = _decide_start(now, wish)
+        if wish.stop_cluster and not (restart.problems or now.old.problems or now.new.problems):
+            return restart
+        lines.append(f"But {now.new.name} has no leader. To start it: {Playbook('start')}")
     free = [node.name for node in now.old.free]
     if free and not wish.stop_cluster:
         text = f"the switch has finished, but nothing keeps these old nodes down: {', '.join(free)}"
@@ -307,7 +327,7 @@ def _decide_return(now: Situation, wish: Wish) -> Decision:
     has_returned = now.phase == record.ABANDONED and now.is_given_up
     if (now.phase in ("", record.COPYING) or has_returned) and not now.old.held:
         return Decision(lines=[f"The old cluster {now.old.name} is not held by a switch, so nothing has to be undone."])
-    problems = [*_check_reached(now.old, wish.lost), *_check_new_can_be_stopped(now, wish)]
+    problems = [*_check_reached(now.old, wish.lost), *_check_can_be_stopped(now, wish)]
     if not problems and not now.is_given_up:
         problems += check_abandoned(now, now.usage, wish, is_held=bool(now.new.held))
     if problems:
@@ -346,7 +366,7 @@ def _decide_rollback(now: Situation, wish: Wish, rollback: Rollback) -> Decision
     is_down = has_stayed_down(now, stopped)
     if not rollback.is_allowed:
         return Decision()
-    if any(_check_holds(now)) or any(failure.is_refusal for failure in rollback.failures):
+    if any(_check_holds(now, wish)) or any(failure.is_refusal for failure in rollback.failures):
         reason = "another run has taken over the nodes"
     elif not started.can_spare(() if wish.is_back else now.empty):
         reason = f"too few nodes of {started.name} can be started"
@@ -359,26 +379,30 @@ def _decide_rollback(now: Situation, wish: Wish, rollback: Rollback) -> Decision
     return Decision(lines=[f"It was not rolled back, because {reason}."])
 
 
-def _check_new_can_be_stopped(now: Situation, wish: Wish) -> t.Iterator[Problem]:
-    """Refuse a return unless enough new nodes can be held, or the operator has given up the others for good.
+def _check_can_be_stopped(now: Situation, wish: Wish) -> t.Iterator[Problem]:
+    """Refuse to leave a cluster unless enough of its nodes can be held, or the others are given up for good.
 
-    Unlike a switch, a return accepts a lost majority, because that is a reason to go back. But nothing can keep such
-    hosts down, so they must neither run nor be able to start, and the operator must confirm the loss of their events.
+    Once the copies are final, a lost majority is a reason to use the other cluster. But nothing can keep such hosts
+    down, so they must neither run nor be able to start, and the operator must confirm the loss of their events.
     """
-    new = now.new
-    is_majority_lost = not new.has_majority and set(new.silent) <= set(wish.lost)
-    if not is_majority_lost:
-        yield from _check_reached(new, wish.lost)
-    elif new.gossip.leader or new.gossip.followers:  # their nodes still run
-        text = f"too few hosts of {new.name} answer to keep it from taking writes: {_list_silent(new)}"
+    (stopped, started), new = now.order(wish), now.new
+    if stopped.has_majority or not stopped.silent:
+        yield from _check_reached(stopped, wish.lost)
+    elif undeclared := [host for host in stopped.silent if host not in wish.lost]:
+        text = f"this step needs a majority of the nodes of {stopped.name}: {_list_silent(stopped)}"
+        again = Again({"lost": ",".join([*wish.lost, *undeclared])})
+        remedy = Remedy("Or switch them off for good, and then", again, discards="the events that only they have")
+        yield Problem("machine-unreachable", text, f"{UNCHANGED}. Bring them back", remedies=[remedy])
+    elif stopped.gossip.leader or stopped.gossip.followers:  # their nodes still run
+        text = f"too few hosts of {stopped.name} answer to keep it from taking writes: {_list_silent(stopped)}"
         yield Problem("machine-unreachable", text, f"{UNCHANGED}. Bring one of them back, or switch them off for good")
-    elif new.startable:
-        text = f"these hosts may have data without a hold, so they could start beside {now.old.name}"
+    elif stopped.startable:
+        text = f"these hosts may have data without a hold, so they could start beside {started.name}"
         hint = f"{UNCHANGED}. Switch them off for good, and run the same command again"
-        site = Playbook("site", limit=new.startable)
-        remedies = [] if now.old.free else [Remedy("Or deploy them again, to keep their events", site, Again())]
-        yield Problem("machine-unreachable", text, hint, ", ".join(new.startable), remedies)
-    elif wish.stop_cluster != new.name:
+        site = Playbook("site", {"eventstore_inventory_group": stopped.group}, stopped.startable)
+        remedies = [] if started.free else [Remedy("Or deploy them again, to keep their events", site, Again())]
+        yield Problem("machine-unreachable", text, hint, ", ".join(stopped.startable), remedies)
+    elif wish.is_back and wish.stop_cluster != new.name:  # for the old cluster, check_old_abandoned asks
         text = f"a majority of {new.name} is lost, so its events cannot be counted, and it cannot be kept down"
         remedies = [Remedy("If these hosts never return", Again({"stop_cluster": new.name}), discards="their events")]
         if count := count_new_events(now.usage):
@@ -397,8 +421,9 @@ def _check_confirmation(now: Situation, wish: Wish) -> t.Iterator[Problem]:
         yield Problem(INVALID, text, UNCHANGED, remedies=[back if wish.is_back else switch])
 
 
-def _check_holds(now: Situation) -> t.Iterator[Problem]:
+def _check_holds(now: Situation, wish: Wish) -> t.Iterator[Problem]:
     ours = Migration(now.new.group, now.old.name, now.new.name)
+    hint = f"{UNCHANGED}. Use the inventory of that cluster, which may be taking writes"
     for cluster in (now.old, now.new):
         see = Remedy("To see how to finish it", Playbook("status", {"eventstore_inventory_group": cluster.group}))
         for node in cluster.nodes:
@@ -407,17 +432,20 @@ def _check_holds(now: Situation) -> t.Iterator[Problem]:
                 yield Problem(HELD, f"it is held by playbook {node.hold}", UNCHANGED, node.name, [see])
             elif held and held.group != ours.group:
                 yield report_other_migration(node.name, held.group)
-            elif held and (held.is_other_than(ours) or (cluster is now.old and _is_for_other_hosts(now, held))):
-                other = f"{held.new} at {', '.join(held.addresses)}" if held.new else "another cluster"
-                hint = f"{UNCHANGED}. Use the inventory of that cluster, which may be taking writes"
-                yield Problem(HELD, f"it is held by a migration to {other}", hint, node.name)
+            elif held and held.is_other_than(ours):
+                yield Problem(HELD, f"it is held by a migration to {held.new}", hint, node.name)
+            elif held and cluster is now.old and OTHER_HOSTS not in wish.accepted and _is_for_other_hosts(now, held):
+                text = f"it is held by a migration to {', '.join(held.addresses) or 'another cluster'}"
+                # Not a command to paste, because with the wrong inventory it starts a second cluster.
+                moved = f"Only if that cluster has moved to these hosts, add {OTHER_HOSTS} to {ACCEPT}"
+                yield Problem(OTHER_HOSTS, text, f"{hint}. {moved}", node.name)
 
 
 def _is_for_other_hosts(now: Situation, held: Migration) -> bool:
     """Tell whether an old node is held for a cluster that only has the same names, as a trial cluster can."""
-    if held.addresses:  # after the switch, all hosts may have been replaced
-        has_switched = now.fork and now.phase != record.ABANDONED
-        return not has_switched and set(held.addresses).isdisjoint(now.new.addresses)
+    if held.addresses:
+        theirs = {address.rpartition(":")[0] for address in held.addresses}
+        return theirs.isdisjoint(address.rpartition(":")[0] for address in now.new.addresses)
     is_stopped = sum(node.is_voter for node in now.old.held) >= now.old.needed
     return is_stopped and now.phase in (record.COPYING, record.ABANDONED)
 
@@ -517,7 +545,8 @@ def check_abandoned(now: Situation, usage: t.Mapping[str, Usage], wish: Wish, *,
 def count_old_events(now: Situation, counts: t.Mapping[str, int | None]) -> int | None:
     """Return how many events clients have written to the old cluster since the switch; None if too few nodes tell."""
     known = [count for count in counts.values() if count is not None]
-    return max(known) if any(known) or len(known) >= now.old.enough else None
+    is_unknown = not any(known) and len(known) < now.old.enough and _may_old_have_run(now)
+    return None if is_unknown else max(known, default=0)
 
 
 def check_old_abandoned(now: Situation, counts: t.Mapping[str, int | None], wish: Wish) -> t.Iterator[Problem]:
@@ -528,8 +557,8 @@ def check_old_abandoned(now: Situation, counts: t.Mapping[str, int | None], wish
     again = Again({ACCEPT: join_list([*wish.accepted, OLD_EVENTS])})
     keep = Remedy(f"To keep {now.new.name}", again, discards="these events, until you replay them")
     remedies = [_advise_to_return(now), keep]
-    fullest = max(now.old.nodes, key=lambda node: counts[node.name] or 0)
-    if fullest.db.startswith("/"):  # playbook inspect does not run on Windows
+    fullest = max(now.old.nodes, key=lambda node: counts[node.name] or 0, default=None)
+    if fullest and fullest.db.startswith("/"):  # playbook inspect does not run on Windows
         export = {"since": str(now.fork), "export": f"{now.old.name}-events.jsonl"}
         inspect = Playbook("inspect", {"eventstore_inventory_group": now.old.group, **export}, [fullest.host])
         remedies.insert(0, Remedy("To export them", inspect))
@@ -559,7 +588,9 @@ def _advise_to_return(now: Situation) -> Remedy:
 
 def _report_unfinished(now: Situation) -> Problem:
     text, remedies = f"the return to {now.old.name} has not finished", [_advise_to_return(now)]
-    if now.phase in _IN_USE and now.old.can_take_writes:
+    if now.is_copy_outdated:
+        remedies.append(Remedy(f"After that, to switch to {now.new.name}", now.switch))
+    elif now.phase in _IN_USE and now.old.can_take_writes:
         text = (
             f"{now.new.name} has the record of a switch, but {now.old.name} can take writes, and may have later events"
         )

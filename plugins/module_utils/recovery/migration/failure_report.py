@@ -29,6 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     STEPS,
     Kind,
     Progress,
+    can_leave_out,
     format_failures,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
@@ -57,6 +58,7 @@ def describe(progress: Progress, rollback: Rollback, typed: Wish, hosts: Hosts) 
     outage = "It has kept its quorum" if former.gossip.leader else ""
     if rollback.stopped_at and not outage:
         outage = f"The outage took {format_duration(elected_at - rollback.stopped_at)}"
+        outage += ". Restart the applications that have not reconnected"
     text = f"{failed}, and was rolled back: {former.name} takes writes, and has every event"
     return lines, Problem(ROLLED_BACK, text, outage, remedies=remedies)
 
@@ -70,7 +72,7 @@ def _advise_to_repeat(now: Situation, typed: Wish, failures: t.Sequence[Failure]
         patient = Playbook(MIGRATE, {**again.variables, "eventstore_service_timeout": "1800"})
         remedies.append(Remedy("If the nodes only need longer to open their database", patient))
     lost = list(dict.fromkeys([*typed.lost, *(failure.host for failure in failures)]))
-    if kind in (Kind.CLAIM, Kind.START) and now.order(typed)[1].can_spare(lost):
+    if all(can_leave_out(failure, now, typed._replace(lost=lost)) for failure in failures):
         remedies.append(Remedy("To go on without the failed hosts", build_command(now, typed._replace(lost=lost))))
     return remedies
 

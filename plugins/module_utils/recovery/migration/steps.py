@@ -32,7 +32,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
 
-FIRST_OLD, FIRST_NEW = "first old", "first new"
+FIRST, FIRST_OLD, FIRST_NEW = "first", "first old", "first new"
 
 
 class Kind(enum.Enum):
@@ -43,7 +43,7 @@ class Kind(enum.Enum):
     CLAIM = "takes over nodes that will be started"
     STOP = "stops nodes; a rollback can do without a minority, or without all if they have stayed down"
     RECORD = "only writes the phase; a rollback can do without it, as the disk may be full"
-    START = "starts nodes; a rollback can do without some, and so can a run that names their hosts as lost"
+    START = "starts nodes; a rollback can do without some"
     ELECT = "ends the outage"
 
 
@@ -69,7 +69,7 @@ STEPS = {
     "spread_again": Step("Pass that on to the other new nodes", NEW),
     "index_again": Step("Add that to the index", NEW),
     "count": Step("Count what clients have written to the old cluster since the switch", FIRST_NEW, Kind.CHECK),
-    "approve": Step("Decide whether the running cluster may be stopped", FIRST_OLD, Kind.CHECK),
+    "approve": Step("Decide whether the running cluster may be stopped", FIRST, Kind.CHECK),
     "announce": Step("Record that the switch begins", NEW),
     "pause": Step("Stop the projections of the old cluster", FIRST_NEW),
     "claim_new": Step("Take over the new nodes that are stopped", NEW, Kind.CLAIM),
@@ -102,8 +102,18 @@ class Refusal(Exception):
 
 def list_hosts(step: str, now: Situation) -> list[str]:
     where = STEPS[step].where
+    if where == FIRST:  # either cluster may have lost all its hosts
+        return [*now.old.hosts, *now.new.hosts][:1]
     hosts = (now.old if where in (OLD, FIRST_OLD) else now.new).hosts
     return hosts if where in (OLD, NEW) else hosts[:1]
+
+
+def can_leave_out(failure: Failure, now: Situation, wish: Wish) -> bool:
+    """Tell whether a step has failed on a host that is declared lost, and that a majority can do without."""
+    kind, started = STEPS[failure.step].kind, now.order(wish)[1]
+    cluster = now.old if STEPS[failure.step].where == OLD else now.new
+    kinds = (Kind.CLAIM, Kind.START, Kind.RECORD) if cluster is started else (Kind.STOP, Kind.RECORD)
+    return kind in kinds and failure.host in wish.lost and cluster.can_spare(wish.lost)
 
 
 def describe_failure(step: str, host: str, error: Exception) -> Failure:
@@ -191,12 +201,11 @@ class Progress:
 
     def is_tolerated(self, failure: Failure) -> bool:
         """Tell whether the run goes on without the host of this failure."""
-        kind, (stopped, started) = STEPS[failure.step].kind, self.now.order(self.wish)
+        kind, stopped = STEPS[failure.step].kind, self.now.order(self.wish)[0]
         if failure.is_refusal:
             return False
         if not self.now.rollback:
-            is_spared = failure.host in self.wish.lost and started.can_spare(self.wish.lost)
-            return is_spared and failure.host in started.hosts and kind in (Kind.CLAIM, Kind.START, Kind.RECORD)
+            return can_leave_out(failure, self.now, self.wish)
         if kind is Kind.STOP:  # a stopped majority has every acknowledged event, and the others can elect no leader
             failed = [each.host for each in self._list_failures_of(failure.step)]
             return stopped.can_spare(failed) or decision.has_stayed_down(self.now, stopped)
