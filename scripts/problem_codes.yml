@@ -1128,6 +1128,12 @@ codes:
     severity: [refusal]
     meaning: The old cluster of playbook `migrate` has run since the switch, and may have events that the new one lacks.
     remedy: Export them, and add `-e accept_loss=migration-old-events`. Or return to the old cluster.
+  migration-other-hosts:
+    severity: [refusal]
+    meaning: The old nodes are held for a new cluster on other hosts than those of this inventory, which may be of a trial.
+    remedy: >-
+      Use the inventory of the cluster that is in use. Only if all its hosts have changed their addresses since, add
+      `-e accept_loss=migration-other-hosts`.
   migration-projections:
     severity: [refusal]
     meaning: Projections that ran before playbook `migrate` would not run on the new cluster, or could not be enabled.
