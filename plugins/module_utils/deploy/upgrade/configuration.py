@@ -10,7 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError, Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
-from ansible_collections.eventstore.cluster.plugins.module_utils.config import layers, renamed_options
+from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, layers, renamed_options
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, OptionSet, option_set
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
     MachinePlan,
@@ -63,12 +63,23 @@ def _check_server(kind: str, start: str, end: str, server: ServicePlan) -> t.Ite
     if not options.traits.managers:
         if kind == "database":
             yield from _check_translation(options, option_set(kind, start), server)
+            yield from _check_single_address(server["options"])
             if licence.shuts_down(end, server):
                 yield "the node shuts down, because a cluster needs a licence and none is set"
         return
     options = option_set(kind, end)
     yield from _check_unknown_options(options, server["options"])
     yield from _check_references(options, start, server["environment"])
+
+
+def _check_single_address(options: Options) -> t.Iterator[str]:
+    """From 20.6 on, a single node on 0.0.0.0 needs an address to advertise. Earlier versions refuse that variable."""
+    is_everywhere = options.get("ExtIp") == addresses.ANY_IP and not options.get("ExtIpAdvertiseAs")
+    if is_everywhere and addresses.is_old_single_node(options):
+        yield (
+            f"the node listens on {addresses.ANY_IP}, so set eventstore_advertise_host: {options['IntIp']} for this "
+            "hop, after its backup"
+        )
 
 
 def _check_translation(options: OptionSet, before: OptionSet, server: ServicePlan) -> t.Iterator[str]:

@@ -10,12 +10,16 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import parse
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy import find_servers
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import clients
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import clients, conversion
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.adopt import adopt, find_unplaced_hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.take_over import take_over
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import installed
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.configuration import (
+    check_upgrade_configuration,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import keep_installed, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, server_start
 from tests.unit.module_utils.deploy.plan.test_take_over import described, node
@@ -123,3 +127,21 @@ def test_a_host_without_systemd_is_told_the_other_route(tmp_path: Path, monkeypa
     made = adopt_single("4.1.4", {"ExtIp": IP})[0]
     (problem,) = take_over(made, {"n1": {**found, "look": {}}}, {"master": None}, stop="one")["problems"]
     assert "eventstore.cluster.backup_import" in problem["text"]
+
+
+@pytest.mark.parametrize(
+    ("sizes", "is_refused"), [([1, None, None], True), ([3], True), ([1], False), ([1, 3, 3], False)]
+)
+def test_site_does_not_turn_a_stopped_node_into_a_cluster_or_back(sizes: list[int | None], is_refused: bool) -> None:
+    hosts, nodes = {}, {}
+    for number, size in enumerate(sizes, 1):
+        hosts[f"n{number}"] = {"eventstore_version": "4.1.4", "eventstore_int_ip": f"10.0.0.{number}"}
+        nodes[f"n{number}/database"] = {"cluster_size": size, "running": False, "has_data": bool(size)}
+    assert bool(conversion.check_no_conversion(plan(hosts), nodes, writes_files=True)) == is_refused
+
+
+@pytest.mark.parametrize("address", [IP, ANY])
+def test_the_plan_names_the_address_that_a_later_version_needs(address: str) -> None:
+    hosts = adopt_single("5.0.11", {"ExtIp": address})[0]["hosts"]
+    lines = check_upgrade_configuration(hosts, parse("5.0.11"), [parse("20.10.6")])
+    assert any(f"eventstore_advertise_host: {IP}" in line for line in lines) == (address == ANY)
