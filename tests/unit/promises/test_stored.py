@@ -345,6 +345,7 @@ def open_stop_note(path: Path) -> None:
     if path.parent.name in mounts:
         note = restart_check.recall(path)
         assert note.mount == mounts[path.parent.name]
+        assert len(note.peers) == (1 if note.mount else 0)
         assert (note.directory, note.size, note.is_restart) == ("/var/lib/kurrentdb", 3, False)
         assert (note.database.id[:8], note.database.writer, len(note.database.header)) == ("e41ccbe8", 4711, 256)
         return

@@ -594,6 +594,12 @@ class Control:
         leader = peers.sweep().master if peers and peers.targets else None
         return bool(leader and leader.own and leader.own.writer_checkpoint >= position)
 
+    def _list_peers(self) -> list[str]:
+        """Return the instance IDs of the members that answer."""
+        peers = self._find_peers()
+        views = peers.sweep().views if peers and peers.targets else ()
+        return [view.own.instance_id for view in views if view.own]
+
     def _find_peers(self) -> ClusterClient | None:
         return self._cluster
 
@@ -604,7 +610,7 @@ class Control:
         now = restart_check.read(self.running.pids(), is_fresh=True) if is_compared else None
         if not before or not now:
             return
-        difference = restart_check.compare(before, now, self._leader_has)
+        difference = restart_check.compare(before, now, self._leader_has, self._list_peers)
         if difference.fault:
             result.warnings += restart_check.keep(self._note, before)
             if self._ran_so_before(now):

@@ -158,7 +158,7 @@ class InstalledControl(Control):
         if self.running.unit.pid and not self._find_earlier_fault():  # the running node tells more than the note
             return
         coming = restart_check.foresee(data.make_place(effective, ""), effective.value("ClusterSize"))
-        fault = restart_check.compare(before, coming, self._leader_has).fault
+        fault = restart_check.compare(before, coming, self._leader_has, self._list_peers).fault
         if fault and not (coming.directory and self._may_bring_data()):
             raise self._explain_other_node(fault, "Nothing was changed")
 
@@ -267,7 +267,9 @@ class InstalledControl(Control):
         """Compare the node that runs already with the note of an earlier run."""
         before = self._recall()
         now = restart_check.read(self.running.pids()) if before else None
-        return restart_check.compare(before, now, self._leader_has) if before and now else restart_check.Difference()
+        if not (before and now):
+            return restart_check.Difference()
+        return restart_check.compare(before, now, self._leader_has, self._list_peers)
 
     def _find_earlier_fault(self) -> str:
         return self._compare_running().fault
@@ -277,6 +279,8 @@ class InstalledControl(Control):
         super()._remember(result)
         now, earlier = restart_check.read(self.running.pids()), self._recall()
         before = self.before or restart_check.describe(now, self._size, is_restart=False)
+        if not self._restarts and self._size != 1 and now:
+            before = replace(before, peers=self._list_peers())
         if earlier and (not now or self._find_earlier_fault()):
             before, self._ran = replace(earlier, dependants=before.dependants), now
         if earlier:

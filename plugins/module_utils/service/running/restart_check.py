@@ -23,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 
 FORMAT = 3
 _READABLE = (1, 2, FORMAT)  # format 2 has no mount, and format 1 no database either
+ListPeers = t.Callable[[], t.Sequence[str]]
 
 
 class Opened(t.NamedTuple):
@@ -46,6 +47,7 @@ class NodeAtStop:
 
     ``mount``: as in ``Opened``. The operator may replace the data there. It is empty within a restart, where nobody
     had the chance to, and after a restart that has brought up another database.
+    ``peers``: the instance IDs of the members that ran at ``state: stopped``. Each start gives a node a new one.
     """
 
     directory: str = ""
@@ -54,6 +56,7 @@ class NodeAtStop:
     is_restart: bool = True
     database: DatabaseSummary | None = None
     mount: str = ""
+    peers: t.Sequence[str] = ()
 
 
 class Difference(t.NamedTuple):
@@ -98,12 +101,18 @@ def _is_in_memory(pid: int) -> bool:
     return bool(options and options.value("MemDb"))
 
 
-def compare(before: NodeAtStop, now: Opened, leader_has: t.Callable[[int], bool] = lambda _end: False) -> Difference:
+def compare(
+    before: NodeAtStop,
+    now: Opened,
+    leader_has: t.Callable[[int], bool] = lambda _end: False,
+    list_peers: ListPeers = tuple,
+) -> Difference:
     """Compare a node with its former self. Its data may have been moved, or copied in full.
 
     ``leader_has``: tells whether its cluster has a leader whose log reaches a position.
+    ``list_peers``: returns the instance IDs of the members that run now.
     """
-    difference = _compare_data(before, now, leader_has)
+    difference = _compare_data(before, now, leader_has, list_peers)
     if difference.fault or not (before.size and now.size) or now.size == before.size:
         return difference
     if now.size == 1:
@@ -114,7 +123,9 @@ def compare(before: NodeAtStop, now: Opened, leader_has: t.Callable[[int], bool]
     return difference
 
 
-def _compare_data(before: NodeAtStop, now: Opened, leader_has: t.Callable[[int], bool]) -> Difference:
+def _compare_data(
+    before: NodeAtStop, now: Opened, leader_has: t.Callable[[int], bool], list_peers: ListPeers
+) -> Difference:
     is_in_place = now.directory == before.directory
     left = _read_left_behind(before)
     old, new = left if left and not is_in_place else before.database, now.database
@@ -130,16 +141,18 @@ def _compare_data(before: NodeAtStop, now: Opened, leader_has: t.Callable[[int],
     is_emptied = not left and not (new and new.id)
     if is_emptied and is_member and not before.is_restart and leader_has(old.writer):
         return Difference(warning=f"its data are gone from {before.directory}, so it copies those of the leader")
-    return _compare_other_database(before, now, old.writer, leader_has)
+    return _compare_other_database(before, now, old.writer, leader_has, list_peers)
 
 
 def _compare_other_database(
-    before: NodeAtStop, now: Opened, old_end: int, leader_has: t.Callable[[int], bool]
+    before: NodeAtStop, now: Opened, old_end: int, leader_has: t.Callable[[int], bool], list_peers: ListPeers
 ) -> Difference:
     """Accept files that were replaced on the same mount, unless the node would then harm its former cluster."""
     refusal = Difference(fault=_describe_other(before.directory, now.directory))
     if not before.mount or (now.directory, now.mount) != (before.directory, before.mount):
         return refusal
+    if before.peers and set(before.peers).intersection(list_peers()):  # they could lose an election to this node
+        return Difference(fault=f"{refusal.fault}, while other members still run with the former one")
     if (before.size or 1) > 1:
         # Such a leader has not been given the same files, and could lose the next election to them.
         is_ahead_of_leader = now.database and leader_has(old_end) and not leader_has(now.database.writer)

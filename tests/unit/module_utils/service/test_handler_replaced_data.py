@@ -9,6 +9,7 @@ import shutil
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -110,6 +111,19 @@ def test_the_data_of_a_whole_cluster_may_be_replaced(host: Host, end: int, leade
     ClusterClient.sweep.return_value.master.own.writer_checkpoint = leader_end
     host.run("stopped")
     replace_data(host, end)
+    require_start(host)
+
+
+@pytest.mark.parametrize("end", [0, 500, 1500])
+def test_a_member_gets_no_other_database_while_a_peer_runs_with_the_former_one(host: Host, end: int) -> None:
+    """Two emptied members would elect each other, and a short log can win by its epochs."""
+    host.join_cluster()
+    sweep, peer = ClusterClient.sweep.return_value, Mock()
+    sweep.master, sweep.views, peer.own.instance_id = None, [peer, Mock(own=None)], "as at the stop"
+    host.run("stopped")
+    replace_data(host, end)
+    host.require_refusal("other members still run with the former one", "started")
+    peer.own.instance_id = "restarted"
     require_start(host)
 
 
