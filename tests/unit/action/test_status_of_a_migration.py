@@ -92,6 +92,18 @@ def test_two_running_clusters_fail(group: str, phase: str, old: State, new: Stat
     assert (is_healthy, "held-node-runs" in text, "BOTH" in text, command in text) == (False, True, True, True)
 
 
+@pytest.mark.parametrize(
+    ("phase", "old", "new", "live", "first", "second"),
+    [("returning", HELD, RUNS, "orders26", SWITCH, BACK), ("started", RUNS, HELD, "orders", BACK, SWITCH)],
+)
+def test_the_running_cluster_counts_if_a_record_is_behind(
+    phase: str, old: State, new: State, live: str, first: str, second: str
+) -> None:
+    text = show("new", old=old, new=in_phase(phase, new))[0]
+    assert f"{live} is the live cluster" in text
+    assert text.index(first) < text.index(second)
+
+
 def test_the_other_cluster_may_be_unknown() -> None:
     text, is_healthy = show("old", old=HELD | RUNS)
     assert (is_healthy, SWITCH in text, "Not checked: the nodes of orders26" in text) == (False, True, True)

@@ -44,6 +44,11 @@ class Side(t.NamedTuple):
         return bool(self.nodes) and not (self.running or self.unseen)
 
     @property
+    def serves(self) -> bool:
+        """Whether most of its nodes were seen to run."""
+        return 2 * len(self.running) > len(self.nodes) + len(self.unseen)
+
+    @property
     def phase(self) -> str:
         """The phase of the migration to this cluster; empty if its nodes have no record."""
         phases = {node.get("migration_phase") for node in self.nodes.values()}
@@ -98,12 +103,15 @@ def _describe_phase(migration: holds.Migration, old: Side, new: Side) -> Progres
     if phase == record.FINISHED and not new.held:
         return Progress("finished", [back])
     if phase in (record.SWITCHING, record.STARTED):
-        state, remedies = "the switch has not finished", [Remedy("To finish it", migration.switch), back]
+        state, remedies = "the switch has not finished", [Remedy("To finish the switch", migration.switch), back]
     elif phase == record.FINISHED:
         state, remedies = "finished, but new nodes are held", [switch, back]
     else:
-        state, remedies = "the return has not finished", [Remedy("To finish it", migration.way_back)]
+        state, remedies = "the return has not finished", [back]
         remedies += [switch] if phase == record.RETURNING else []
+    if old.serves != new.serves:  # first the command that keeps the live cluster running
+        keeping = migration.switch if new.serves else migration.way_back
+        remedies.sort(key=lambda remedy: keeping not in remedy.commands)
     text = "playbook migrate still runs, or was interrupted. Projections may be disabled"
     if phase == record.STARTED:
         text += ", and the old passwords may still apply"
@@ -111,14 +119,15 @@ def _describe_phase(migration: holds.Migration, old: Side, new: Side) -> Progres
 
 
 def _name_live_cluster(old: Side, new: Side) -> str:
+    for side, other in ((old, new), (new, old)):  # after a rollback, a record can be behind
+        if side.serves and other.nodes and not other.serves:
+            return f"{side.name} is the live cluster"
     if new.phase == holds.UNKNOWN or (not new.phase and old.held):
         return f"{old.name} was stopped for the switch" if old.held else "The live cluster is unknown"
     live = new if new.phase in (record.STARTED, record.FINISHED) else old
-    if live.is_down:
+    if old.is_down and new.is_down:
         return f"No node of {live.name} runs, so no cluster is live"
-    if not live.running:
-        return f"{live.name} should be the live cluster"
-    return f"{live.name} is the live cluster"
+    return f"{live.name} {'is' if live.serves else 'should be'} the live cluster"
 
 
 def _report_running(migration: holds.Migration, old: Side, new: Side) -> t.Iterator[Problem]:
