@@ -279,7 +279,7 @@ class InstalledControl(Control):
         super()._remember(result)
         now, earlier = restart_check.read(self.running.pids()), self._recall()
         before = self.before or restart_check.describe(now, self._size, is_restart=False)
-        if not self._restarts and self._size != 1 and now:
+        if now and self._cluster and self._size != 1 and not self._restarts:
             before = replace(before, peers=self._list_peers())
         if earlier and (not now or self._find_earlier_fault()):
             before, self._ran = replace(earlier, dependants=before.dependants), now
