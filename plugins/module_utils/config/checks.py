@@ -30,11 +30,17 @@ class Checked:
 
 
 def check(
-    options: OptionSet, wanted: t.Mapping[str, object], *, where: str = "options", refuse_unknown: bool = True
+    options: OptionSet,
+    wanted: t.Mapping[str, object],
+    *,
+    where: str = "options",
+    refuse_unknown: bool = True,
+    later_sections: list[str] | None = None,
 ) -> Checked:
     """Check every wanted option and value; ConfigError lists all problems.
 
     With AllowUnknownOptions the server passes over what it does not know, so nothing is said of it here.
+    With ``later_sections``, the sections of later versions are left out, and their problems go into that list.
     """
     permits = _permits_unknown(options, wanted)
     values: dict[str, Value] = {}
@@ -46,7 +52,11 @@ def check(
         if isinstance(given, dict) and not option:
             wrong = "" if permits else options.section_problem(name)
             if wrong:
-                problems.append(f"{name}: has settings below it, but is {wrong}")
+                wrong = f"{name}: has settings below it, but is {wrong}"
+                if later_sections is not None and renamed_options.is_dispensable(options, name):
+                    later_sections.append(wrong)
+                    continue
+                problems.append(wrong)
             values[name] = given
             continue
         why = _explain_unknown(options, name, option)

@@ -34,6 +34,7 @@ CLIENT_TCP = (
     *("ExtTcpPort", "ExtTcpPortAdvertiseAs", "ExtTcpHeartbeatInterval", "ExtTcpHeartbeatTimeout"),
     *("NodeTcpPort", "NodeTcpPortAdvertiseAs", "NodeHeartbeatInterval", "NodeHeartbeatTimeout"),
 )
+TCP_SECTION = flatten_name("TcpPlugin")  # its settings have the names of those options
 
 _INSTEAD = {
     "IntHttpPort": "there is one HTTP port",
@@ -65,6 +66,12 @@ def is_of_any_version(name: str) -> bool:
     """Tell whether the database nodes of some version have this option or section, so that it is no typo."""
     newest = option_set("database", server_traits.RELEASES[-1])
     return bool(_find(list_all_options("database"), name)) or not newest.section_problem(name)
+
+
+def is_dispensable(options: OptionSet, name: str) -> bool:
+    """Tell whether only other versions have an option or section, and this one has no other way to say the same."""
+    has_counterpart = find_present_option(options, name)[0] or flatten_name(name) == TCP_SECTION
+    return is_of_any_version(name) and not has_counterpart
 
 
 def extend_for_file(options: OptionSet, unknown: t.Iterable[str]) -> OptionSet:

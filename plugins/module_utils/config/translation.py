@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import (
     CLIENT_TCP,
+    TCP_SECTION,
     find_present_option,
     is_of_any_version,
 )
@@ -57,7 +58,7 @@ def translate_options(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple
     if options.traits.managers:
         return dict(given), []
     result: dict[str, t.Any] = {}
-    changes = []
+    given, changes = _lift_tcp_section(options, given)
     canonical = {flatten_name(name) for name in given}
     for name, value in given.items():
         option, is_opposite = find_present_option(options, name)
@@ -74,6 +75,17 @@ def translate_options(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple
         elif options.find(name) or not _is_default(name, value):
             result[name] = value
     return result, changes
+
+
+def _lift_tcp_section(options: OptionSet, given: t.Mapping[str, t.Any]) -> tuple[dict[str, t.Any], list[Change]]:
+    """Turn the settings of the TCP plugin into options, for a version that serves TCP itself."""
+    lifted, changes = dict(given), []
+    for name, section in given.items():
+        if flatten_name(name) == TCP_SECTION and isinstance(section, dict) and section and options.find(CLIENT_TCP[0]):
+            del lifted[name]
+            lifted = {**section, **lifted}
+            changes.append(Change(name, ", ".join(section), f"{options.version} serves TCP without a plugin"))
+    return lifted, changes
 
 
 def translate_environment(version: str, given: t.Mapping[str, str]) -> tuple[dict[str, str], list[Change]]:
@@ -95,16 +107,18 @@ def translate_environment(version: str, given: t.Mapping[str, str]) -> tuple[dic
 def _translate_variable(options: OptionSet, variable: str) -> tuple[str, bool]:
     """Return this version's name of a variable, or "" if it has none, and whether it takes the opposite value."""
     first, _separator, rest = variable.upper().partition("_")
-    section, is_nested, _setting = rest.lstrip("_").partition("__")
+    section, is_nested, setting = rest.lstrip("_").partition("__")
     prefix, name = f"{first}_", section.replace("_", "")
     if prefix not in server_traits.traits(server_traits.RELEASES[-1]).prefixes or not is_of_any_version(name):
         return variable, False
     is_read = prefix in options.traits.prefixes
-    if is_nested:
+    if is_nested and flatten_name(name) == TCP_SECTION and not options.sections:
+        name = setting.replace("_", "")
+    elif is_nested:
         if not options.sections:
             return "", False
         return variable if is_read else options.traits.prefixes[0] + variable[len(prefix) :], False
-    if is_read and options.find(name):
+    elif is_read and options.find(name):
         return variable, False
     option, is_opposite = find_present_option(options, name)
     return option.environment_name if option else "", is_opposite

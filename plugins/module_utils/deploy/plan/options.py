@@ -49,14 +49,16 @@ def read_options(
     options = option_set(kind, variables["version"])
     given, changes = translate_options(options, given)
     notes = tuple(map(str, changes))
+    sections: list[str] = []
     try:
-        checked = checks.check(options, given, refuse_unknown=False)
+        checked = checks.check(options, given, refuse_unknown=False, later_sections=sections)
     except ConfigError as error:
         locating, wrong = _read_locating_options(options, given, windows=variables.windows)
         problems.append(Problem("wrong-option", error.problem, f"Fix it in {variable}", place, subject=wrong))
         return locating, notes
+    problems += [Problem("wrong-option", why, f"Fix it in {variable}", place, subject=VERSION) for why in sections]
     for name, why in checked.unknown.items():
-        subject = VERSION if not options.find(name) and renamed_options.is_of_any_version(name) else ""
+        subject = VERSION if renamed_options.is_dispensable(options, name) else ""
         problems.append(Problem("unknown-option", why, f"Fix it in {variable}", place, subject=subject))
     for name, value in checked.values.items():
         if name in COMMAND_LINE_ONLY:

@@ -47,7 +47,9 @@ def fit_to_version(plan: Plan, playbook: str) -> tuple[Plan, list[str]]:
 def _is_of_another_version(problem: ProblemFacts, playbook: str) -> bool:
     if problem["code"] == "unknown-option" and playbook in _AFTER_FULL_STOP:  # not even a typo keeps the cluster down
         return True
-    return problem["code"] in ("unknown-variable", "unknown-option") and problem.get("subject") == VERSION
+    return (
+        problem["code"] in ("unknown-variable", "unknown-option", "wrong-option") and problem.get("subject") == VERSION
+    )
 
 
 def _translate_machine(machine: MachinePlan, version: str, changes: list[Change]) -> MachinePlan:
@@ -84,3 +86,11 @@ def list_node_services(machine: MachinePlan, look: HostState) -> list[tuple[str,
     names = {f"{manager['service']}-{node['name']}" for node in machine["nodes"]}
     stopped = [node for node in look["deployed"]["nodes"] if not node["running"]]
     return [(node["service"], node["config"]) for node in stopped if node["service"] in names]
+
+
+def build_removals(machine: MachinePlan, look: HostState, planned: t.Mapping[str, t.Any]) -> list[dict[str, t.Any]]:
+    """Return the arguments of es_service that remove each of those services. ``planned``: those of the manager."""
+    shared = ("provider", "version", "user", "group", "run_dir", "timeout", "executable", "cluster")
+    given = {key: value for key, value in planned.items() if key in shared}
+    removal = {**given, "kind": "database", "state": "absent"}
+    return [{**removal, "name": name, "config": config} for name, config in list_node_services(machine, look)]

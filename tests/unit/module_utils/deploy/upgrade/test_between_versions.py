@@ -18,6 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ConfigError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, writing
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import list_all_options, option_set
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import list_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.translation import translate_environment
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import changes
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan as make_plan
@@ -39,10 +40,8 @@ if t.TYPE_CHECKING:
 RENAMED = [option for option in list_all_options("database") if option.renamed]
 VALUES = {"ip": "10.0.0.1", "string": "10.0.1.1"}
 OPTIONS = {
-    **{option.name: VALUES.get(option.type, 3000 + number) for number, option in enumerate(RENAMED)},
-    **dict.fromkeys(("HttpPort", "ExtHttpPort"), 2200),  # the second names are those up to 5.x
-    **dict.fromkeys(("HttpPortAdvertiseAs", "ExtHttpPortAdvertiseAs"), 2201),
-    **dict.fromkeys(("IntIpAdvertiseAs", "ExtIpAdvertiseAs"), VALUES["string"]),
+    **{list_names(option.name)[-1]: VALUES.get(option.type, 3000 + number) for number, option in enumerate(RENAMED)},
+    "SecondaryIndexing": {"Enabled": False},
     "PrepareCount": 1,  # removed in 23.10
     "CertificateReservedNodeCommonName": "eventstoredb-node",  # the default only up to 22.10
     "AllowAnonymousStreamAccess": True,
@@ -104,13 +103,14 @@ def test_a_restore_finds_the_node_in_the_file_of_any_version(
         assert service.warnings == [], deployed
         for effective in (service.running.effective, parse_options("database", version, text, "C:\\node.yaml")):
             listening = [listener[1:] for listener in addresses.list_listeners(effective.by_name)]
-            assert ("10.0.0.1", OPTIONS["HttpPort"]) in listening, deployed
+            assert ("10.0.0.1", OPTIONS["ExtHttpPort"]) in listening, deployed
 
 
 @pytest.mark.parametrize(
     ("mistake", "code"),
     [
         ({"database_options": {"StatsPeriodSek": 5}}, "unknown-option"),
+        ({"database_options": {"Licencing": {"LicenseKey": "key"}}}, "wrong-option"),
         ({"environment": {**OPT_OUT, "EVENTSTORE_STATS_PERIOD_SEK": "5"}}, "no-start"),
         ({"environment": {**OPT_OUT, "KURRENTDB_DB": "/elsewhere"}}, "environment-wins"),
     ],
@@ -138,6 +138,7 @@ def test_running_nodes_do_not_hide_a_refusal_until_they_are_stopped(deployed: st
         ("26.0.3", "EVENTSTORE_INT_TCP_HEARTBEAT_TIMEOUT", "EVENTSTORE_REPLICATION_HEARTBEAT_TIMEOUT"),
         ("24.10.14", "KURRENTDB_LICENSING__LICENSE_KEY", "EVENTSTORE_LICENSING__LICENSE_KEY"),
         ("23.10.8", "EVENTSTORE_LICENSING__LICENSE_KEY", ""),
+        ("23.10.8", "EVENTSTORE__TCPPLUGIN__ENABLEEXTERNALTCP", "EVENTSTORE_ENABLE_EXTERNAL_TCP"),
         ("21.10.11", "DOTNET_gcServer", "DOTNET_gcServer"),
     ],
 )
@@ -168,6 +169,19 @@ def test_a_new_variable_in_a_drop_in_is_refused_before_the_stop(
     )
     with pytest.raises(ConfigError, match="EVENTSTORE_TELEMETRY_OPTOUT"):
         service.run(state="stopped", version="21.10.11", cluster={**CLUSTER, "hold": "restore"})
+
+
+def test_tcp_clients_are_served_after_the_way_back_from_the_plugin() -> None:
+    sections = {"Licensing": {"LicenseKey": "key"}, "TcpPlugin": {"EnableExternalTcp": True, "NodeTcpPort": 1119}}
+    plan = plan_restore("22.10.5", database_options=sections)
+    options = plan["hosts"]["es1"]["nodes"][0]["options"]
+    assert (plan["problems"], options["EnableExternalTcp"], options["ExtTcpPort"]) == ([], True, 1119)
+    assert options.keys().isdisjoint(sections)
+
+
+def test_an_option_that_version_5_has_under_another_name_is_refused_and_not_dropped() -> None:
+    problems = plan_restore("5.0.11", database_options={"DisableAdminUi": True})["problems"]
+    assert any("write AdminOnExt" in problem["text"] for problem in problems)
 
 
 def see(*versions: str) -> view.ClusterView:
