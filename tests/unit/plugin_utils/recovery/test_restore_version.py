@@ -144,3 +144,13 @@ def test_the_new_configuration_keeps_the_fence_of_a_promotion() -> None:
     run: t.Any = SimpleNamespace(cluster=plan({"es1": given}), host="es1", request=SimpleNamespace(clone_of=""))
     (written,) = restore_version.configure(action, run, {"last_version": OLD})
     assert written["files"][0]["options"].get("CertificateReservedNodeCommonName") == "site-b"
+
+
+def test_a_return_to_a_manager_removes_the_service_that_would_start_the_new_version_at_boot() -> None:
+    node = {"service": "es-cluster1-database", "config": "/etc/database.yaml", "running": False}
+    look = {"last_versions": {"es": NEW}, "deployed": {"nodes": [node]}}
+    action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=lambda _name, given, **_how: given)
+    old = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": "5.0.11"}})
+    run: t.Any = SimpleNamespace(cluster=old, host="es1", request=SimpleNamespace(clone_of=""))
+    _written, removed = restore_version.configure(action, run, {"last_version": "5.0.11"})
+    assert (removed["name"], removed["state"]) == (node["service"], "absent")
