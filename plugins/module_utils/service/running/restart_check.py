@@ -153,12 +153,14 @@ def _compare_other_database(
         return refusal
     if before.peers and set(before.peers).intersection(list_peers()):  # they could lose an election to this node
         return Difference(fault=f"{refusal.fault}, while other members still run with the former one")
+    warning = f"its files in {now.directory} were deleted or replaced, so it now has another database"
     if (before.size or 1) > 1:
+        warning += ". Any member that still has the former one can lose it at the next election"
         # Such a leader has not been given the same files, and could lose the next election to them.
         is_ahead_of_leader = now.database and leader_has(old_end) and not leader_has(now.database.writer)
         if is_ahead_of_leader or not _stays_a_member(before, now):
             return refusal
-    return Difference(warning=f"its files in {now.directory} were deleted or replaced, so it now has another database")
+    return Difference(warning=warning)
 
 
 def _stays_a_member(before: NodeAtStop, now: Opened) -> bool:

@@ -124,7 +124,8 @@ def test_a_member_gets_no_other_database_while_a_peer_runs_with_the_former_one(h
     replace_data(host, end)
     host.require_refusal("other members still run with the former one", "started")
     peer.own.instance_id = "restarted"
-    require_start(host)
+    assert host.run("started")["pid"] == host.pid
+    assert "can lose it at the next election" in host.warnings[0]
 
 
 def test_a_member_does_not_bring_a_longer_log_to_its_former_leader(host: Host) -> None:
