@@ -21,6 +21,8 @@ pytestmark = pytest.mark.slow  # from Linux: plays/test_migrate.py
 
 OLD = {f"127.1.88.2{number}": way for number, way in enumerate(("winrm", "psrp", "ssh"), 1)}
 NEW = "127.1.88.11"
+LOGS = "d:\\es-log\\2027-01-02"
+ACCEPTED = "[PID:1] External TCP connection accepted: [Normal, 10.9.0.%d:3, L10.0.0.1:1113, {c6}].\r\n"
 
 
 def test_a_hand_made_cluster_migrates_to_linux_and_returns(tmp_path: Path) -> None:
@@ -36,7 +38,8 @@ def test_a_hand_made_cluster_migrates_to_linux_and_returns(tmp_path: Path) -> No
     with contextlib.ExitStack() as stack:
         machines = [stack.enter_context(Windows(tmp_path / ip, way, ip, firewall="off")) for ip, way in OLD.items()]
         for windows in machines:
-            by_hand.install(windows.machine, windows.ip, ips)
+            by_hand.install(windows.machine, windows.ip, ips, Log="d:\\es-log")
+            windows.machine.make_directory(LOGS)
             assert services.start(windows.machine, by_hand.NAME) == 0
         options = {"eventstore_tls": "insecure", "eventstore_database_options": {"EnableAtomPubOverHttp": True}}
         new = stack.enter_context(
@@ -51,9 +54,13 @@ def test_a_hand_made_cluster_migrates_to_linux_and_returns(tmp_path: Path) -> No
         events, both = [str(uuid.uuid4()) for _event in range(6)], ("-i", "old.yml", "-i", "new.yml")
 
         assert {append(f"{ips[0]}:2113", event) for event in events[:3]} == {201}
-        assert "-e stop_cluster=cluster1" in play("migrate", "new", *both)
+        for number, windows in enumerate(machines, 1):
+            windows.machine.put(f"{LOGS}\\a-cluster-node.log", (ACCEPTED % number).encode())
+        rehearsal = play("migrate", "new", *both)
+        assert "-e stop_cluster=cluster1" in rehearsal
+        assert "cannot serve these TCP clients of cluster1: 10.9.0.1, 10.9.0.2, 10.9.0.3" in rehearsal
         assert {append(f"{ips[0]}:2113", event) for event in events[3:]} == {201}
-        play("migrate", "new", *both, "-e", "stop_cluster=cluster1")
+        play("migrate", "new", *both, "-e", "stop_cluster=cluster1", "-e", "accept_loss=migration-clients")
         assert all(event in stored(f"{NEW}:2113") for event in events)
         for windows in machines:
             assert by_hand.ask_state(windows.ip) == "down"
