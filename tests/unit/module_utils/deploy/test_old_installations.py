@@ -130,7 +130,7 @@ def test_a_host_without_systemd_is_told_the_other_route(tmp_path: Path, monkeypa
 
 
 @pytest.mark.parametrize(
-    ("sizes", "is_refused"), [([1, None, None], True), ([3], True), ([1], False), ([1, 3, 3], False)]
+    ("sizes", "is_refused"), [([1, None, None], True), ([3], True), ([1], False), ([1, 3, 3], True)]
 )
 def test_site_does_not_turn_a_stopped_node_into_a_cluster_or_back(sizes: list[int | None], is_refused: bool) -> None:
     hosts, nodes = {}, {}
