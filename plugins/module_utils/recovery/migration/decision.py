@@ -307,9 +307,8 @@ def _decide_after_switch(now: Situation, wish: Wish) -> Decision:
         return _decide_start(now, wish)
     lines = [f"The migration from {now.old.name} to {now.new.name} has finished, and nothing is copied again."]
     if not now.new.gossip.leader:  # as after a rollback that has failed too
-        restart = _decide_start(now, wish)
-        if wish.stop_cluster and not (restart.problems or now.old.problems or now.new.problems):
-            return restart
+        if wish.stop_cluster and now.old.held and not (now.old.problems or now.new.problems):
+            return _decide_start(now, wish)
         lines.append(f"But {now.new.name} has no leader. To start it: {Playbook('start')}")
     free = [node.name for node in now.old.free]
     if free and not wish.stop_cluster:

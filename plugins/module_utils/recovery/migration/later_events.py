@@ -22,10 +22,10 @@ _BLOCK_BYTES, _EPOCH_BYTES = 4 * 1024 * 1024, 4096
 
 
 class Fork(t.NamedTuple):
-    """The ``position`` at which the old log ended at the switch, and the IDs of its last ``epochs`` until then."""
+    """The ``position`` at which the old log ended at the switch, and its last ``epochs``: their IDs by position."""
 
     position: int
-    epochs: t.Sequence[str]
+    epochs: t.Mapping[int, str]
 
 
 def count(files: Files, fork: Fork) -> int | None:
@@ -48,12 +48,14 @@ def _find_own_start(files: Files, log: Listing, fork: Fork) -> int:
     """Return where the log leaves the copy. That is before the fork if the host was reset to an earlier snapshot."""
     start, position = log.end, log.epoch
     while 0 <= position < start:
-        record = next(_walk(files, log, position, _EPOCH_BYTES), None)
-        if record is None:
+        record = None
+        if not any(chunk.is_scavenged and chunk.start <= position < chunk.end for chunk in log.chunks):
+            record = next(_walk(files, log, position, _EPOCH_BYTES), None)
+        epoch = records.parse_epoch(record) if record else None  # a scavenge moves it, and leaves only its position
+        if position in fork.epochs and (epoch is None or epoch.id == fork.epochs[position]):
+            return min(start, fork.position) if position == max(fork.epochs) else start
+        if epoch is None:
             break
-        epoch = records.parse_epoch(record)
-        if epoch.id in fork.epochs:
-            return min(start, fork.position) if epoch.id == fork.epochs[-1] else start
         start, position = position, epoch.previous
     raise FormatError("the log has no epoch in common with the copy")
 
