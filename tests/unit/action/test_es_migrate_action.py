@@ -1,17 +1,27 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A broken host that still answers is left out of a migration only if it is declared lost, and runs no node."""
+"""The refusals of the action es_migrate, and the hosts that it leaves out."""
 
 from __future__ import annotations
 
 import typing as t
+from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_migrate
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import Wish
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+    Failure,
+    Rollback,
+    Wish,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Gossip, Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Progress
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs as other_runs
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from tests.unit.module_utils.recovery.migration.test_migration_checks import make_plan, make_situation
 
 NODE = Node("one/database", "/etc/a.yaml", "/data", "/data/index")
 PROBLEMS = [{"text": "this node is not deployed"}]
@@ -65,3 +75,38 @@ def test_which_host_is_left_out(monkeypatch: pytest.MonkeyPatch, found: t.Any, l
 def test_any_other_broken_host_fails_the_run(lost: list[str], runs: bool) -> None:
     with pytest.raises(ModuleFailed, match="Input/output error"):
         Inspection(DEAD_DISK, lost, runs=runs)._inspect()
+
+
+@pytest.mark.parametrize(
+    ("source", "version", "said"),
+    [
+        ("odl", "4.1.4", "the groups with hosts"),
+        ("old", "four", "inventory of the old"),
+        ("old", "4.1.4", "leaves out"),
+    ],
+)
+def test_the_inventory_is_checked(source: str, version: str, said: str) -> None:
+    old = {"eventstore_version": version, "eventstore_int_ip": "10.0.0.1", "eventstore_discovery": "seeds"}
+    variables = {"groups": {"old": ["old1"], "new": ["new1"]}, "hostvars": {"old1": old}, "ansible_play_hosts": []}
+    action = mock.Mock(
+        _source=source, _group="new", variables=variables, plan=make_plan("new", "5.0.11"), _read_wish=Wish
+    )
+    with pytest.raises(TaskFailure, match=said):
+        es_migrate.ActionModule._check(action)
+
+
+def test_the_holds_of_a_run_that_still_runs_are_not_taken_over(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(other_runs, "is_other_run_here", "me@here:7".__eq__)
+    now = make_situation({}, hold="migrate", holder="me@here:7")
+    with pytest.raises(TaskFailure, match="which still runs"):
+        es_migrate.ActionModule._decide(mock.Mock(_recall_situation=lambda: (now, None), _read_wish=Wish))
+
+
+def test_a_run_that_was_rolled_back_fails_with_the_cause_and_the_outage(tmp_path: Path) -> None:
+    rollback = Rollback([Failure("start", "new1", "it exited")], True, True, True, [], stopped_at=100.0)
+    now = make_situation({"gossip": Gossip()})._replace(rollback=rollback)
+    progress = Progress(now, Wish(is_back=True), [], RunState(str(tmp_path)))
+    progress.remember("elected at", 142.0)
+    action = mock.Mock(_recall_progress=lambda: (progress, None), _read_options=lambda: Wish("old"))
+    with pytest.raises(TaskFailure, match=r"old takes writes.*\n.*on new1: it exited.\nThe outage took 42 s"):
+        es_migrate.ActionModule._report(action)
