@@ -14,7 +14,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import NOTES
 from tests.lab_site import BIN, PLUGINS, ROOT, Site, changed
 
-STATUS, AGAIN, IDLE = 30, 32, 53  # a roll: test_rolling.py
+STATUS, AGAIN, IDLE = 31, 32, 53  # a roll: test_rolling.py
 
 
 def play(site: Site, playbook: str, *arguments: str) -> list[str]:

@@ -34,10 +34,10 @@ def call_here(_action: object, host: str, function: t.Any, *arguments: object, *
     ("password", "platform", "seen", "said"),
     [
         ("right", "linux", [{}], "projections-faulted: totals is Faulted"),
-        ("wrong", "linux", [{}], "Not checked: projections (the leader refuses eventstore_admin_password)"),
-        ("", "linux", [{}], "Not checked: projections (set eventstore_admin_password)"),
-        ("right", "windows", [{}], "Not checked: projections (on Windows"),
-        ("right", "linux", [], "Not checked: projections (the leader is asked from its host host1"),
+        ("wrong", "linux", [{}], "projections (the leader refuses eventstore_admin_password)"),
+        ("", "linux", [{}], "projections (set eventstore_admin_password)"),
+        ("right", "windows", [{}], "projections (on Windows"),
+        ("right", "linux", [], "projections (the leader is asked from its host host1"),
     ],
 )
 def test_a_faulted_projection_is_named_or_not_checked(
@@ -62,4 +62,4 @@ def test_a_faulted_projection_is_named_or_not_checked(
     lines = overview.format_cluster_table(found.added_to(pages.healthy()), plan, is_status=True)
     text = "\n".join(line.text for line in lines)
     assert said in text
-    assert "Not checked: persistent subscriptions" in text
+    assert "persistent subscriptions" in text.partition("Not checked: ")[2]
