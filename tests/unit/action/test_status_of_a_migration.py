@@ -8,7 +8,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview, summary
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import progress
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.migration_status import add_migration
 from tests.doubles import pages
@@ -104,9 +105,18 @@ def test_the_running_cluster_counts_if_a_record_is_behind(
     assert text.index(first) < text.index(second)
 
 
+def test_site_says_that_a_switch_may_have_left_both_clusters_down() -> None:
+    new = progress.Side("orders26", {"new/database": in_phase("switching", HELD)})
+    found = progress.describe(new.migration, progress.Side("orders"), new)
+    gossip = progress.add_to_report({**judge(node(1, REFUSED)), "watched": None}, new, found, is_new=True)
+    plan = {"cluster_name": "orders26", "hosts": {}}
+    told = summary.summarise_play(gossip, plan, [], [], {}, done="deployed", check=False, not_met="", version=False)
+    assert all(words in told["lines"][-1] for words in ("the switch has not finished", "may be down", SWITCH))
+
+
 def test_the_other_cluster_may_be_unknown() -> None:
     text, is_healthy = show("old", old=HELD | RUNS)
-    assert (is_healthy, SWITCH in text, "Not checked: the nodes of orders26" in text) == (False, True, True)
+    assert (is_healthy, SWITCH in text, "the nodes of orders26" in text) == (False, True, True)
     text, is_healthy = show("new", old=None, new=in_phase("finished", RUNS))
     assert (is_healthy, "the nodes of orders on old" in text) == (True, True)
 

@@ -52,7 +52,7 @@ def find_migration(plan: Plan, looks: HostStates, planned: holds.Migration | Non
         return None
     for name, node in side.nodes.items():
         has_service = name in deployed and bool(deployed[name]["service"])
-        is_removed = name in side.held and name not in deployed
+        is_removed = name in side.held and name not in deployed and not _find_former_name(side)
         is_free = name not in side.held and has_service and node.get("has_data") is not False
         if is_removed or is_free:
             return None
@@ -62,12 +62,21 @@ def find_migration(plan: Plan, looks: HostStates, planned: holds.Migration | Non
 def find_problems(gossip: GossipFacts, plan: Plan, looks: HostStates) -> list[ProblemFacts]:
     """Return the reasons to refuse. Those against a start are left to playbook migrate, which makes it."""
     side = Side(plan["cluster_name"], index_seen_nodes(looks))
+    if former := _find_former_name(side):
+        text = f"the nodes are held for a migration to {former}, and eventstore_cluster_name is {side.name}"
+        return [Problem(INVALID, text, "Nothing was changed. Set it back").facts()]
     if refused := [*_check_copy_stays_usable(plan, looks, side), *_check_unrecorded_copies(plan, side)]:
         return [problem.facts() for problem in refused]
     found = check_all_machines(gossip, plan, looks, sizes_change=True)
     if side.phase in _NEVER_STARTED:  # the first copy may not have begun
         found = [problem for problem in found if problem["code"] != "data-missing"]
     return found or [problem.facts() for problem in check_record("site", plan, looks, gossip, writes_files=True)]
+
+
+def _find_former_name(side: Side) -> str:
+    """Return the cluster's name in its holds if the inventory has another one; else empty."""
+    name = side.migration.new if side.migration else ""
+    return "" if name == side.name else name
 
 
 def _check_copy_stays_usable(plan: Plan, looks: HostStates, side: Side) -> t.Iterator[Problem]:

@@ -112,8 +112,9 @@ def _describe_phase(migration: holds.Migration, old: Side, new: Side) -> Progres
     if old.serves != new.serves:  # first the command that keeps the live cluster running
         keeping = migration.switch if new.serves else migration.way_back
         remedies.sort(key=lambda remedy: keeping not in remedy.commands)
-    text = "playbook migrate still runs, or was interrupted. Projections may be disabled"
-    if phase == record.STARTED:
+    text = f"{state}. Playbook migrate still runs, or was interrupted. "
+    text += "Projections may be disabled" if old.running or new.running else "Both clusters may be down"
+    if phase == record.STARTED and new.running:
         text += ", and the old passwords may still apply"
     return Progress(state, problems=[Problem("migration-unfinished", text, "", remedies=remedies)])
 

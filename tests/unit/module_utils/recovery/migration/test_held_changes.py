@@ -40,6 +40,7 @@ def test_options_can_change(change: dict[str, object]) -> None:
     ("change", "said"),
     [
         ({"data_dir": "/srv/db"}, "has Db"),
+        ({"cluster_name": "other"}, "to orders, and eventstore_cluster_name is other"),
         ({"config_dir": "/srv/etc"}, "has the file"),
         ({"version": "26.0.4"}, "has version 26.1.0"),
         ({"database_options": {"ChunkSize": 2**27}}, "has ChunkSize 268435456"),
