@@ -355,7 +355,7 @@ def test_an_old_cluster_that_someone_has_started_is_held_again(
     world.write(world.new)
     start_by_hand(world, monkeypatch)
     assert "hold old again" in refuse(world, PREPARE)
-    world.play(SWITCH)
+    assert "try_new on new1" not in world.play(SWITCH)  # no fault of a new node may keep both clusters running
     world.reboot()
     world.check_serves(NEW)
 

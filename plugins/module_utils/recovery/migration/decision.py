@@ -232,8 +232,11 @@ def decide(now: Situation, wish: Wish) -> Decision:
 
 def _decide_switch(now: Situation, wish: Wish) -> Decision:
     is_begun = now.phase not in ("", record.COPYING, record.ABANDONED)
-    is_old_held = now.old.held and not now.old.gossip.leader
-    if (not wish.stop_cluster or now.is_copy_outdated) if is_begun else is_old_held:
+    if is_begun:
+        is_blocked = not wish.stop_cluster or now.is_copy_outdated
+    else:  # a return can leave a minority held
+        is_blocked = bool(now.old.held) and not now.old.gossip.leader
+    if is_blocked:
         return Decision(problems=[_report_unfinished(now)])
     if now.phase in _IN_USE or (now.phase == record.RETURNING and now.fork):
         return _decide_start(now, wish)
@@ -284,7 +287,7 @@ def _may_old_have_run(now: Situation) -> bool:
 def _list_start_steps(now: Situation, *, counts: bool) -> list[str]:
     """List the steps that start final copies. ``counts``: clients may have written to the old cluster since."""
     checks = ["count"] if counts else []
-    if _may_serve(now, now.old):
+    if _may_begin_outage(now, now.old, now.new):
         checks.append("try_new")
     steps = [*checks, "approve"] if checks else []
     steps += ("claim_new", "stop", "abandon_old") if counts else ("claim_new", "stop")
@@ -292,13 +295,15 @@ def _list_start_steps(now: Situation, *, counts: bool) -> list[str]:
 
 
 def _list_return_steps(now: Situation) -> t.Sequence[str]:
-    return ("try_old", "approve", *_RETURN) if _may_serve(now, now.new) else _RETURN
+    return ("try_old", "approve", *_RETURN) if _may_begin_outage(now, now.new, now.old) else _RETURN
 
 
-def _may_serve(now: Situation, cluster: Cluster) -> bool:
-    """Tell whether the stop of this cluster may begin an outage. In an outage, a check would only prolong it."""
-    has_quorum = sum(node.is_running for node in cluster.nodes) >= cluster.needed
-    return bool(cluster.gossip.leader) or (has_quorum and not now.rollback)
+def _may_begin_outage(now: Situation, stopped: Cluster, started: Cluster) -> bool:
+    """Tell whether a stop needs a check of the other cluster. That must prolong no outage, and no split brain."""
+    if started.gossip.leader and not started.held:
+        return False
+    has_quorum = sum(node.is_running for node in stopped.nodes) >= stopped.needed
+    return bool(stopped.gossip.leader) or (has_quorum and not now.rollback)
 
 
 def _decide_after_switch(now: Situation, wish: Wish) -> Decision:

@@ -289,7 +289,9 @@ def test_a_directory_that_cannot_be_removed_is_an_error(tmp_path: Path, monkeypa
             gate.remove_database(tmp_path)
 
 
-def test_each_removal_is_synced_and_that_of_the_checkpoint_first(tmp_path: Path, monkeypatch) -> None:
+def test_each_removal_is_synced_and_that_of_the_checkpoint_first(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     data, synced = create(tmp_path / "data", "writer.chk", CHUNK, "index/indexmap", "index/mine"), []
 
     def record(descriptor: int) -> None:
