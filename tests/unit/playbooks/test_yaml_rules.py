@@ -48,7 +48,7 @@ ONCE = (
     *("es_upgrade step=plan", "es_upgrade step=review", "es_upgrade step=turn", "es_upgrade step=finish"),
     "es_upgrade step=resume",
     *("es_fence state=decided", "es_fence state=reported"),
-    *("es_migrate step=check", "es_migrate step=decide", "es_migrate step=report"),
+    *("es_migrate step=check", "es_migrate step=decide", "es_migrate step=review", "es_migrate step=report"),
     *("es_promotion state=decided", "es_promotion state=told", "es_promotion state=awaited"),
 )
 STOP, START, REMOVE = (f"es_service services_state={state}" for state in ("stopped", "started", "absent"))
