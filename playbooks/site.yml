@@ -32,8 +32,8 @@
         name: eventstore.cluster.services
         tasks_from: deploy
       vars:
-        services_parts: "{{ ['staged'] if preflight_together.staging else ['software', 'certificates', 'files', __site_services] }}"
-        __site_services: "{{ 'held' if 'migration' in preflight_together else 'services' }}"
+        services_parts: "{{ ['staged'] if preflight_together.staging
+          else ['software', 'certificates', 'files', 'held' if 'migration' in preflight_together else 'services'] }}"
 
     - name: Wait until the cluster is healthy
       ansible.builtin.import_role:

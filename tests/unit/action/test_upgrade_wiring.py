@@ -39,7 +39,7 @@ def see(leader: str = "node2", **more: object) -> Result:
 def test_status_names_the_ways_out_of_a_pause(monkeypatch: pytest.MonkeyPatch, leader: str, is_risky: bool) -> None:
     monkeypatch.setattr(es_report, "add_ways_back", lambda facts, *_hosts: facts["problems"])
     action, facts = MagicMock(plan=PLAN, read_looks=dict), see(leader)
-    es_report.ActionModule._add_status(action, {"wait": {"backups": False, "problems": []}}, facts)
+    es_report.ActionModule._add_status(action, {"wait": {"backups": False, "problems": [], "password": None}}, facts)
     (problem,) = facts["problems"]
     assert f"{OLD} on node2/database;" in problem["text"]
     assert f"upgrade_abandon={NEW}" in problem["hint"]
