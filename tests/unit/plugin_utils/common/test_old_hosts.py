@@ -25,7 +25,7 @@ def test_a_module_that_crashes_on_an_old_python_names_it(version: str, is_old: b
         MagicMock(delegate_to=None), MagicMock(), MagicMock(), MagicMock(), MagicMock(template=str), MagicMock()
     )
     action.variables = {"inventory_hostname": "old1", "ansible_python_interpreter": "/opt/python"}
-    action.execute_module = MagicMock(return_value={"failed": True, "msg": "SyntaxError"})
+    action.execute_module = MagicMock(return_value={"failed": True, "msg": "SyntaxError", "module_stderr": ""})
     action.run_command = MagicMock(return_value={"stdout": f"Welcome\r\nPython {version} /opt/python\r\n"})
     expected = f"old1: /opt/python is Python {version}, expected 3.9 or newer" if is_old else "SyntaxError"
     assert action.run_module()["msg"].startswith(expected)
