@@ -7,7 +7,8 @@ minor_changes:
     ``backup_import`` and ``restore``.
   - migrate - with a large index, the stream existence filter is built before the outage. The expected outage comes from a start on each new host.
 bugfixes:
-  - site - up to 5.x too, a node with data that has run with ``ClusterSize`` 1 is not joined to a cluster. Its log could replace that of the majority.
+  - Up to 5.x too, ``site``, ``start``, ``recover`` and ``repair`` refuse to join a node with data and ``ClusterSize`` 1 to a cluster, whose log it could
+    replace. ``site`` also refuses to make a stopped member a single node.
   - On a host whose Python is older than 3.9, the playbooks name that Python instead of ending with a traceback.
   - adopt, take_over - a single node is found if it has only ``ExtIp``, or listens on 0.0.0.0.
   - adopt - the directory of the old program no longer enters ``LD_LIBRARY_PATH`` in the inventory, where it outlasted upgrades. Remove it from inventories

@@ -175,7 +175,7 @@ def test_only_a_node_under_systemd_has_a_service_to_take_over(monkeypatch: pytes
     for booted, directory in ((tmp_path, "/planned"), (tmp_path / "absent", "/open")):
         monkeypatch.setattr(systemd, "BOOTED", booted)
         text, hint = planned.explain_port_holder(3) or ("", "")
-        assert (directory in text, "of its own first" in hint) == (True, directory == "/open")
+        assert (directory in text, "backup_import" in hint) == (True, directory == "/open")
         assert planned.find_service(9) is None
 
 

@@ -501,7 +501,7 @@ def test_the_last_start_needs_no_confirmation() -> None:
     [
         (ONE, [seen_node(3)], False, [False, True]),
         (ONE, [seen_node(3)], True, None),
-        ({**ONE, "version": "5.0.11"}, [seen_node(3)], False, [False, True]),
+        ({**ONE, "version": "5.0.11"}, [seen_node(3)], False, [True]),
         (ONE, [seen_node(None, has_data=True)], False, None),
         (ONE, [seen_node(3, has_data=False)], False, None),
         (ONE, [seen_node(3, has_data=None)], False, [False, True]),
