@@ -13,3 +13,4 @@ bugfixes:
   - migrate - an error no longer offers the command that abandons the new events without having counted them.
   - migrate - a return that leaves projections faulted now fails, and offers the restart that clears the faults.
   - migrate - the commands in an error of an old host now name the old group.
+  - migrate - the way back refuses old logs that are shorter than at the switch, such as those of an earlier snapshot.

@@ -323,13 +323,21 @@ def test_a_return_waits_for_old_nodes_that_are_opening_their_database(world: Mig
     world.check_serves(OLD)
 
 
-def test_old_nodes_that_have_run_in_spite_of_their_holds_are_counted(world: Migration) -> None:
+def test_old_nodes_that_have_run_in_spite_of_their_holds_are_counted(
+    world: Migration, monkeypatch: pytest.MonkeyPatch
+) -> None:
     assert "start on new1" in world.list_tasks(SWITCH)
     for node in world.old.nodes:
         world.start(node)
     world.write(world.old)
     world.reboot()
     assert OLD_EVENTS in refuse(world, SWITCH)
+    monkeypatch.setattr(later_events, "LONGEST_BYTES", 1)
+    assert "an unknown number of events" in refuse(world, SWITCH)
+    world.play(SWITCH._replace(accepted=[OLD_EVENTS]))
+    world.start(world.old.nodes[0])
+    world.play(SWITCH)
+    assert "to old, which new does not have" in world.lines[-1]
 
 
 def test_a_preparation_does_not_offer_a_switch_that_would_be_refused(world: Migration) -> None:
@@ -396,6 +404,7 @@ def test_the_events_of_an_old_cluster_from_an_earlier_snapshot_are_counted(
     for node in world.old.nodes:
         shutil.rmtree(node.db)
         os.rename(f"{node.db}-snapshot", node.db)
+    assert "but it reached" in refuse(world, ABANDON)
     world.old.ledger.current = earlier
     start_by_hand(world, monkeypatch)
     world.old.write(b"late", [1])

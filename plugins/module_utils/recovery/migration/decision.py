@@ -36,6 +36,7 @@ _CATCH_UP = ("copy_again", "spread_again", "index_again")
 _START = ("start", "elect", "conclude", "finish")
 _SWITCH = ("stop", "complete", *_START)
 _RETURN = ("claim", "hold", "abandon", "resume", "elect_old", "conclude_return", "finish_return")
+UNACKNOWLEDGED_BYTES = 16 * 1024 * 1024
 _IN_USE = (record.STARTED, record.FINISHED)
 
 
@@ -276,10 +277,10 @@ def _decide_start(now: Situation, wish: Wish) -> Decision:
         problems.append(Problem(UNFINISHED, text, hint, ", ".join(now.empty), [_advise_to_return(now)]))
     if problems:
         return Decision(problems=problems)
-    return Decision(_list_start_steps(now, counts=_may_old_have_run(now) or not now.new.gossip.leader))
+    return Decision(_list_start_steps(now, counts=may_old_have_run(now) or not now.new.gossip.leader))
 
 
-def _may_old_have_run(now: Situation) -> bool:
+def may_old_have_run(now: Situation) -> bool:
     """Tell whether the hosts show a sign that the old cluster has run since the switch."""
     return bool(now.rollback) or now.phase == record.RETURNING or now.old.can_take_writes or not now.old.has_majority
 
@@ -295,7 +296,9 @@ def _list_start_steps(now: Situation, *, counts: bool) -> list[str]:
 
 
 def _list_return_steps(now: Situation) -> t.Sequence[str]:
-    return ("try_old", "approve", *_RETURN) if _may_begin_outage(now, now.new, now.old) else _RETURN
+    if _may_begin_outage(now, now.new, now.old):
+        return ("read_old", "try_old", "approve", *_RETURN)
+    return ("read_old", "approve", *_RETURN) if now.fork and not (now.rollback or now.old.gossip.leader) else _RETURN
 
 
 def _may_begin_outage(now: Situation, stopped: Cluster, started: Cluster) -> bool:
@@ -321,6 +324,8 @@ def _decide_after_switch(now: Situation, wish: Wish) -> Decision:
         return Decision(problems=[Problem(UNFINISHED, text, UNCHANGED, remedies=[Remedy("To stop them", now.switch)])])
     # A stop also adds the name of the new cluster to the holds of release 2.10.0.
     is_unnamed = any(node.migration and not node.migration.new for node in now.old.held)
+    if free and now.new.can_spare(now.empty):  # they may be the rest of a cluster that has taken writes
+        return Decision(("stop", "count"), lines=lines)
     stops = wish.stop_cluster and (free or (is_unnamed and not now.old.problems))
     return Decision(("stop",) if stops else (), lines=lines)
 
@@ -330,7 +335,11 @@ def _decide_return(now: Situation, wish: Wish) -> Decision:
         return Decision(("claim_new", "release"))
     has_returned = now.phase == record.ABANDONED and now.is_given_up
     if (now.phase in ("", record.COPYING) or has_returned) and not now.old.held:
-        return Decision(lines=[f"The old cluster {now.old.name} is not held by a switch, so nothing has to be undone."])
+        lines = [f"The old cluster {now.old.name} is not held by a switch, so nothing has to be undone."]
+        if not now.old.gossip.leader:
+            start = Playbook("start", {"eventstore_inventory_group": now.old.group})
+            lines.append(f"But it has no leader. To start it: {start}")
+        return Decision(lines=lines)
     problems = [*_check_reached(now.old, wish.lost), *_check_can_be_stopped(now, wish)]
     if not problems and not now.is_given_up:
         problems += check_abandoned(now, now.usage, wish, is_held=bool(now.new.held))
@@ -549,8 +558,7 @@ def check_abandoned(now: Situation, usage: t.Mapping[str, Usage], wish: Wish, *,
 def count_old_events(now: Situation, counts: t.Mapping[str, int | None]) -> int | None:
     """Return how many events clients have written to the old cluster since the switch; None if too few nodes tell."""
     known = [count for count in counts.values() if count is not None]
-    is_unknown = not any(known) and len(known) < now.old.enough and _may_old_have_run(now)
-    return None if is_unknown else max(known, default=0)
+    return max(known) if any(known) or len(known) >= now.old.enough else None
 
 
 def check_old_abandoned(now: Situation, counts: t.Mapping[str, int | None], wish: Wish) -> t.Iterator[Problem]:
@@ -567,6 +575,18 @@ def check_old_abandoned(now: Situation, counts: t.Mapping[str, int | None], wish
         inspect = Playbook("inspect", {"eventstore_inventory_group": now.old.group, **export}, [fullest.host])
         remedies.insert(0, Remedy("To export them", inspect))
     yield Problem(OLD_EVENTS, describe_events(count, now.old, now.new), "No data were changed", remedies=remedies)
+
+
+def check_old_logs(now: Situation, ends: t.Sequence[int], wish: Wish) -> t.Iterator[Problem]:
+    """Refuse to return to logs that are shorter than at the switch, as those of an earlier snapshot are."""
+    is_whole = len(ends) >= now.old.voters
+    # The longest log, which was copied, may be out of reach now. It can end with writes that were not acknowledged.
+    allowed = 0 if is_whole else UNACKNOWLEDGED_BYTES
+    if ends and max(ends) + allowed < now.fork and HAS_EVENTS not in wish.accepted:
+        text = f"the log of {now.old.name} ends at position {max(ends)}, but it reached {now.fork} at the switch"
+        again = Again({ACCEPT: join_list([*wish.accepted, HAS_EVENTS])}, without="stop_cluster")
+        remedy = Remedy(f"Or back up {now.new.name}, and go back", again, discards="the events in between")
+        yield Problem(HAS_EVENTS, text, f"{UNCHANGED}. Put back the data of that time", remedies=[remedy])
 
 
 def check_startable(now: Situation, wish: Wish, tried: t.Sequence[Problem]) -> t.Iterator[Problem]:

@@ -82,6 +82,7 @@ STEPS = {
     "finish": Step("Record that the switch has finished", NEW, Kind.RECORD),
     "join": Step("Start the new nodes that have no data", NEW, Kind.START),
     "release": Step("Start the new nodes again", NEW),
+    "read_old": Step("Check that the old logs are complete", OLD, Kind.CHECK),
     "try_old": Step("Check that the old nodes could be started", OLD, Kind.CHECK),
     "claim": Step("Take over the old nodes that a switch has stopped", OLD, Kind.CLAIM),
     "abandon": Step("Record that the new cluster is given up", NEW, Kind.RECORD),
