@@ -193,7 +193,7 @@ class ActionModule(HostAction):
             names.update(self._make_pause().list_running() if must_stop else ())
         except GossipError as error:
             if note and isinstance(error, Unauthorized):
-                self._refuse_running_projections(note, error)
+                warnings += self._refuse_running_projections(note, error)
             warnings.append(f"{unstopped}: {error.problem}. {BY_HAND}")
         if names:
             show(
@@ -209,10 +209,10 @@ class ActionModule(HostAction):
             with contextlib.suppress(FormatError):  # there is no note, or _find_note has warned of it
                 notes.append(parse_note(result.get("note", "")))
         names: set[str] = set()
-        if any(note.disabled == [] for note in notes):
-            return names
+        enabled_after = {note.new for note in notes if note.disabled == []}  # only one host records that
         for note in notes:
-            names.update(note.disabled or ())
+            if note.new not in enabled_after:
+                names.update(note.disabled or ())
             if names and not self.variables.get(RESUMES):
                 raise UpgradeError(
                     f"Nothing was changed, because the upgrade to {note.new} has yet to enable these projections: "
@@ -221,16 +221,20 @@ class ActionModule(HostAction):
                 )
         return names
 
-    def _refuse_running_projections(self, note: Note, error: Unauthorized) -> None:
-        """Refuse to begin while projections run that cannot be stopped. These versions list them without a user."""
+    def _refuse_running_projections(self, note: Note, error: Unauthorized) -> list[str]:
+        """Refuse to begin while projections run that cannot be stopped. A dry run may lack the password, so it warns."""
         ignored = self._read_list(way_back.IGNORE)
         running = [name for name in note.projections or () if name not in ignored]
-        if running and not (self._has_begun or self._task.check_mode):
-            raise UpgradeError(
-                f"Nothing was changed, because {join_names(running)} must be stopped for this hop, and {error.problem}",
-                hint=f"Set it, or stop them yourself. {BY_HAND}",
-                remedies=[way_back.advise_to_ignore([*ignored, *running])],
-            )
+        if not running or self._has_begun:
+            return []
+        reason = f"{join_names(running)} must be stopped for this hop"
+        if self._task.check_mode:
+            return [f"A real run would be refused, because {reason}"]
+        raise UpgradeError(
+            f"Nothing was changed, because {reason}, and {error.problem}",
+            hint=f"Set it, or stop them yourself. {BY_HAND}",
+            remedies=[way_back.advise_to_ignore([*ignored, *running])],
+        )
 
     def _plan(self) -> Result:
         route, report = self.variables["upgrade_plan"], self._read_option(REPORT)

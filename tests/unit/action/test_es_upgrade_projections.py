@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.action import es_upgrade
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Unauthorized
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import UpgradeError
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.note import Note, format_note
 from tests.doubles.waited_time import WaitedTime
 
 BEFORE = {"$streams": "Running", "a/b": "Running", "off": "Stopped", "broken": "Faulted"}
@@ -109,6 +110,13 @@ def test_a_play_that_would_not_enable_them_neither_stops_nor_forgets_them(cluste
         cluster.run(old="4.1.4", new="5.0.11", **own_play)
 
 
+def test_the_note_of_an_earlier_hop_does_not_hide_stopped_projections(cluster: Cluster) -> None:
+    cluster.run("turn")
+    cluster.first_note = format_note(Note("3.9.4", "4.0.3", [], disabled=[]))
+    cluster.run("resume")
+    assert cluster.states == BEFORE
+
+
 def test_a_silent_leader_is_only_a_warning(cluster: Cluster) -> None:
     cluster.status = 0
     assert "cannot stop them: no leader" in cluster.run("turn")
@@ -118,7 +126,7 @@ def test_a_wrong_password_refuses_the_hop_while_projections_run(cluster: Cluster
     cluster.status = 401
     with pytest.raises(UpgradeError, match="a/b must be stopped for this hop, and eventstore_admin_password"):
         cluster.run()
-    assert "cannot stop them" in cluster.run(check=True)
+    assert "A real run would be refused, because" in cluster.run(check=True)
     cluster.run("turn", upgrade_ignore_projections="a/b,$streams")
     cluster.states = dict(PAUSED)  # by hand
     cluster.run("turn")
