@@ -92,7 +92,7 @@ class OldCluster(Cluster):
 
 
 def name_backup(output: str) -> str:
-    return "backup_name=" + re.findall(r"\d{8}T\d{6}Z-node\d-[\w-]+", output)[-1]
+    return "backup_name=" + re.findall(r"\d{8}T\d{6}Z-[\w-]+", output)[-1]
 
 
 def upgrade_in_place() -> None:
