@@ -305,7 +305,7 @@ def _read_effective(
     items = document.read(text, where=path, keyed=options.keyed).items
     unknown = [item.key for item in items if not options.find(item.key)]
     # Until a restore or a rollback replaces it, the file can be another version's.
-    is_before_restore = request.state == "stopped" and request.cluster.hold == "restore"
+    is_before_restore = request.state in ("stopped", "absent") and request.cluster.hold == "restore"
     expected = list(filter(renamed_options.is_of_any_version, unknown)) if is_before_restore or request.upgrade else []
     for name in unknown:  # a patch release may have it; if not, the server says so
         if name not in expected:

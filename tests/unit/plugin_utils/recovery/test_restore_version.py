@@ -6,6 +6,7 @@ from __future__ import annotations
 import typing as t
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
@@ -146,11 +147,19 @@ def test_the_new_configuration_keeps_the_fence_of_a_promotion() -> None:
     assert written["files"][0]["options"].get("CertificateReservedNodeCommonName") == "site-b"
 
 
-def test_a_return_to_a_manager_removes_the_service_that_would_start_the_new_version_at_boot() -> None:
-    node = {"service": "es-cluster1-database", "config": "/etc/database.yaml", "running": False}
-    look = {"last_versions": {"es": NEW}, "deployed": {"nodes": [node]}}
-    action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=lambda _name, given, **_how: given)
+@pytest.mark.parametrize(
+    ("runs", "check", "expected"),
+    [(False, False, ["es_service", "es_config"]), (False, True, ["es_service"]), (True, False, [])],
+)
+def test_a_manager_replaces_the_service_of_a_stopped_node(runs: bool, check: bool, expected: list[str]) -> None:
+    node = {"service": "es-cluster1-database", "config": "/etc/database.yaml", "running": runs, "is_ours": True}
+    look = {"last_versions": {"es": NEW}, "deployed": {"nodes": [node], "managers": []}}
+    action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=Mock(return_value={}))
     old = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": "5.0.11"}})
     run: t.Any = SimpleNamespace(cluster=old, host="es1", request=SimpleNamespace(clone_of=""))
-    _written, removed = restore_version.configure(action, run, {"last_version": "5.0.11"})
-    assert (removed["name"], removed["state"]) == (node["service"], "absent")
+    restore_version.return_to_manager(action, run, {"last_version": "5.0.11"}, {}, check=check)
+    calls = action.run_step.call_args_list
+    assert [(call.args[0], call.kwargs["check"]) for call in calls] == [(name, check) for name in expected]
+    run.request.is_dry_run = check
+    restore_version.install(action, run, {"last_version": "5.0.11"})
+    action.run_step.assert_any_call("es_machine", {"parts": ["software"]})  # which has the manager's program
