@@ -222,7 +222,7 @@ class ActionModule(HostAction):
         return names
 
     def _refuse_running_projections(self, note: Note, error: Unauthorized) -> list[str]:
-        """Refuse to begin while projections run that cannot be stopped. A dry run may lack the password, so it warns."""
+        """Refuse to begin while projections run that cannot be stopped. A dry run, which needs no password, warns."""
         ignored = self._read_list(way_back.IGNORE)
         running = [name for name in note.projections or () if name not in ignored]
         if not running or self._has_begun:
