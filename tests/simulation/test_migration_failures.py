@@ -410,6 +410,7 @@ def test_the_events_of_an_old_cluster_from_an_earlier_snapshot_are_counted(
     world.old.write(b"late", [1])
     world.old.replicate()
     assert "have written 1 event to old" in refuse(world, SWITCH)
+    assert "but it reached" in refuse(world, ABANDON)
 
 
 def test_a_reinstalled_new_host_starts_only_after_the_election(world: Migration) -> None:

@@ -298,7 +298,7 @@ def _list_start_steps(now: Situation, *, counts: bool) -> list[str]:
 def _list_return_steps(now: Situation) -> t.Sequence[str]:
     if _may_begin_outage(now, now.new, now.old):
         return ("read_old", "try_old", "approve", *_RETURN)
-    return ("read_old", "approve", *_RETURN) if now.fork and not (now.rollback or now.old.gossip.leader) else _RETURN
+    return ("read_old", "approve", *_RETURN) if now.fork and not now.rollback else _RETURN
 
 
 def _may_begin_outage(now: Situation, stopped: Cluster, started: Cluster) -> bool:
