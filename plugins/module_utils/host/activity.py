@@ -37,10 +37,11 @@ class Usage(t.NamedTuple):
 class Work:
     """Adds up the work of a node over its restarts. ``read`` returns the usage of its present processes."""
 
-    def __init__(self, read: t.Callable[[], Usage]) -> None:
+    def __init__(self, read: t.Callable[[], Usage], longest_cpu_s: float | None = None) -> None:
+        self._longest_cpu_s = longest_cpu_s or LONGEST_CPU_S
         self._read, self._last = read, Usage()
         self._steps = self._cpu_steps = 0.0
-        self._cpu_left_s, self._exits = LONGEST_CPU_S, 0
+        self._cpu_left_s, self._exits = self._longest_cpu_s, 0
 
     def count_steps(self) -> float:
         """Return a number that grows while the node makes progress, and never falls."""
@@ -55,7 +56,7 @@ class Work:
             before = self._steps
             self._steps += max(0.0, now.steps - last.steps)
             if int(self._steps) > int(before):
-                self._cpu_left_s = LONGEST_CPU_S
+                self._cpu_left_s = self._longest_cpu_s
         return self._steps + self._cpu_steps
 
 

@@ -68,7 +68,7 @@ def _advise_to_repeat(now: Situation, typed: Wish, failures: t.Sequence[Failure]
     remedies = [Remedy("To try again when the cause is fixed", again)]
     if kind in (Kind.START, Kind.ELECT) and not typed.is_back:
         remedies.append(Remedy("If an option is the cause, correct the inventory, and first run", Playbook("site")))
-    if kind is Kind.ELECT:
+    if kind in (Kind.START, Kind.ELECT):
         patient = Playbook(MIGRATE, {**again.variables, "eventstore_service_timeout": "1800"})
         remedies.append(Remedy("If the nodes only need longer to open their database", patient))
     lost = list(dict.fromkeys([*typed.lost, *(failure.host for failure in failures)]))

@@ -90,7 +90,9 @@ class Control:
         self._start_empty = start_empty
         self._main: int | None = None
         self._restarts = False
-        self._work = activity.Work(lambda: activity.measure(self.running.pids()))
+        # A migration has built the index beforehand, and the wait for a node that only spins prolongs its outage.
+        longest_cpu_s = running.definition.timeout_s / 2 if cluster and cluster.hold == holds.MIGRATE else None
+        self._work = activity.Work(lambda: activity.measure(self.running.pids()), longest_cpu_s)
         self._size: int | None = None  # the ClusterSize of the nodes that are stopped
         self.before: restart_check.NodeAtStop | None = None  # until the started node has been compared with it
         self._ran: restart_check.Opened | None = None  # at the stop, if ``before`` is from an earlier run

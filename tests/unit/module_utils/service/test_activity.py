@@ -7,10 +7,12 @@ import itertools
 import os
 import time
 import typing as t
+from unittest import mock
 
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 
 
 def test_reading_counts_as_work() -> None:
@@ -68,3 +70,10 @@ def test_a_node_that_exits_twice_to_truncate_its_log_is_waited_for() -> None:
 
 def test_a_node_that_keeps_exiting_is_given_up() -> None:
     assert count_looks(itertools.cycle([(9, 9.0), (3, 2.0)])) == 8
+
+
+@pytest.mark.parametrize(("hold", "cpu_s"), [("migrate", 30), ("restore", 120)])
+def test_a_migration_gives_up_sooner_on_a_node_that_only_computes(hold: str, cpu_s: int) -> None:
+    running = mock.Mock(effective=None, node_commands=[], definition=mock.Mock(timeout_s=60))
+    with mock.patch.object(activity, "measure", return_value=activity.Usage(cpu_s=1000)):
+        assert Control(running, cluster=mock.Mock(hold=hold)).measure_work() == cpu_s / activity.STEP_CPU_S
