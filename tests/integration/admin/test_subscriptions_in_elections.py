@@ -138,7 +138,7 @@ def test_other_losses_are_refused_too(nodes: ModernNodes, path: str, state: dict
 def test_a_backlog_that_arises_during_a_switchover_keeps_the_leader(
     nodes: ModernNodes, monkeypatch: pytest.MonkeyPatch, failure: EventStoreError | None
 ) -> None:
-    def stay(look: t.Any, _post: object, _to: object, protect: t.Any) -> None:
+    def stay(look: t.Any, _post: object, _to: object, protect: t.Any, _watch: object) -> None:
         group(nodes, "$all/late", filtered=True, waiting=50)
         if failure:
             raise failure

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import urllib.request
 import uuid
@@ -43,6 +44,7 @@ def running(request, tmp_path_factory):
 def restart(machine, change="", variables=None, line=""):
     """Restart in check mode, with more options in the node's file, the system's variables or the watchdog file."""
     files = {path: machine.get(path) for path in (by_hand.NODE_FILE, by_hand.WATCHDOG_FILE)}
+    written = {path: machine.path(path).stat().st_mtime for path in files}
     machine.put(by_hand.NODE_FILE, files[by_hand.NODE_FILE].replace(b"Db: d:\\es-data\r\n", b"") + change.encode())
     machine.put(by_hand.WATCHDOG_FILE, f"# --config {by_hand.NODE_FILE} {line}".encode())
     registry.write(machine, registry.VARIABLES, variables or {})
@@ -52,6 +54,7 @@ def restart(machine, change="", variables=None, line=""):
         machine.write("registry", {})
         for path, content in files.items():
             machine.put(path, content)
+            os.utime(machine.path(path), (written[path],) * 2)  # else later tests find them changed since the start
 
 
 def test_another_spelling_of_the_same_directory_is_accepted(running):
