@@ -18,7 +18,7 @@ if t.TYPE_CHECKING:
 _LOG_BYTES_PER_INDEX_BYTE = 5  # of the secondary indexes, measured on 26.0.3 with small events
 # From tests/bench/migrate.py. The tasks of the outage take as long as so many calls to a host. The rest is spent
 # waiting for the services and the election, which a faster host does not shorten.
-_CALLS, _WAITS_S = 8, 4.0
+_CALLS, _WAITS_S = 8, 1.5
 _INDEXED_BYTES_PER_S = 10 * 1024 * 1024
 _LEAST_COPIED_BYTES_PER_S = 1024 * 1024  # the rate of a small copy is mostly that of its connection's setup
 
