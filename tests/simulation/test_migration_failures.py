@@ -19,7 +19,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
     split_list,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import later_events, record, run
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
+    decision,
+    later_events,
+    record,
+    run,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import OLD_EVENTS, Wish
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Refusal
@@ -410,6 +415,20 @@ def test_the_events_of_an_old_cluster_from_an_earlier_snapshot_are_counted(
     world.old.write(b"late", [1])
     world.old.replicate()
     assert "have written 1 event to old" in refuse(world, SWITCH)
+    assert "but it reached" in refuse(world, ABANDON)
+
+
+def test_one_whole_old_log_is_not_enough_if_the_others_could_elect_without_it(
+    world: Migration, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(decision, "UNACKNOWLEDGED_BYTES", 1)
+    for node in world.old.nodes[1:]:
+        shutil.copytree(node.db, f"{node.db}-snapshot")
+    world.write(world.old, 10)
+    world.play(SWITCH)
+    for node in world.old.nodes[1:]:
+        shutil.rmtree(node.db)
+        os.rename(f"{node.db}-snapshot", node.db)
     assert "but it reached" in refuse(world, ABANDON)
 
 

@@ -537,7 +537,8 @@ def describe_new_events(now: Situation, count: int | None) -> str:
 
 def describe_events(count: int | None, cluster: Cluster, other: Cluster) -> str:
     amount = "an unknown number of events" if count is None else f"{count:,} event{'' if count == 1 else 's'}"
-    return f"clients have written {amount} to {cluster.name}, which {other.name} does not have"
+    verb = "may have" if count is None else "have"
+    return f"clients {verb} written {amount} to {cluster.name}, which {other.name} does not have"
 
 
 def check_abandoned(now: Situation, usage: t.Mapping[str, Usage], wish: Wish, *, is_held: bool) -> t.Iterator[Problem]:
@@ -577,13 +578,20 @@ def check_old_abandoned(now: Situation, counts: t.Mapping[str, int | None], wish
     yield Problem(OLD_EVENTS, describe_events(count, now.old, now.new), "No data were changed", remedies=remedies)
 
 
+def find_certain_end(now: Situation, ends: t.Sequence[int]) -> int:
+    """Return how far the old log reaches even if the nodes that are furthest behind elect the leader."""
+    return max(sorted(ends)[: now.old.enough], default=now.fork)
+
+
 def check_old_logs(now: Situation, ends: t.Sequence[int], wish: Wish) -> t.Iterator[Problem]:
     """Refuse to return to logs that are shorter than at the switch, as those of an earlier snapshot are."""
     is_whole = len(ends) >= now.old.voters
     # The longest log, which was copied, may be out of reach now. It can end with writes that were not acknowledged.
     allowed = 0 if is_whole else UNACKNOWLEDGED_BYTES
-    if ends and max(ends) + allowed < now.fork and HAS_EVENTS not in wish.accepted:
-        text = f"the log of {now.old.name} ends at position {max(ends)}, but it reached {now.fork} at the switch"
+    end = find_certain_end(now, ends)
+    is_short = max(ends, default=end) + allowed < now.fork or end + UNACKNOWLEDGED_BYTES < now.fork
+    if is_short and HAS_EVENTS not in wish.accepted:
+        text = f"the log of {now.old.name} ends at position {end}, but it reached {now.fork} at the switch"
         again = Again({ACCEPT: join_list([*wish.accepted, HAS_EVENTS])}, without="stop_cluster")
         remedy = Remedy(f"Or back up {now.new.name}, and go back", again, discards="the events in between")
         yield Problem(HAS_EVENTS, text, f"{UNCHANGED}. Put back the data of that time", remedies=[remedy])
