@@ -82,6 +82,8 @@ def refuse_unsupported(params: Params) -> None:
     refuse_options(params, "arguments", "environment", "group")
     version, is_node = params["version"], params["kind"] == "database"
     traits = server_traits.traits(version)
+    # A service that is to be removed can be that of a later version.
+    can_be_service = traits.windows_service or params.get("wrapper") or params["state"] == "absent"
     if params["provider"] not in ("auto", "windows"):
         problem = f"provider is {params['provider']}, but this host is Windows"
     elif params["user"] and params["user"] not in services.ACCOUNTS:
@@ -92,7 +94,7 @@ def refuse_unsupported(params: Params) -> None:
         problem = f"state is {params['state']}, but an upgrade is a restart"
     elif params.get("wrapper") and not is_node:
         problem = "wrapper is set, but a manager is a service itself"
-    elif (traits.windows_service or params.get("wrapper")) if is_node else traits.managers:
+    elif can_be_service if is_node else traits.managers:
         return
     elif not is_node:
         problem = f"kind is manager, but {version} has none: managers exist only up to 5.x"

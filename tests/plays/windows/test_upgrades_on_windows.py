@@ -44,12 +44,16 @@ def test_the_vendors_example_goes_from_3_4_0_to_5_0_11_and_a_failed_upgrade_roll
         assert site.works("rolling_upgrade").count("changed=0") == 3
 
 
-def test_managers_of_5_x_give_way_to_nodes_of_20_10_below_nssm(tmp_path: pathlib.Path) -> None:
+def test_managers_of_5_x_give_way_to_nodes_of_20_10_below_nssm_and_return(tmp_path: pathlib.Path) -> None:
     with site_in(tmp_path) as site:
         site.variables = {"eventstore_discovery": "seeds", "eventstore_firewall_clients": ["any"], **site.bring_nssm()}
         site.variables |= OPEN_5
         site.plan("5.0.11")
         site.works("site")
+        with site.written_to():
+            site.works("status")
+        site.works("backup")
+        of_5_x = dict(site.variables)
         site.plan("20.10.6")
         site.variables |= OPEN_20
         with site.written_to():
@@ -58,3 +62,11 @@ def test_managers_of_5_x_give_way_to_nodes_of_20_10_below_nssm(tmp_path: pathlib
         for machine in list(site.machines.values())[:3]:
             assert (list(machine.services), machine.urlacl) == ([f"{SERVICE}-database"], {})
             assert "2113" in machine.machine.read("firewall")[f"{SERVICE}-peers"]["localport"]
+
+        site.works("stop", "-e", "stop_cluster=cluster1")
+        site.variables = of_5_x
+        site.plan("5.0.11")
+        site.works("restore", "-e", "preflight_last_version=5.0.11 backup_name=latest stop_cluster=cluster1")
+        assert site.versions() == ["5.0.11"] * 3
+        for machine in list(site.machines.values())[:3]:
+            assert list(machine.services) == [SERVICE]

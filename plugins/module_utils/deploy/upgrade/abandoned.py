@@ -90,7 +90,22 @@ def list_node_services(machine: MachinePlan, look: HostState) -> list[tuple[str,
 
 def build_removals(machine: MachinePlan, look: HostState, planned: t.Mapping[str, t.Any]) -> list[dict[str, t.Any]]:
     """Return the arguments of es_service that remove each of those services. ``planned``: those of the manager."""
+    removal = _build_removal("database", planned)
+    return [{**removal, "name": name, "config": config} for name, config in list_node_services(machine, look)]
+
+
+def build_manager_removals(look: HostState, planned: t.Mapping[str, t.Any]) -> list[dict[str, t.Any]]:
+    """Return the arguments of es_service that remove each stopped manager. ``planned``: those of a node."""
+    removals = []
+    for manager in look["deployed"]["managers"]:
+        if manager["is_ours"] and manager["service"] and not manager["running"]:
+            version = manager["version"] or "5.0.11"  # any version with managers can remove one
+            own = {"name": manager["service"], "config": manager["config"], "version": version}
+            removals.append({**_build_removal("manager", planned), **own})
+    return removals
+
+
+def _build_removal(kind: str, planned: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     shared = ("provider", "version", "user", "group", "run_dir", "timeout", "executable", "cluster")
     given = {key: value for key, value in planned.items() if key in shared}
-    removal = {**given, "kind": "database", "state": "absent"}
-    return [{**removal, "name": name, "config": config} for name, config in list_node_services(machine, look)]
+    return {**given, "kind": kind, "state": "absent"}

@@ -157,9 +157,23 @@ def test_a_manager_replaces_the_service_of_a_stopped_node(runs: bool, check: boo
     action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=Mock(return_value={}))
     old = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": "5.0.11"}})
     run: t.Any = SimpleNamespace(cluster=old, host="es1", request=SimpleNamespace(clone_of=""))
-    restore_version.return_to_manager(action, run, {"last_version": "5.0.11"}, {}, check=check)
+    run.request.is_dry_run = False
+    restore_version.replace_services(action, run, {"last_version": "5.0.11"}, {}, check=check)
     calls = action.run_step.call_args_list
     assert [(call.args[0], call.kwargs["check"]) for call in calls] == [(name, check) for name in expected]
     run.request.is_dry_run = check
     restore_version.install(action, run, {"last_version": "5.0.11"})
     action.run_step.assert_any_call("es_machine", {"parts": ["software"]})  # which has the manager's program
+
+
+@pytest.mark.parametrize(("other", "removed"), [({}, ["es"]), ({"running": True}, []), ({"is_ours": False}, [])])
+def test_a_version_without_managers_removes_the_stopped_one(other: dict[str, bool], removed: list[str]) -> None:
+    manager = {"service": "es", "config": "/etc/manager.yaml", "version": "5.0.11", "running": False, "is_ours": True}
+    look = {"last_versions": {"es": "5.0.11"}, "deployed": {"nodes": [], "managers": [manager | other]}}
+    action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=lambda _name, given, **_how: given)
+    new = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": NEW}})
+    run: t.Any = SimpleNamespace(cluster=new, host="es1", request=SimpleNamespace(clone_of=""))
+    calls = restore_version.replace_services(action, run, {"last_version": NEW}, {}, check=False)
+    assert [call["name"] for call in calls if call.get("state") == "absent"] == removed
+    assert "files" in calls[-1]  # also if an interrupted run has removed the manager
+    assert restore_version.runs_former_manager(action, run, {"last_version": NEW}) == ("running" in other)
