@@ -174,7 +174,7 @@ def test_a_service_is_locked_except_in_check_mode(host: Host) -> None:
 def test_the_cluster_gets_the_certificate_of_a_node_that_has_one(host: Host) -> None:
     host.patch(control.readiness, "get_tls_identity", lambda effective: effective["identity"])
     for effective in (None, {"identity": None}, {"identity": "node.crt"}):
-        host.make({"effective": effective}, cluster=SimpleNamespace(introduce=host.done.append))
+        host.make({"effective": effective}, cluster=SimpleNamespace(hold="", introduce=host.done.append))
         host.make()
     assert host.done == ["node.crt"]
 
@@ -199,14 +199,14 @@ def test_orphans_and_a_pending_restart_are_stopped_too(host: Host) -> None:
     ],
 )
 def test_a_service_of_another_kind_or_provider_needs_the_override(host: Host, facts: Facts, said: str) -> None:
-    for cluster in (None, SimpleNamespace(override="")):
+    for cluster in (None, SimpleNamespace(hold="", override="")):
         with expect(said):
             host.make(facts, cluster=cluster).look("stopped")
-    assert host.make(cluster=SimpleNamespace(override="orders")).look("stopped").stops
+    assert host.make(cluster=SimpleNamespace(hold="", override="orders")).look("stopped").stops
 
 
 def test_a_node_whose_log_was_deleted_is_not_stopped_even_with_the_override(host: Host) -> None:
-    service = host.make({"lost": [MAIN]}, cluster=SimpleNamespace(override="orders"))
+    service = host.make({"lost": [MAIN]}, cluster=SimpleNamespace(hold="", override="orders"))
     service.look("installed")
     with expect("log-deleted"):
         service.look("stopped")
@@ -239,7 +239,7 @@ def test_without_endpoints_a_node_that_would_be_alone_is_asked_for_its_size(
     host: Host, state: str, planned: int, size: int | None
 ) -> None:
     host.patch(discovery, "discover", lambda *_node: discovery.DiscoveredCluster(None, [], None, None, (), 0, 3))
-    cluster = SimpleNamespace(override="orders", targets=[])
+    cluster = SimpleNamespace(hold="", override="orders", targets=[])
     options = SimpleNamespace(value={"ClusterSize": planned}.get)
     service = host.make({"effective": options, "nodes": lambda: STOP}, cluster=cluster)
     service.look(state)
@@ -271,10 +271,11 @@ def test_the_cluster_is_asked_for_the_time_of_a_stop_a_kill_and_a_start(host: Ho
     host.patch(control.permission, "permit", lambda *asked, **how: (*asked, how))
     host.patch(data, "is_scavenged", lambda *_node: True)
     host.patch(control.as_node, "prepare", lambda *asked, is_check: {"prepared": (*asked, is_check)})
-    asked = host.make(cluster="orders").permit(host.result, STOP)
-    assert asked == ("orders", STOP, {"hold_s": 18, "check_mode": False})
+    cluster = SimpleNamespace(hold="")
+    asked = host.make(cluster=cluster).permit(host.result, STOP)
+    assert asked == (cluster, STOP, {"hold_s": 18, "check_mode": False})
     assert "is being scavenged" in host.result.warnings[0]
-    assert host.result.handed_over == {"prepared": ("orders", STOP, False)}
+    assert host.result.handed_over == {"prepared": (cluster, STOP, False)}
 
 
 # -- the stop ----------------------------------------------------------------------------------------------------------
