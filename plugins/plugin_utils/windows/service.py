@@ -383,7 +383,8 @@ class WindowsService:
         if found.state is None:
             return
         self._result.change(self._name, "installed\n", "")
-        if not found.settings.is_deleted and self._is_node:
+        is_replaced = self._peers and self._peers.hold == "restore"  # the task has the program of another version
+        if not found.settings.is_deleted and (self._is_node or is_replaced):
             self._change(services.delete(self._name))
         elif not found.settings.is_deleted:
             self._change(services.uninstall(self._program, self._name))

@@ -64,9 +64,18 @@ def test_managers_of_5_x_give_way_to_nodes_of_20_10_below_nssm_and_return(tmp_pa
             assert "2113" in machine.machine.read("firewall")[f"{SERVICE}-peers"]["localport"]
 
         site.works("stop", "-e", "stop_cluster=cluster1")
-        site.variables = of_5_x
+        of_20_10, site.variables = site.variables, of_5_x
         site.plan("5.0.11")
         site.works("restore", "-e", "preflight_last_version=5.0.11 backup_name=latest stop_cluster=cluster1")
         assert site.versions() == ["5.0.11"] * 3
         for machine in list(site.machines.values())[:3]:
             assert list(machine.services) == [SERVICE]
+
+        site.works("stop", "-e", "stop_cluster=cluster1")
+        site.variables = of_20_10
+        site.plan("20.10.6")
+        forward = "preflight_last_version=20.10.6 backup_name=latest stop_cluster=cluster1 restore_again=cluster1"
+        site.works("restore", "-e", forward)
+        assert site.versions() == ["20.10.6"] * 3
+        for machine in list(site.machines.values())[:3]:
+            assert list(machine.services) == [f"{SERVICE}-database"]

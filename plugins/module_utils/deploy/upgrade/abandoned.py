@@ -95,10 +95,10 @@ def build_removals(machine: MachinePlan, look: HostState, planned: t.Mapping[str
 
 
 def build_manager_removals(look: HostState, planned: t.Mapping[str, t.Any]) -> list[dict[str, t.Any]]:
-    """Return the arguments of es_service that remove each stopped manager. ``planned``: those of a node."""
+    """Return the arguments of es_service that remove each manager. ``planned``: those of a node."""
     removals = []
     for manager in look["deployed"]["managers"]:
-        if manager["is_ours"] and manager["service"] and not manager["running"]:
+        if manager["is_ours"] and manager["service"]:
             version = manager["version"] or "5.0.11"  # any version with managers can remove one
             own = {"name": manager["service"], "config": manager["config"], "version": version}
             removals.append({**_build_removal("manager", planned), **own})

@@ -166,8 +166,8 @@ def test_a_manager_replaces_the_service_of_a_stopped_node(runs: bool, check: boo
     action.run_step.assert_any_call("es_machine", {"parts": ["software"]})  # which has the manager's program
 
 
-@pytest.mark.parametrize(("other", "removed"), [({}, ["es"]), ({"running": True}, []), ({"is_ours": False}, [])])
-def test_a_version_without_managers_removes_the_stopped_one(other: dict[str, bool], removed: list[str]) -> None:
+@pytest.mark.parametrize(("other", "removed"), [({}, ["es"]), ({"running": True}, ["es"]), ({"is_ours": False}, [])])
+def test_a_version_without_managers_removes_its_own(other: dict[str, bool], removed: list[str]) -> None:
     manager = {"service": "es", "config": "/etc/manager.yaml", "version": "5.0.11", "running": False, "is_ours": True}
     look = {"last_versions": {"es": "5.0.11"}, "deployed": {"nodes": [], "managers": [manager | other]}}
     action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=lambda _name, given, **_how: given)
@@ -175,5 +175,15 @@ def test_a_version_without_managers_removes_the_stopped_one(other: dict[str, boo
     run: t.Any = SimpleNamespace(cluster=new, host="es1", request=SimpleNamespace(clone_of=""))
     calls = restore_version.replace_services(action, run, {"last_version": NEW}, {}, check=False)
     assert [call["name"] for call in calls if call.get("state") == "absent"] == removed
-    assert "files" in calls[-1]  # also if an interrupted run has removed the manager
+    assert "files" in calls[-1]
     assert restore_version.runs_former_manager(action, run, {"last_version": NEW}) == ("running" in other)
+
+
+def test_the_files_are_written_if_an_interrupted_run_has_removed_the_manager() -> None:
+    node = {"service": "", "running": False, "is_ours": True}
+    look = {"last_versions": {}, "deployed": {"nodes": [node], "managers": []}}
+    action: t.Any = SimpleNamespace(variables={"preflight_look": look}, run_step=lambda _name, given, **_how: given)
+    new = plan({"es1": {"eventstore_int_ip": "10.0.0.1", "eventstore_version": NEW}})
+    run: t.Any = SimpleNamespace(cluster=new, host="es1", request=SimpleNamespace(clone_of=""))
+    (written,) = restore_version.replace_services(action, run, {"last_version": NEW}, {}, check=False)
+    assert (written["version"], len(written["files"])) == (NEW, 1)
