@@ -116,7 +116,7 @@ def _check_unrecorded_copies(plan: Plan, side: Side) -> t.Iterator[Problem]:
     for name, node in side.nodes.items():
         if side.phase in _NEVER_STARTED and node.get("has_data") and name not in side.held:
             host, _slash, node_name = name.rpartition("/")
-            planned = next(each for each in plan["hosts"][host]["nodes"] if each["name"] == node_name)
+            (planned,) = (each for each in plan["hosts"][host]["nodes"] if each["name"] == node_name)
             remedy = Remedy(
                 f"If they are only its former copy, empty {' and '.join(planned['data'])}, and then", Again()
             )
