@@ -55,6 +55,12 @@ AMENDMENTS = {
         "roll_output.py": ("MOST_LINES = 100", "MOST_LINES = 110"),
         "test_terminal.py": ("(30, 32, 43)", "(30, 32, 53)"),
     },
+    "2.10.0": {
+        # Wording outside of an assertion. The upgrade stops the projections itself.
+        "test_upgrade_plan.py": ("Stop all projections", "Projections can fault unless they are stopped"),
+        # status has one more line, which lists what it has not checked.
+        "test_terminal.py": ("(30, 32, 53)", "(31, 32, 53)"),
+    },
 }
 _NOW_COMMON = ("endpoint", "errors", "http", "releases")
 _PEERS = "module_utils.service.stopping.peers"
