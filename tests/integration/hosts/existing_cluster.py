@@ -17,6 +17,7 @@ from pathlib import Path
 import yaml
 
 from tests.doubles import certificates, packages
+from tests.doubles.callback_plugins.played import record_playbooks
 from tests.doubles.hosts.company import HERE, ROOT, machine, on
 from tests.lab_site import ANSIBLE_COMPLAINS, changed, curl, wait_for
 from tests.watcher import Watcher, Writer, trusting
@@ -134,6 +135,7 @@ class Cluster:
             **self.settings,
         }
         command = [*argv, "-i", "hosts.json"]
+        record_playbooks(" ".join(command))  # Ansible cannot, because it does not inherit this environment
         done = subprocess.run(
             command, cwd=PROJECT, env=environment, input="", capture_output=True, text=True, check=False
         )

@@ -15,6 +15,7 @@ from pathlib import Path
 
 import yaml
 
+from tests.doubles.callback_plugins.played import record_playbooks
 from tests.doubles.hosts.company import HERE, ROOT, machine, on, run
 from tests.lab_site import ANSIBLE_COMPLAINS, changed, curl, has_full_cluster
 
@@ -64,9 +65,9 @@ def execute(*argv: object, status: int = 0) -> str:
         "ANSIBLE_NOCOLOR": "1",
         "ANSIBLE_CONNECTION_PLUGINS": str(HERE / "connection_plugins"),
     }
-    done = subprocess.run(
-        list(map(str, argv)), cwd=PROJECT, env=environment, input="", capture_output=True, text=True, check=False
-    )
+    command = list(map(str, argv))
+    record_playbooks(" ".join(command))  # Ansible cannot, because it does not inherit this environment
+    done = subprocess.run(command, cwd=PROJECT, env=environment, input="", capture_output=True, text=True, check=False)
     said = done.stdout + done.stderr
     print(said, flush=True)
     assert done.returncode == status, argv

@@ -14,6 +14,7 @@ from scripts import playbook_record, release_tests
 from scripts.playbook_record import ROOT
 from scripts.release_tests import Job, Progress
 from tests.doubles.callback_plugins.played import record_playbooks
+from tests.integration.hosts import existing_cluster, own_project
 
 # For many playbooks, it tests only that they refuse Windows.
 REFUSALS = "tests/plays/windows/test_every_playbook_on_windows.py"
@@ -38,6 +39,20 @@ def test_a_command_is_recorded_with_the_playbooks_that_it_imports(
     monkeypatch.setenv("PLAYED_PLAYBOOKS", str(tmp_path / "played"))
     record_playbooks("ansible-playbook eventstore.cluster.clone -i hosts.yml")
     assert set((tmp_path / "played").read_text().split()) == {"check_group", "clone", "restore"}
+
+
+def test_the_helpers_that_give_ansible_a_clean_environment_record_their_playbooks(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    played = tmp_path / "played"
+    played.touch()
+    monkeypatch.setenv("PLAYED_PLAYBOOKS", str(played))
+    monkeypatch.setattr(existing_cluster, "PROJECT", tmp_path)
+    monkeypatch.setattr(own_project, "PROJECT", tmp_path)
+    without_hosts = object.__new__(existing_cluster.Cluster)
+    without_hosts.execute("true", "eventstore.cluster.restore")
+    own_project.execute("true", "status.yml")
+    assert {"restore", "status"} <= set(played.read_text().split())
 
 
 def test_ansible_records_a_playbook_that_a_wrapper_imports(tmp_path: Path) -> None:
