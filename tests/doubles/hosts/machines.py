@@ -35,7 +35,10 @@ ENTER = f"""#!/bin/sh
 # Runs a command in the machine as a login would. Its control group is the machine's, so that it freezes with it.
 pid=$(cat {{directory}}/pid) || exit 255
 echo 0 >{{cgroup}}/cgroup.procs || exit 255
-exec nsenter --target $pid --mount --uts --ipc --net --pid --cgroup -- \\
+# A shell forks in place of nsenter, which stops when its child does. A shutdown stops all processes of the machine, but
+# cannot continue one outside it, and the machine would wait forever for that one to collect its child.
+exec nsenter --no-fork --target $pid --mount --uts --ipc --net --pid --cgroup -- \\
+  /bin/sh -c 'exec 9>&2 2>/dev/null; (exec "$@" 2>&9 9>&-); exit $?' sh \\
   setpriv --bounding-set={NOT_OURS} -- \\
   env -i HOME=/root USER=root LANG=C.UTF-8 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \\
   sh -c 'set -a; . /etc/environment; cd; exec "$@"' sh "$@"
@@ -44,7 +47,7 @@ exec nsenter --target $pid --mount --uts --ipc --net --pid --cgroup -- \\
 RUN = """
 echo 0 >"$0/cgroup.procs"
 exec 3>&2 2>/dev/null # the shell's own "Hangup" is no reason why a machine does not boot
-while "$@" 2>&3 3>&-; [ $? = 129 ]; do
+while (exec "$@" 2>&3 3>&-); [ $? = 129 ]; do
   rm -f "$DIRECTORY/pid"
   find "$0" -mindepth 1 -depth -type d -exec rmdir {} +
 done

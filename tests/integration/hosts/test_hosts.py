@@ -226,6 +226,16 @@ def test_a_machine_reboots_and_switches_off_from_inside(box: Box) -> None:
     assert reaches(box, "two", "192.168.1.11")
 
 
+def test_a_command_returns_although_the_machine_has_stopped_it_for_a_while(box: Box) -> None:
+    """A shutdown sends SIGSTOP to every process, and later SIGCONT."""
+    command = f"{MACHINE} exec two sh -c 'echo $$ >/run/sleeper; kill -STOP $$; exit 7'"
+    box(f"({command}; echo $? >/run/status) >/dev/null 2>&1 &")
+    read_state = f"{MACHINE} exec two sh -c 'cat /proc/$(cat /run/sleeper)/status' 2>&1 || true"
+    until("it is stopped", lambda: "T (stopped)" in box(read_state))
+    box(f"{MACHINE} exec two sh -c 'kill -CONT $(cat /run/sleeper)'")
+    until("it has returned", lambda: box("cat /run/status || true") == "7", timeout_s=10)
+
+
 def test_ansible_gets_in_only_when_sshd_would(box: Box) -> None:
     plugins = ROOT / "tests/doubles/hosts/connection_plugins"
     ask = (
