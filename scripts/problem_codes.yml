@@ -2464,7 +2464,8 @@ codes:
       No upgrade can be planned, because some nodes do not answer and their version is not known.
     remedy: >-
       Start these nodes, and try again. If they cannot run, name the version that they last ran with `-e
-      upgrade_from=<version>`.
+      upgrade_from=<version>`. If a node exits at each start after an interrupted upgrade, stop its service on that
+      host, and repeat the upgrade. A power failure can leave the new configuration next to the old program.
 
   unmanaged:
     severity: [alert, preflight, refusal]

@@ -86,8 +86,28 @@
       register: rolling_refused
       failed_when: rolling_refused.rc == 0 or (rolling_refused.stdout ~ rolling_refused.stderr) is not search(rolling_victim ~ ' would be left out')
 
+    # The plug is pulled within a millisecond of this state, but only sometimes in it.
+    - name: Leave the new configuration next to the service of the old version on its disk
+      ansible.builtin.shell: |
+        set -e
+        [ ! -e eventstore/database.yaml.4.1.4 ] || cat eventstore/database.yaml.4.1.4 >eventstore/database.yaml
+        sed -i s,/4.1.4/,/4.0.3/, systemd/system/es-cluster1.service
+      args:
+        chdir: /run/lab-hosts/{{ rolling_victim }}/upper/etc
+      changed_when: true
+
     - name: Switch it on again
       ansible.builtin.command: machine start {{ rolling_victim }}
+      changed_when: true
+
+    - name: Its node exits at each start, and the next run says what to do
+      ansible.builtin.command: "{{ rolling_upgrade }}"
+      changed_when: true
+      register: rolling_exits
+      failed_when: rolling_exits.rc == 0 or (rolling_exits.stdout ~ rolling_exits.stderr) is not search('stop its service')
+
+    - name: Stop its service
+      ansible.builtin.command: machine exec {{ rolling_victim }} systemctl stop es-cluster1
       changed_when: true
 
     - name: The run that died has left its lease, and the next one says how to end it
