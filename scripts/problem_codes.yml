@@ -2464,8 +2464,9 @@ codes:
       No upgrade can be planned, because some nodes do not answer and their version is not known.
     remedy: >-
       Start these nodes, and try again. If they cannot run, name the version that they last ran with `-e
-      upgrade_from=<version>`. If a node exits at each start after an interrupted upgrade, stop its service on that
-      host, and repeat the upgrade. A power failure can leave the new configuration next to the old program.
+      upgrade_from=<version>`. A power failure during an upgrade can leave the new configuration next to the old
+      program. If the node's log shows that it rejects an option of the new version, copy its previous configuration
+      back, such as `database.yaml.4.0.3` to `database.yaml`.
 
   unmanaged:
     severity: [alert, preflight, refusal]

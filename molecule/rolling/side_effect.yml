@@ -104,11 +104,18 @@
       ansible.builtin.command: "{{ rolling_upgrade }}"
       changed_when: true
       register: rolling_exits
-      failed_when: rolling_exits.rc == 0 or (rolling_exits.stdout ~ rolling_exits.stderr) is not search('stop its service')
+      failed_when: rolling_exits.rc == 0 or (rolling_exits.stdout ~ rolling_exits.stderr) is not search('copy its previous configuration back')
 
-    - name: Stop its service
-      ansible.builtin.command: machine exec {{ rolling_victim }} systemctl stop es-cluster1
+    - name: Copy its previous configuration back
+      ansible.builtin.command: machine exec {{ rolling_victim }} cp {{ rolling_moment }} /etc/eventstore/database.yaml
       changed_when: true
+
+    - name: Its manager starts the node again
+      eventstore.cluster.es_gossip_facts:
+        endpoints: "{{ preflight_plan.endpoints }}"
+        cluster_size: "{{ preflight_plan.cluster_size }}"
+        until: healthy
+        wait_timeout: 120
 
     - name: The run that died has left its lease, and the next one says how to end it
       ansible.builtin.command: "{{ rolling_upgrade }} -e stop_wait=1"

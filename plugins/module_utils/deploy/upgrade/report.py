@@ -153,8 +153,9 @@ def _report_unknown_version(silent: t.Sequence[MemberFacts]) -> Problem:
     text = f"no upgrade path was planned because these nodes do not report their version: {who}"
     hint = (
         "Start these nodes, then plan again. If none of their services runs, set the version that they last ran in "
-        "the extra variable upgrade_from. It is the last part of the directory of their program. If a node exits at "
-        "each start after an interrupted upgrade, stop its service on that host, and repeat the upgrade"
+        "the extra variable upgrade_from. It is the last part of the directory of their program. If an upgrade was "
+        "interrupted, and a node's log shows that it rejects an option of the new version, copy its previous "
+        "configuration back, such as database.yaml.4.0.3 to database.yaml"
     )
     return Problem("unknown-version", text, hint, remedies=[SEE_STATUS])
 

@@ -194,7 +194,7 @@ def test_refused_while_a_node_does_not_answer_with_what_is_known_of_it():
     problems = refusal(gossip("3.4.0", "3.4.0", "", problems=[silent]), "5.0.11")
     assert [problem["code"] for problem in problems] == ["unknown-version", "no-answer"]
     assert "version: node3/database (192.168.1.13:2113)" in problems[0]["text"]
-    assert "after an interrupted upgrade, stop its service" in problems[0]["hint"]
+    assert "copy its previous configuration back" in problems[0]["hint"]
 
 
 SERVICE = "es-cluster1"
