@@ -554,6 +554,167 @@ releases:
       name: es_migrate
       namespace: ''
     release_date: '2027-01-03'
+  2.11.0:
+    changes:
+      bugfixes:
+      - A node that failed in an upgrade was rolled back to 21.10 or earlier under
+        a leader that cannot replicate to it. It now stays stopped. ``status`` reports
+        a running one as ``cannot-replicate``, and does not count it as in sync.
+      - A restore could not go back from 23.10 or later to 22.10 or earlier, and refused
+        only after the cluster was stopped. The same held from 20.6 or later back
+        to 5.x.
+      - An upgrade failed if ``eventstore_environment`` had a variable that only the
+        new version knows, such as ``EVENTSTORE_TELEMETRY_OPTOUT``.
+      - Nodes of 21.10 and 22.10 no longer show drift in ``QuorumSize``, ``PrepareAckCount``
+        and ``CommitAckCount``, which they compute.
+      - On a host whose Python is older than 3.9, the playbooks name that Python instead
+        of ending with a traceback.
+      - The manual's inventory for Windows deploys 26.1.2 instead of 26.1.0, which
+        has a published vulnerability. If you copied it, upgrade the server.
+      - Up to 5.x too, ``site``, ``start``, ``recover`` and ``repair`` refuse to join
+        a node with data and ``ClusterSize`` 1 to a cluster, whose log it could replace.
+        ``site`` also refuses to make a stopped member a single node.
+      - Windows - a copy over WinRM no longer fails after 1,500 commands, or about
+        6 GiB. Variables such as ``EventStore_Run_Projections`` are read in any case.
+      - adopt - the directory of the old program no longer enters ``LD_LIBRARY_PATH``
+        in the inventory, where it outlasted upgrades. Remove it from inventories
+        that were adopted earlier.
+      - adopt playbook - the inventory also loads if ``eventstore_inventory_group``
+        is ``all`` or a parent of ``eventstore``. A host that is left out no longer
+        joins ``eventstore`` through the selected group.
+      - adopt, take_over - a single node is found if it has only ``ExtIp``, or listens
+        on 0.0.0.0.
+      - es_service - a play may again delete or replace the data of a stopped node,
+        with a warning. A missing disk, or a mount over the data, is still refused.
+        So is another database on a member whose former peers still run. The node's
+        note in ``/var/lib/eventstore.cluster`` now records the mount, and earlier
+        releases cannot read it.
+      - migrate - a program that only reads the old log, such as a backup job, no
+        longer fails the switch.
+      - migrate - a return that leaves projections faulted now fails, and offers the
+        restart that clears the faults.
+      - migrate - a stream whose first event is written after the copy is no longer
+        reported as missing.
+      - migrate - an error no longer offers the command that abandons the new events
+        without having counted them.
+      - migrate - the check of disk space counts the secondary indexes, and 26.2 without
+        a licence key is refused before the copy instead of failing after it.
+      - migrate - the commands in an error of an old host now name the old group.
+      - migrate - the inventory of a trial cluster can no longer start the old cluster
+        beside production.
+      - migrate - the way back refuses old logs that are shorter than at the switch,
+        such as those of an earlier snapshot.
+      - migrate playbook - refuses a ``ChunkSize`` that the old log does not have.
+        The new nodes would have exited during or after the switch.
+      - migrate playbook - refuses a switch that would cut off a known TCP client,
+        unless ``accept_loss`` has ``migration-clients``.
+      - migrate playbook - releases 2.3.0 to 2.10.0 can no longer release its holds,
+        which have a new format that names the new cluster.
+      - migrate playbook - the way back gives the position at which the logs diverge.
+        Consumers with a later checkpoint skip events unless it is reset.
+      - recover playbook - on Linux, orders the nodes by the number of their last
+        epoch, as an election does. A deposed leader could be listed as the most advanced
+        node.
+      - rolling_upgrade - says how to continue if a power failure has left the new
+        configuration next to the old program, which then exits at each start.
+      - rolling_upgrade playbook - warns of a node that already has the new version,
+        but has not had the index rebuild that this version needs.
+      - site playbook - only warns if the certificate of a new single node has no
+        subject, or a common name that is not a valid DNS name.
+      - status and site playbooks - offer the command that finishes a switch which
+        ended after the new nodes had started.
+      - status playbook - fails if a node runs that a migration has stopped, on Linux
+        and on Windows.
+      - status playbook - reports faulted and stalled projections of 5.x on Linux,
+        and says on Windows that they were not checked.
+      - upgrade_plan - works without the vault's password again, and says what it
+        then leaves unchecked.
+      - upgrade_plan, rolling_upgrade - no longer scan the log for a patch release
+        from 5.0.1 on, and report a loss of data only at the hop that causes it.
+      known_issues:
+      - The changes of this release have run on real servers from 3.4.0 to 5.0.11
+        on Linux. Later versions and Windows have run only with a stand-in.
+      - backup_verify, migrate - the temporary node runs as root if root owns the
+        host's database.
+      - migrate - a new cluster of 5.x has no TLS, so the old cluster's password reaches
+        it unencrypted. The playbook warns of that.
+      - migrate - a rollback has no deadline. If a node hangs on an overloaded host,
+        writes can stop for minutes.
+      - migrate - the way back does not recognize every old log that was restored
+        from an earlier snapshot. It can accept a log that is up to 16 MiB too short,
+        or that has since grown past the position of the switch.
+      minor_changes:
+      - A single node of 3.4 to 5.0 can be deployed, taken over, backed up, upgraded
+        and migrated. A playbook that stops a cluster's only node says that this is
+        an outage.
+      - A switchover is watched like a restart. The output and the report give the
+        longest time without a leader, and each node that exited. If such a node does
+        not come back, the former leader is not stopped. ``es_service`` returns these
+        events in ``watched.switchover``.
+      - The manual begins with six chapters to read in order. Scaling and moving data
+        have a chapter of their own, and hooks are described with your own playbooks.
+      - The playbooks ``users``, ``definitions`` and ``clone`` print "password set"
+        for a changed password. The modules' return values are unchanged.
+      - With a warning, ``restore`` with ``preflight_last_version`` and ``rolling_upgrade``
+        with ``upgrade_abandon`` leave out the options and environment variables that
+        only other versions have.
+      - With discovery by seeds, new certificates cover ``eventstore_cluster_dns``
+        if it is set. Existing certificates are kept.
+      - adopt, take_over - a server that runs as ``mono EventStore.ClusterNode.exe``
+        is recognized. For a host without systemd, they name the route through ``backup_import``
+        and ``restore``.
+      - migrate - a switch or a return that fails is rolled back if no client has
+        written to the other cluster. The copy and its index are kept. The new cluster
+        has two minutes for its election, or ``eventstore_service_timeout`` if that
+        is longer.
+      - migrate - before it stops either cluster, the playbook checks the data, program,
+        ports, certificates, disk space and discovery name of the other one. ``lost``
+        can name a minority of hosts whose nodes cannot start.
+      - migrate - the command of the switch also undoes an unfinished return, and
+        holds an old cluster that someone has started. It first counts what clients
+        have written there.
+      - migrate - with a large index, the stream existence filter is built before
+        the outage. The expected outage comes from a start on each new host.
+      - migrate and upgrade_plan playbooks - find TCP clients in the sockets and logs
+        of Windows hosts too.
+      - migrate playbook - before it holds or copies anything, says which clients
+        the options of the new cluster would cut off. The rehearsal and the switch
+        end with a connection string for each protocol, and with what the applications
+        need.
+      - rolling_upgrade - stops the projections for the hops to 4.1.3 and 5.0.1 or
+        their later patches, and enables those that ran again, also after an interruption.
+        It fails if one cannot be stopped or started, unless ``upgrade_ignore_projections``
+        names it. If it cannot list them, it only warns.
+      - site playbook - applies options and certificates to the new cluster of a migration,
+        and deploys a reinstalled host. The nodes keep their hold and copy.
+      - status playbook - for either cluster of a migration, names the phase and the
+        live cluster. It also logs in to the other cluster's hosts for that.
+      - status playbook - lists what it could not check in the terminal too.
+      - upgrade_plan - among routes of equal length, prefers one that can go back
+        and serves TCP clients longest. From 21.10, it leads over 23.10.
+      - upgrade_plan - begins with a verdict and with what can lose data, and ends
+        with the commands for the next hop. Its HTML report has the whole plan, for
+        every version.
+      - upgrade_plan - names the TCP clients of 20.6 to 23.10, the telemetry of 23.10,
+        and subscription groups whose checkpoint is beyond their stream.
+      release_summary: This release is for owners of servers from 3.4 to 23.10. ``migrate``
+        checks which clients the new cluster would cut off, rolls back a switch that
+        fails, and accepts a single node. ``upgrade_plan`` ends with the commands
+        for the next hop, and ``restore`` can go back to 22.10 or earlier. If you
+        are in the middle of a migration, read the porting guide first.
+    fragments:
+    - 2.11.0.yml
+    - migrate-rollback.yml
+    - migration-clients.yml
+    - migration-status.yml
+    - old-installations.yml
+    - programs-of-2-9.yml
+    - recover-order.yml
+    - six-chapters.yml
+    - upgrade-plan.yml
+    - upgrade-power-failure.yml
+    - ways-back.yml
+    release_date: '2027-01-04'
   2.2.0:
     changes:
       release_summary: 'Most playbooks now work on simulated Windows hosts; none has
