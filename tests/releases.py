@@ -24,6 +24,7 @@ COMMITS = {
     "2.8.0": "c9d26eb4",
     "2.9.0": "b0934dbd",
     "2.10.0": "876b5989",
+    "2.11.0": "d4c8bd11",
 }
 _PARTS = ("es_manager", "galaxy.yml", "meta", "playbooks", "plugins", "roles")
 
