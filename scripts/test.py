@@ -100,7 +100,8 @@ IN_THE_BOX = ("machines", "windows", "systemd-verdicts")
 CORES = ("oldest-core", "newest-core")
 # Stages, the cheapest first. The checks of one run two at once, so that one computes while the other waits for nodes.
 # A check that is alone in its stage shows its progress.
-QUICK = (("lint", "format"), ("types", "yaml", "complexity", "shell", "licences", "changelog"), ("unit",))
+# mypy uses the time in which the unit tests are collected or wait.
+QUICK = (("lint", "format"), ("yaml", "complexity", "shell", "licences", "changelog"), ("types", "unit"))
 REST = (
     # The long checks begin first, so that no core is idle at the end of the stage.
     (
