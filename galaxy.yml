@@ -2,7 +2,7 @@
 ---
 namespace: eventstore
 name: cluster
-version: 2.11.0
+version: 2.12.0-dev
 readme: README.md
 authors:
   - The eventstore.cluster founders
