@@ -21,7 +21,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.control
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.control import Control
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import provide_run_dir
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
     database_summary,
@@ -386,11 +385,6 @@ class InstalledControl(Control):
             result.warnings += warnings
             result.is_alone = self._restarts and bool(warnings)
             result.is_outside = result.is_alone and conditions.is_outside(peers.sweep(), self.running.nodes())
-
-    def _reload(self, result: Outcome, pid: int | None) -> None:
-        if not self._check_mode:  # for the record of the reload; a start by anyone else has not made it
-            provide_run_dir(self._definition)
-        super()._reload(result, pid)
 
     def _let_in(self, result: Outcome, *, runs: bool = False) -> t.Any:
         return contextlib.nullcontext(False) if self._definition.is_foreign else super()._let_in(result, runs=runs)

@@ -17,7 +17,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import write
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
+    provide_run_dir,
+    write,
+)
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
@@ -46,6 +49,7 @@ def refuse(running: ServiceProcesses, pid: int | None) -> None:
 
 def run(running: ServiceProcesses, pid: int) -> Readiness:
     """Reload, and return what the node answers then; ServiceError if it keeps what it had."""
+    provide_run_dir(running.definition)  # a boot removes it, and systemd starts a node without it
     had_old_one = bool(running.inspect().outdated)
 
     def tell() -> None:

@@ -12,6 +12,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import reload
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import Definition
 from tests.doubles.waited_time import WaitedTime
 
 
@@ -49,12 +50,13 @@ def test_only_a_reload_that_has_worked_is_recorded(
 ) -> None:
     clock, sent = WaitedTime(monkeypatch), []
     monkeypatch.setattr("os.kill", lambda *signalled: sent.append(signalled))
+    definition = Definition("es", "database", run_dir=tmp_path / "removed-by-a-boot")
     running = SimpleNamespace(
-        definition=SimpleNamespace(name="es", reload_mark=tmp_path / "mark"),
+        definition=definition,
         provider=SimpleNamespace(listen=lambda: sent.append("listen"), output=lambda: outputs[len(sent) // 2 - 1]),
         inspect=lambda: SimpleNamespace(problem=problem, outdated=clock.now < renewed_at),
     )
     with contextlib.nullcontext() if is_reloaded else pytest.raises(ServiceError):
         reload.run(running, 2)
     assert sent == ["listen", (2, signal.SIGHUP)] * len(outputs)
-    assert (clock.now, (tmp_path / "mark").exists()) == (waited_s, is_reloaded)
+    assert (clock.now, definition.reload_mark.exists()) == (waited_s, is_reloaded)
