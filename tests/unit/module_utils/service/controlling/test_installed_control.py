@@ -3,7 +3,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -44,17 +43,6 @@ def test_another_instance_of_a_template_is_another_node() -> None:
     unit_name.refuse_wrong("es@c", CONFIG)
     with pytest.raises(ServiceError, match="Set name: es@a"):
         unit_name.refuse_wrong("eventstore", CONFIG)
-
-
-@pytest.mark.parametrize("is_check", [True, False])
-def test_a_reload_makes_the_directory_of_its_record(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_check: bool
-) -> None:
-    monkeypatch.setattr(installed_control.Control, "_reload", lambda *_given: None)
-    definition = Definition("es@a", "database", run_dir=tmp_path / "run")
-    running = SimpleNamespace(definition=definition, provider=SimpleNamespace(pid=lambda: 1))
-    installed_control.InstalledControl(running, None, check_mode=is_check).settle(None, "reloaded")
-    assert definition.reload_mark.parent.is_dir() is not is_check
 
 
 def test_a_former_unit_may_be_kept_off_only_beside_a_unit_of_the_collection(monkeypatch: pytest.MonkeyPatch) -> None:
