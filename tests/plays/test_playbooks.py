@@ -78,6 +78,7 @@ def test_a_misspelt_option_is_refused_once_before_any_login(play: Play) -> None:
     done = play("scavenge", {"eventstore": A}, "-e", "scavange_stop=true", "-e", "awx_job_id=7")
     assert done.returncode == 2, done.stdout
     assert text(done).count("Did you mean scavenge_stop?") == done.stdout.count("PLAY [") == 1
+    assert text(done).count("has no option scavange_stop") == 1
 
 
 @pytest.mark.slow

@@ -8,7 +8,6 @@ rescue block or another callback may read is never shortened.
 
 from __future__ import annotations
 
-import re
 import typing as t
 from pathlib import Path
 
@@ -21,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote i
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import name_callback, show
 
 _ROOT = Path(__file__).resolve().parents[3]
+_SEE_ABOVE = "See the error above."
 _FAILURE_HOOKS = frozenset({"v2_runner_on_failed", "runner_on_failed", "v2_on_any"})
 
 
@@ -74,17 +74,16 @@ def is_read_later(task: t.Any) -> bool:
 
 
 def print_once(result: t.Mapping[str, t.Any], host: str) -> dict[str, t.Any]:
-    """Print the message of a failure unless another host already has, and return the result with only its cause."""
+    """Print the message of a failure unless another host already has, and return a result that only points to it."""
     text = str(result["msg"]).replace("on this host `", f"on {host} `")
-    cause = re.split(r"[.?]\s|`", " ".join(text.split()))[0].strip("-.: ")
-    short = f"{cause}. See the error above."
     with notes.lock_note("printed"):
-        printed = notes.read("printed") or {}
-        if text not in printed.values():
+        printed: dict[str, str] = notes.read("printed") or {}
+        short = next((known for known, full in printed.items() if full == text), "")
+        if not short:
             show(f"[ERROR]: {text}", constants.config.get_config_value("COLOR_ERROR"))
-        if printed.get(short, text) != text:
-            short = f"{host}: {short}"
-        notes.write("printed", {**printed, short: text})
+            # Each error needs a short message of its own, by which read_full_message finds it.
+            short = f"Error {len(printed) + 1} of this run. {_SEE_ABOVE}" if printed else _SEE_ABOVE
+            notes.write("printed", {**printed, short: text})
     kept = {key: value for key, value in result.items() if key not in ("remedies", "exception")}
     return {**kept, "msg": short}
 

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import importlib
+import re
 import typing as t
 import uuid
 from pathlib import Path
@@ -53,10 +54,10 @@ def test_a_callback_that_forwards_failures_gets_the_whole_message(
 
 def test_a_report_gets_the_whole_message_of_each_host(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(refusals, "show", lambda _text, _color: None)
-    texts = {host: f"Not stopped. Repair {host}" for host in ("es1", "es2")}
-    results = [refusals.print_once({"failed": True, "msg": text}, host) for host, text in texts.items()]
-    assert "Repair" not in str(results)
-    assert list(map(es_problems, results)) == list(texts.values())
+    errors = [("es1", "Not stopped"), ("es2", "Not started"), ("es2", "Not repaired"), ("es3", "Not stopped")]
+    results = [refusals.print_once({"failed": True, "msg": text}, host) for host, text in errors]
+    assert "Not" not in str(results)
+    assert list(map(es_problems, results)) == [text for _host, text in errors]
 
 
 def test_the_same_error_of_two_hosts_is_printed_once(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -64,5 +65,7 @@ def test_the_same_error_of_two_hosts_is_printed_once(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(refusals, "show", lambda text, _color: lines.append(text))
     failure = {"msg": f"It is down. To start it: `{uuid.uuid4()}`", "codes": ["down"], "remedies": [{}]}
     for host in ("es1", "es2"):
-        assert refusals.print_once(failure, host) == {"msg": "It is down. See the error above.", "codes": ["down"]}
+        result = refusals.print_once(failure, host)
+        assert (sorted(result), result["codes"]) == (["codes", "msg"], ["down"])
+        assert re.fullmatch(r"(Error \d+ of this run\. )?See the error above\.", result["msg"])
     assert lines == [f"[ERROR]: {failure['msg']}"]
