@@ -63,9 +63,10 @@
     - name: Show the result
       eventstore.cluster.es_report:
         outcome: "{{ preflight_plan | eventstore.cluster.es_outcome(remove_done, ansible_play_hosts_all, ansible_play_hosts, check=ansible_check_mode)
-          + ['Logs, earlier versions of the software, copies of configuration files without secrets, and the account of the services stay.']
+          + remove_kept + ['Logs, earlier versions of the software, copies of configuration files without secrets, and the account of the services stay.']
           + remove_secrets }}"
       vars:
         remove_secrets: "{{ ansible_play_hosts | map('extract', hostvars, ['__services_secrets', 'msg']) | select | list }}"
-        remove_done: "{{ 'removed, with its data,' if database_remove_data | default('') else 'removed, without its data,' }}"
+        remove_done: "{{ 'removed, with its data,' if database_remove_data | default('') else 'uninstalled' }}"
+        remove_kept: "{{ [] if database_remove_data | default('') else ['The database files are kept.'] }}"
       run_once: true

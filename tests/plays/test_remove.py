@@ -22,7 +22,7 @@ def test_stop_is_refused_and_remove_leaves_only_data(cluster: Site) -> None:
     assert has_full_cluster(site.net)
     lose_power(site, "node1")
     with socket.create_server((f"{site.net}.11", 1113)):  # another program, which is no node
-        site.done("playbooks/remove.yml", "-e", "stop_cluster=cluster1")
+        assert "The database files are kept." in site.done("playbooks/remove.yml", "-e", "stop_cluster=cluster1")
     assert not site.processes("")
     assert all((site.lab / host / "data/chunk-000000.000000").is_file() for host in HOSTS)
     left = {str(path.relative_to(site.lab)) for path in site.lab.glob("node1/*/*")}

@@ -35,7 +35,7 @@ def test_a_single_node_migrates_to_three_and_returns(tmp_path: Path) -> None:
         assert f"ConnectTo=tcp://{OLD}:1113" in said
         assert f"curl http://{OLD}:2113/info" in said
         assert append(f"{OLD}:2113", event := str(uuid.uuid4())) == 201
-        assert "is an outage" in play("rolling_restart", "old", "rolling_all=old stop_cluster=old")
+        assert "serves no clients" in play("rolling_restart", "old", "rolling_all=old stop_cluster=old")
 
         play("site", "new")
         assert "Expected outage" in play("migrate", "new", "stop_cluster=old")

@@ -27,7 +27,7 @@ def announce_outage(cluster: t.Mapping[str, t.Any]) -> None:
     name = cluster.get("name")
     if not notes.read(f"outage of {name}"):  # a run can rehearse the stop first
         notes.write(f"outage of {name}", True)
-        show(f"{name} has one node, so its stop is an outage: clients can neither read nor write")
+        show(f"{name} has only one node, so it serves no clients while that node is stopped")
 
 
 @contextlib.contextmanager
