@@ -509,3 +509,19 @@ def test_each_phase_with_the_holds_of_release_2_10(tmp_path: Path, step: str, th
         reach(world, then)
         if then == NEW:
             assert world.describe(world.old.nodes[0]).migration == named._replace(addresses=tuple(named.addresses))
+
+
+@pytest.mark.parametrize("has_finished", [False, True])
+def test_the_stream_filter_of_an_interrupted_switch_is_built_again(world: Migration, has_finished: bool) -> None:
+    if has_finished:
+        world.play(SWITCH)
+        assert "abandon on new3" in world.list_tasks(BACK)
+    else:
+        world.break_host("new1", EXITS)  # after its copy is sealed
+        assert "start on new1" in world.list_tasks(SWITCH)
+        world.faults.clear()
+    saved = Path(world.new.nodes[0].db, "index/stream-existence/streamExistenceFilter.chk")
+    saved.parent.mkdir(exist_ok=True)
+    saved.write_bytes(bytes(8))
+    reach(world, NEW)
+    assert saved.exists() == has_finished
