@@ -344,7 +344,7 @@ class EventStoreError(Exception):
         self.problem = problem
         self.where = where
         self.hint, self.remedies = _advise(hint, remedies)
-        self.codes = tuple(codes)
+        self.codes = tuple(dict.fromkeys(codes))
 
     @classmethod
     def of(cls: type[_Error], problem: Problem) -> _Error:
