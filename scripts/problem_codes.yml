@@ -926,7 +926,8 @@ codes:
   known-defect:
     severity: [warning]
     meaning: >-
-      The version has a defect that the vendor has published. The message describes it.
+      The version has a known defect, which the message describes. If no upgrade fixes it, only a deployment or an
+      upgrade reports it, unless it is a vulnerability.
     remedy: >-
       If the message names a release, upgrade to it. Playbook `upgrade_plan` shows the steps. Otherwise avoid the feature
       that has the defect.

@@ -34,7 +34,7 @@ options:
     default: []
   support:
     description: Whether to report versions whose support by the vendor has ended or ends within 90 days, and known
-      defects of the running versions. Also checks every persistent subscription.
+      defects that an upgrade would fix. Also checks every persistent subscription.
     type: bool
     default: false
 extends_documentation_fragment:

@@ -145,7 +145,9 @@ def name_supported_releases(today: date) -> str:
     return f"Supported for longer: {', '.join(map(str, reversed(list_sound_releases(today))))}"
 
 
-def check_vendor_support(versions: t.Iterable[str], today: date, *, hint: str = "") -> t.Iterator[Problem]:
+def check_vendor_support(
+    versions: t.Iterable[str], today: date, *, hint: str = "", is_routine: bool = False
+) -> t.Iterator[Problem]:
     """Yield advice about the versions that nodes report: the end of support, with ``hint``, and known defects."""
     for version in sorted({version for version in map(parse_release, versions) if version}):
         end = find_end_of_support(version.series)
@@ -154,7 +156,7 @@ def check_vendor_support(versions: t.Iterable[str], today: date, *, hint: str = 
             until = f"at least until {end}" if version.series in LONG_TERM else f"until {end}"
             text = f"{version.series} {ended} supported {until}, according to the vendor's schedule as of {READ}"
             yield Problem("support-ends", text, hint, remedies=[] if hint else advise_to_plan(version, today))
-        yield from find_known_defects(version, today)
+        yield from find_known_defects(version, today, is_routine=is_routine)
 
 
 def advise_to_plan(version: Version, today: date, purpose: str = "To plan the upgrade") -> list[Remedy]:
@@ -163,11 +165,16 @@ def advise_to_plan(version: Version, today: date, purpose: str = "To plan the up
     return [Remedy(purpose, Playbook("upgrade_plan", {"upgrade_to": str(later[0])}))] if later else []
 
 
-def find_known_defects(version: Version, today: date) -> t.Iterator[Problem]:
-    """Yield the known defects of a version, each with the best release that does not have it."""
+def find_known_defects(version: Version, today: date, *, is_routine: bool = False) -> t.Iterator[Problem]:
+    """Yield the known defects of a version, each with the best release that does not have it.
+
+    A routine check omits a defect that no upgrade fixes, unless it is a vulnerability: the warning would never go away.
+    """
     for defect in DEFECTS:
         if defect.affects(version):
             fixed = [release for release in list_targets(version, today) if not defect.affects(release)]
+            if is_routine and not fixed and not defect.is_advisory:
+                continue
             hint = f"Upgrade to {fixed[0]}" if fixed else "No supported long-term release is known to fix this"
             yield Problem("known-defect", f"{version}: {defect.text}", hint)
 

@@ -80,6 +80,17 @@ def test_a_known_defect_names_the_best_release_without_it(version: str, fixed_in
     assert hints == [f"Upgrade to {release}" if release else unfixed for release in fixed_in]
 
 
+@pytest.mark.parametrize(("version", "hints"), [("26.0.4", set()), ("26.0.3", {"Upgrade to 26.0.4"})])
+def test_a_routine_check_names_only_the_defects_that_an_upgrade_fixes(version: str, hints: set[str]) -> None:
+    assert {problem.hint for problem in support.check_vendor_support([version], support.READ, is_routine=True)} == hints
+
+
+def test_a_routine_check_names_a_vulnerability_that_no_release_fixes(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(support, "DEFECTS", [support.DEFECTS[-1]._replace(is_advisory=True)])
+    monkeypatch.setattr(support, "list_targets", lambda _version, _today: [])
+    assert len(list(support.check_vendor_support(["26.0.4"], support.READ, is_routine=True))) == 1
+
+
 def test_a_supported_series_is_not_left_for_a_defect_that_it_fixes() -> None:
     (problem,) = support.find_known_defects(Version.parse("24.10.13"), date(2026, 5, 1))
     assert problem.hint == "Upgrade to 24.10.14"
