@@ -569,7 +569,7 @@ def check_empty_nodes(empty: t.Sequence[str], has_data: HasData, cluster: str) -
     give_up = Remedy(
         "To go on without them, type the name of the cluster",
         Again({"new_cluster": cluster}),
-        discards=f"all data that are not there now{at_risk}",
+        discards=f"any events that only the missing hosts have{at_risk}",
     )
     return Problem(
         EMPTY,
