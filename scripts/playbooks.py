@@ -78,7 +78,7 @@ Errors
 ------
 
 These playbooks print an error once, as plain text, also when your playbook imports them. Ansible's ``fatal:`` line then
-has only the first sentence. It keeps the whole message in your own plays and hooks, with another stdout callback such
+only points to it. That line keeps the whole message in your own plays and hooks, with another stdout callback such
 as AWX's or ``json``, and with a callback that records failures, such as ``junit``.
 
 Commands in messages
