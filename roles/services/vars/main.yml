@@ -23,7 +23,7 @@ __services_policy:
   hold_arguments: "{{ services_hold_arguments | default({}) }}"
   release_hold: "{{ release_hold is defined and inventory_hostname in lookup('eventstore.cluster.es_option', 'release_hold') }}"
   wait: "{{ lookup('eventstore.cluster.es_option', 'stop_wait') if stop_wait is defined else 15 }}"
-  whole: "{{ services_whole | default(false) }}"
+  maintenance: "{{ services_whole | default(false) }}"
   calm: "{{ 2 if rolling_last_turn | default(true) else 1 }}" # the next turn's stop waits for the rest
 # In an upgrade: the same service in the plan of the previous version; of a node that a manager ran, its own.
 __services_before: "{{ services_previous.hosts[inventory_hostname] | eventstore.cluster.es_services | selectattr('name', 'eq', item)

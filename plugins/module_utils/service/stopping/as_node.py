@@ -45,6 +45,7 @@ def prepare(peers: ClusterClient, stop: conditions.Stop, *, is_check: bool) -> d
         wait_s=peers.wait_s,
         whole=peers.whole,
         is_check=is_check,
+        maintenance=peers.maintenance,
     )
 
     def decide(protect: preparation.Protect) -> list[str]:

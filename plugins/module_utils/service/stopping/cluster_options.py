@@ -37,6 +37,7 @@ class ClusterOptions:
     release_hold: bool = False
     # The operation, and who runs it
     owner: str = ""
+    maintenance: bool = False
     hold: str = ""
     hold_arguments: t.Mapping[str, t.Any] = field(default_factory=dict)
     hold_limit: str = ""

@@ -74,17 +74,25 @@ class StopContext:
 
 
 def find_refusals(
-    sweeps: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN, *, whole: bool = False
+    sweeps: t.Sequence[ClusterView],
+    stop: Stop,
+    sizes: ByNode = _UNKNOWN,
+    *,
+    whole: bool = False,
+    maintenance: bool = False,
 ) -> list[Problem]:
     """Return the reasons against the stop; empty if the cluster keeps a majority without the service's nodes.
 
-    ``whole``: a majority is not enough, as the machine will be away for long: no other node may be away.
+    With ``maintenance``, a majority is not enough: the host will be away for long, so no other voter may be away.
+    With ``whole``, no read-only replica may be away either.
     """
     case = StopContext(sweeps, stop, sizes)
     stops_voter = any(votes(node) for node in case.stopped) or not case.stopped
     asked = CONDITIONS if stops_voter else REPLICA_CONDITIONS
     found = [problem for condition in asked for problem in condition(case)]
-    return found or ([*_no_other_is_away(case)] if whole else [])
+    if found or not (whole or maintenance):
+        return found
+    return list(_no_other_is_away(case, counts_replicas=whole))
 
 
 def is_outside(cluster: ClusterView, stop: Stop) -> bool:
@@ -251,10 +259,15 @@ def _nothing_has_just_changed(case: StopContext) -> t.Iterator[Problem]:
         )
 
 
-def _no_other_is_away(case: StopContext) -> t.Iterator[Problem]:
-    """Refuse while another node is away. Only ``whole`` asks for this, so it is not in CONDITIONS."""
-    there = [*case.cluster.in_sync, *filter(_is_replica, case.cluster.nodes), *case.stopped]
-    away = [node.name for node in case.cluster.asked if node not in there]
+def _no_other_is_away(case: StopContext, *, counts_replicas: bool) -> t.Iterator[Problem]:
+    """Refuse while another node is away. Only some stops ask for this, so it is not in CONDITIONS."""
+    cluster = case.cluster
+    voters = {node.key for node in (*case.left, *filter(votes, case.stopped))}
+    # Gossip forgets a node that is down for long, and then only the count tells that it had no vote.
+    if not counts_replicas and len(voters) >= cluster.cluster_size:
+        return
+    there = voters | {node.key for node in (*filter(_is_replica, cluster.nodes), *case.stopped)}
+    away = [node.name for node in cluster.asked if node.key not in there and (counts_replicas or votes(node))]
     if away:
         yield Problem(
             "others-away",

@@ -80,7 +80,13 @@ class Switchover(t.NamedTuple):
 
 
 def await_switchover(
-    look: t.Callable[[], ClusterView], host: str, leaving: t.Collection[str], *, wait_s: float, whole: bool = False
+    look: t.Callable[[], ClusterView],
+    host: str,
+    leaving: t.Collection[str],
+    *,
+    wait_s: float,
+    whole: bool = False,
+    maintenance: bool = False,
 ) -> Switchover:
     """Wait until the conditions of a stop hold, if a node of ``host`` leads or may be elected meanwhile.
 
@@ -100,8 +106,8 @@ def await_switchover(
         successors = [node.key for node in staying if node in cluster.in_sync]
         if len(successors if leaving else staying) < cluster.quorum_size:  # no one will write, whoever leads
             return Switchover(cluster), True
-        problems = [problem.text for problem in conditions.find_refusals([cluster], stop, whole=whole)]
-        return Switchover(cluster, successors, "; ".join(problems)), not problems
+        problems = conditions.find_refusals([cluster], stop, whole=whole, maintenance=maintenance)
+        return Switchover(cluster, successors, "; ".join(problem.text for problem in problems)), not problems
 
     return wait_until(now, lambda found: found[1], timeout_s=wait_s).last[0]
 

@@ -58,6 +58,7 @@ class ClusterClient:
         self.owner, self.hold, self.release_hold = options.owner, options.hold, options.release_hold
         self.hold_arguments = _select_given(options.hold_arguments)
         self.hold_limit, self.hold_owner = options.hold_limit, options.hold_owner
+        self.maintenance = options.maintenance
         self._sweeper = query.build_sweeper(options.tls)
         self.tls = self._sweeper.tls
         self.node_tls = query.build_sweeper(options.tls).tls
@@ -107,7 +108,8 @@ class ClusterClient:
 
     def refusals(self, sweeps: t.Sequence[view.ClusterView], stop: conditions.Stop) -> list[Problem]:
         """Call ``conditions.find_refusals`` with the ClusterSize of each node."""
-        return conditions.find_refusals(sweeps, stop, self.sizes(sweeps[-1]), whole=self.whole)
+        sizes = self.sizes(sweeps[-1])
+        return conditions.find_refusals(sweeps, stop, sizes, whole=self.whole, maintenance=self.maintenance)
 
     def advise_override(self) -> str:
         """Say how to stop without the checks, as the end of a sentence."""

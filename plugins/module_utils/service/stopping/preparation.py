@@ -119,11 +119,14 @@ class PlannedStop(t.NamedTuple):
     wait_s: float
     whole: bool
     is_check: bool
+    maintenance: bool = False
 
     def await_turn(self, look: Look) -> handover.Switchover:
         """Wait until the stop would be permitted, and return the switchover that it needs."""
         wait_s = 0.0 if self.is_forced or self.is_check else self.wait_s
-        return handover.await_switchover(look, self.host, self.leaving, wait_s=wait_s, whole=self.whole)
+        return handover.await_switchover(
+            look, self.host, self.leaving, wait_s=wait_s, whole=self.whole, maintenance=self.maintenance
+        )
 
 
 def is_exempt(operation: str, *, removes: bool) -> bool:

@@ -140,7 +140,7 @@ def test_the_switchover_waits_for_what_the_stop_requires(
     cluster: Cluster, given: dict[str, t.Any], differs: dict[str, object]
 ) -> None:
     cluster.stop(2, **given)
-    assert cluster.asked == {"size": None, "wait_s": 15, "whole": False, **differs}
+    assert cluster.asked == {"size": None, "wait_s": 15, "whole": False, "maintenance": False, **differs}
 
 
 def test_a_switchover_is_never_exempt_from_the_check_nor_made_in_a_dry_run(cluster: Cluster) -> None:

@@ -288,6 +288,24 @@ def test_a_machine_that_is_away_for_long_is_the_only_one(seen, going, away):
     assert [problem.text.partition(" not in sync")[0] for problem in found] == away
 
 
+FORGOTTEN = cluster_of("Leader", "Follower", "Follower")
+
+
+@pytest.mark.parametrize(
+    ("seen", "going", "away"),
+    [
+        (cluster(*(node(n, FIVE) for n in (1, 2, 3, 4)), node(5, REFUSED), size=5), 2, ["n5 is"]),
+        (cluster(*(node(n, REPLICA) for n in (1, 2, 3)), node(4, REFUSED)), 2, []),
+        (cluster(*(node(n, FORGOTTEN) for n in (1, 2, 3)), node(4, REFUSED)), 2, []),
+        (cluster(node(1, REPLICA), node(2, REPLICA), node(3, REFUSED), node(4, REPLICA)), 4, ["n3 is"]),
+        (cluster(node(1, REPLICA), node(2, REPLICA), node(3, REFUSED), node(4, REFUSED)), 3, []),
+    ],
+)
+def test_maintenance_needs_all_other_voters_and_no_replica(seen, going, away):
+    found = conditions.find_refusals([seen], stop(going), maintenance=True)
+    assert [problem.text.partition(" not in sync")[0] for problem in found] == away
+
+
 def test_the_text_says_what_would_have_happened():
     (problem,) = conditions.find_refusals([cluster(node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED))], stop(2))
     assert problem.text == "1 of 3 nodes would remain in sync (n1) and 2 are needed: no write would be acknowledged"
