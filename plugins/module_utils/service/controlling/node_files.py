@@ -36,6 +36,9 @@ class LinuxNodeFiles:
             return [self._verify(node) for node in nodes]
         return nodes
 
+    def list_planned(self) -> t.Sequence[Place]:
+        return self._running.list_planned_nodes()
+
     def _verify(self, node: Node) -> Node:
         from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import diagnosis  # rarely used
 

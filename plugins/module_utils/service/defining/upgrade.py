@@ -18,6 +18,7 @@ from pathlib import Path, PurePath
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    SEE_STATUS,
     EventStoreError,
     HostError,
     ServiceError,
@@ -34,6 +35,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree, readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import OthersAway
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
@@ -134,13 +136,27 @@ class Rollback:
         """Roll back, and raise a ServiceError that says what runs now. ``revive`` can add to the ``notes``."""
         start, end = self.start, self.end
         reason = failure.if_stopped or failure if isinstance(failure, ServiceError) else failure
-        where, stays = f"{self.name}, {start} -> {end}", False
+        where = f"{self.name}, {start} -> {end}"
+        if isinstance(failure, OthersAway):
+            hint = ". ".join([f"{end} has not failed, and was not rolled back", *notes, failure.hint])
+            raise OthersAway(failure.problem, where=where, hint=hint, codes=failure.codes, remedies=failure.remedies)
+        stays, more = self.stays(permitted)
         try:
             permitted.keep()
-            stays, more = self.stays(permitted)
+        except ServiceError as refusal:
+            raise ServiceError(
+                f"{end} failed: {failure.problem}. The rollback was refused: {refusal.problem}",
+                where=where,
+                hint=". ".join([f"{end} was left running", *notes, "Bring the other nodes back, then run it again"]),
+                codes=refusal.codes,
+                remedies=[SEE_STATUS],
+            ) from failure
+        try:
             self.stop()
             if not stays:
                 self.revive()
+        except OthersAway as absence:
+            more += f", but {absence.problem}"
         except (ServiceError, HostError) as error:
             fails = "it does not stop" if stays else f"{start} does not come back"
             raise ServiceError(

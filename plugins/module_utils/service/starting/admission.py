@@ -30,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
     StartReason,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions as stopping
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Unstopped
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import Place
@@ -49,6 +50,9 @@ class NodeFiles(t.Protocol):
 
     def look(self, occasion: StartReason, /) -> list[Node]:
         """Return the facts of each node."""
+
+    def list_planned(self) -> t.Sequence[Place]:
+        """Return the nodes that a start brings up, without reading their data."""
 
     def put_aside(self, place: Place, /) -> str:
         """Move the data of a stopped node aside, and return where they are."""
@@ -188,6 +192,15 @@ class Admission:
                 codes=list(dict.fromkeys(problem.code for problem in problems)),
                 remedies=[remedy for problem in problems for remedy in problem.remedies],
             )
+
+    def permit_unstopped(self) -> Unstopped:
+        """Return the permission for a service that runs no node now."""
+        return Unstopped(self._peers, self._describe_planned, waits=not self._case.is_check)
+
+    def _describe_planned(self) -> stopping.Stop:
+        places = self._files.list_planned()
+        sizes = [int(place.effective.value("ClusterSize")) for place in places if place.effective]
+        return stopping.Stop(self._case.service, tuple(place.addresses for place in places), max(sizes, default=None))
 
     # -- holds ---------------------------------------------------------------------------------------------------------
 

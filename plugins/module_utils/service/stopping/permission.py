@@ -71,7 +71,7 @@ class Permission:
         """Keep other stops away during a long wait. Call it at each look."""
 
     def keep(self) -> None:
-        """Extend the permission for another stop and start of the same service."""
+        """Permit another stop and start of the same service, or raise ServiceError. Call it right before that stop."""
 
     def find_leader_version(self) -> str:
         """Wait for a leader, and return its version; empty if there is none."""
@@ -103,10 +103,42 @@ def permit(
         raise ServiceError.of(_report_missing_cluster(stop))
 
 
-class ClusterPermission(Permission):
-    """A permission that depends on the other nodes. The methods stand in the order in which a restart needs them."""
+class Unstopped(Permission):
+    """The permission for a service that runs no node. ``describe`` returns the nodes that it would start."""
 
-    def __init__(self, peers: ClusterClient, stop: conditions.Stop, *, hold_s: float, waits: bool) -> None:
+    def __init__(self, peers: ClusterClient | None, describe: t.Callable[[], conditions.Stop], *, waits: bool) -> None:
+        super().__init__()
+        self._peers, self._describe, self._waits = peers, describe, waits
+
+    def keep_down(self) -> None:
+        """Before maintenance, raise ServiceError unless the cluster can do without the nodes for that long."""
+        peers = self._peers
+        if peers and (peers.maintenance or (peers.whole and peers.hold)) and (permitted := self._ask(rests=False)):
+            permitted.decide()
+
+    def keep(self) -> None:
+        if permitted := self._ask(rests=True):
+            permitted.decide_again()
+
+    def _ask(self, *, rests: bool) -> ClusterPermission | None:
+        peers = self._peers
+        if not peers or peers.override or not peers.targets:
+            return None
+        stop = self._describe()
+        if not stop.nodes or max(peers.size, stop.cluster_size or 0) <= 1:
+            return None
+        return ClusterPermission(peers, stop, hold_s=0, waits=self._waits, rests=rests)
+
+
+class ClusterPermission(Permission):
+    """A permission that depends on the other nodes. The methods stand in the order in which a restart needs them.
+
+    Without ``rests``, the cluster need not be stable for the settle time, because no node is about to leave it.
+    """
+
+    def __init__(
+        self, peers: ClusterClient, stop: conditions.Stop, *, hold_s: float, waits: bool, rests: bool = True
+    ) -> None:
         super().__init__()
         if not peers.targets:
             raise ServiceError("endpoints are missing", where="cluster", hint="Set the endpoints of all its nodes")
@@ -114,7 +146,7 @@ class ClusterPermission(Permission):
         self.is_confirmed = False
         self._where = stop.name_in(peers.name)
         self._size = max(peers.size, stop.cluster_size or 0, 1)
-        self._rest_s = max(peers.settle_s, REST_S) if waits else 0.0
+        self._rest_s = max(peers.settle_s, REST_S) if waits and rests else 0.0
         self._wait_s = peers.wait_s if waits else 0.0
         self._seconds = min(MAX_S, hold_s + self._rest_s + self._wait_s + LEASE_S)
         own = [address for addresses in stop.nodes for address in addresses]
@@ -257,8 +289,29 @@ class ClusterPermission(Permission):
             self._exclusion.extend(LEASE_S)
 
     def keep(self) -> None:
-        """Extend the exclusion by the time that the first stop had."""
-        self._exclusion.extend(self._seconds)
+        """Extend the exclusion by the time that the first stop had, and decide again."""
+        try:
+            self._exclusion.extend(self._seconds)
+        except LeaseHeld:  # also if too few managers run, which a rollback of this one may cure
+            if self._may_count():
+                raise
+        self.decide_again()
+
+    def decide_again(self) -> None:
+        """Do as ``decide`` if a node is in sync by now. No write depends on one that has not come back."""
+        if not self._may_count():
+            return
+        try:
+            self.decide()
+        except ServiceError:
+            if self._may_count():  # else it has exited meanwhile, or gossip still had its former process
+                raise
+
+    def _may_count(self) -> bool:
+        """Tell whether a node of the service is in sync, by its own word or, if it is silent, by that of others."""
+        cluster = election.await_election_end(lambda: self._sweep(self._size))
+        members = [node.member for node in conditions.find_stopped_nodes(cluster, self._stop)]
+        return any(member and member.is_alive and member.is_in_sync for member in members)
 
     def find_leader_version(self) -> str:
         """Return the version of the leader. After a stop of the leader, wait for the others to elect one."""

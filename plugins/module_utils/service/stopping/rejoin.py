@@ -11,12 +11,16 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch, describe_watched
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, Problem, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
+
+
+class OthersAway(ServiceError):
+    """The wait after a restart has failed because of other nodes. That is no reason to stop the restarted one."""
 
 
 class RejoinWait:
@@ -52,15 +56,17 @@ class RejoinWait:
         ``back_s``: seconds from the stop until its nodes were caught up for good; ``copied_bytes``: at the least.
         """
         stuck = state = ""
+        away: list[str] = []
 
         def look() -> list[str]:
-            nonlocal state
+            nonlocal state, away
             cluster = self._look()
             state = conditions.make_fingerprint(cluster)
             now = time.monotonic()
             lacks = conditions.missing(cluster, self._stop)
             self._note_back(cluster, now, is_back=not lacks)
-            lacks = lacks or self._report_absent(cluster)
+            away = self._report_absent(cluster) if not lacks or self._lacks_voters(cluster) else []
+            lacks = [*lacks, *away]
             for key, left in self._measure_progress(cluster, work, is_back=not lacks):
                 if key not in self._best or left < self._best[key]:
                     self._best[key] = left
@@ -71,12 +77,16 @@ class RejoinWait:
             nonlocal stuck
             if lacks:
                 stuck = problem()
+                if stuck:
+                    away.clear()
                 if not stuck and time.monotonic() - self._moved > self._stall_s:
                     stuck = f"it made no progress for {self._stall_s:g} s"
             return not lacks or bool(stuck)
 
         waited = wait_until(look, is_over, timeout_s=float("inf"))
         watched = self._watch.facts()
+        if away:
+            raise self._explain_absence(cluster_name, [*away, *describe_watched(watched)])
         if waited.last:
             failure = Problem(
                 "not-back",
@@ -93,6 +103,18 @@ class RejoinWait:
             "calm": self._watch.calm_s,
             "watched": {**watched, "back_s": self._back_s, "copied_bytes": self._most_behind},
         }
+
+    def _explain_absence(self, cluster_name: str, reasons: t.Sequence[str]) -> OthersAway:
+        text = f"after its restart, other nodes made no progress for {self._stall_s:g} s: {'; '.join(reasons)}"
+        hint = "It was left running. Start the other nodes or read their logs, and run it again when they are in sync"
+        return OthersAway.of(Problem("not-back", text, hint, self._stop.name_in(cluster_name), [SEE_STATUS]))
+
+    def _lacks_voters(self, cluster: ClusterView) -> bool:
+        """Tell whether the restarted nodes answer, and cannot join because too few others do to elect a leader."""
+        own = conditions.find_stopped_nodes(cluster, self._stop)
+        if cluster.master or len(own) < len(self._stop.nodes) or not all(node.answers for node in own):
+            return False
+        return sum(node.answers and conditions.votes(node) for node in cluster.nodes) < cluster.quorum_size
 
     def _note_back(self, cluster: ClusterView, now: float, *, is_back: bool) -> None:
         lags = [cluster.lag_bytes(node) or 0 for node in conditions.find_stopped_nodes(cluster, self._stop)]
@@ -117,7 +139,8 @@ class RejoinWait:
 
     def _report_absent(self, cluster: ClusterView) -> list[str]:
         """Report the nodes that were in sync before the stop and are not now: a rejoin can make other nodes exit."""
-        away = [node for node in cluster.nodes if node.key in self._before and node not in cluster.in_sync]
+        there = [*cluster.in_sync, *conditions.find_stopped_nodes(cluster, self._stop)]
+        away = [node for node in cluster.nodes if node.key in self._before and node not in there]
         return [f"{node.name} was in sync before the stop, and is not in sync now" for node in away]
 
     def _report_unstable(self) -> list[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import typing as t
+from types import SimpleNamespace
 
 import pytest
 
@@ -21,6 +22,7 @@ class Service:
 
     name, has_operation, may_discard, is_confirmed, is_in_sync, size = "es", False, False, False, False, 3
     warnings, unfit, damaged = ("of the stop",), (), ()
+    nodes: tuple[frozenset[t.Any], ...] = (frozenset(),)
 
     def __init__(self, *, runs: bool, **facts: t.Any) -> None:
         self.admission, self.runs, self.steps, self.fails, self.asked = self, runs, [], {}, None
@@ -43,13 +45,13 @@ class Service:
         return choose_steps(state, is_up=self.runs, runs=self.runs)
 
     def find_running_nodes(self) -> Stop:
-        return Stop("es", (), self.size)
+        return Stop("es", self.nodes, self.size)
 
     def find_obstacles(self, _occasion: StartReason) -> list[str]:
         return ["obstacle"]
 
     def ask_size(self, stop: Stop, *, restarts: bool) -> Stop:
-        return Stop("es", (), 5) if restarts else stop
+        return Stop("es", self.nodes, 5) if restarts else stop
 
     def decide(self, *asked: object) -> list[str]:
         self.asked = asked
@@ -64,6 +66,9 @@ class Service:
         self._do("permit")
         yield self
         self._do("unlock")
+
+    def permit_unstopped(self) -> SimpleNamespace:
+        return SimpleNamespace(keep_down=lambda: self._do("keep-down"))
 
     def hold(self) -> list[str]:
         self._do("hold")
@@ -105,7 +110,8 @@ class Service:
         ("restarted", True, True, "decide install permit stop start join unlock", "running, started again"),
         ("stopped", True, False, "permit stop stopped unlock", "stopped"),
         ("stopped", True, True, "decide permit hold stop stopped unlock", "stopped"),
-        ("stopped", False, True, "decide hold stopped", ""),
+        ("stopped", False, True, "decide keep-down hold stopped", ""),
+        ("stopped", False, False, "keep-down stopped", ""),
         ("absent", True, True, "permit stop absent unlock", "stopped"),
         ("reloaded", True, False, "prepare reloaded", ""),
     ],
@@ -131,6 +137,12 @@ def test_the_steps_to_each_state(state: str, runs: bool, has_operation: bool, st
 def test_nothing_is_done_to_a_service_that_could_not_start(state: str, facts: dict[str, t.Any], asked: object) -> None:
     service = Service(**facts, fails={"decide": ServiceError})
     assert (service.bring_to(state), service.asked) == ("decide FAIL", asked)
+
+
+@pytest.mark.parametrize("runs", [False, True], ids=["stopped", "between two starts"])
+def test_a_node_that_the_cluster_needs_is_not_kept_down(runs: bool) -> None:
+    service = Service(runs=runs, has_operation=True, nodes=(), fails={"keep-down": ServiceError})
+    assert service.bring_to("stopped") == "decide keep-down FAIL"
 
 
 @pytest.mark.parametrize(("is_confirmed", "end"), [(False, "release:n1 FAIL"), (True, "FAIL")])

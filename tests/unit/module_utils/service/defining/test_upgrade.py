@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.request
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import data
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import Readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import Outcome
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import OthersAway
 from tests.doubles.waited_time import WaitedTime
 
 EFFECTIVE = layers.effective(option_set("database", "4.1.4"), file="ExtIp: 127.0.0.1\n", environment={}, arguments=[])
@@ -83,7 +84,7 @@ def log():
 
 @pytest.fixture
 def upgrade(log, monkeypatch):
-    def upgrade(*, revive=True, previous=(), back="", lost="", master="", **new):
+    def upgrade(*, revive=True, previous=(), back="", lost="", master="", needed=False, **new):
         files = SimpleNamespace(
             start="4.0.3", end="4.1.4", forward=lambda: log.append("forward"), back=lambda: log.append("back")
         )
@@ -91,14 +92,19 @@ def upgrade(log, monkeypatch):
         def wait_until_back(problem, _work):
             log.append("wait")
             if back:
-                raise ServiceError(back)
+                raise back if isinstance(back, ServiceError) else ServiceError(back)
             return {"state": problem()}
+
+        def keep():
+            log.append("keep")
+            if needed:
+                raise ServiceError("not stopped: no write would be acknowledged", codes=["no-majority"])
 
         monkeypatch.setattr(server_traits, "describe_rollback_loss", lambda _start, _end: lost)
         permitted = SimpleNamespace(
             renew=lambda: None,
             wait_until_back=wait_until_back,
-            keep=lambda: log.append("keep"),
+            keep=keep,
             find_leader_version=lambda: master,
         )
         result = Outcome()
@@ -139,6 +145,26 @@ def test_a_node_that_does_not_come_back_into_the_cluster_is_taken_back(upgrade, 
     with pytest.raises(ServiceError, match=r"And 4\.0\.3 does not come back: no quorum"):
         upgrade(back="no quorum")
     assert log == [*FORWARD, "wait", *BACK]
+
+
+@pytest.mark.parametrize("revive", [True, False])
+def test_the_failure_of_another_node_causes_no_rollback(upgrade, log, revive):
+    with pytest.raises(ServiceError, match=r"n3 is away\. 4\.1\.4 has not failed, and was not rolled back"):
+        upgrade(back=OthersAway("n3 is away"), revive=revive)
+    assert log == [*FORWARD, "wait"]
+
+
+@pytest.mark.parametrize("revive", [True, False])
+def test_a_rollback_stops_no_node_that_the_quorum_needs(upgrade, log, revive):
+    with pytest.raises(ServiceError, match=r"as 4\.1\.3.*rollback was refused.*was left running.*\[no-majority]"):
+        upgrade(says="4.1.3.0", needed=True, revive=revive)
+    assert log == [*FORWARD, "keep"]
+
+
+def test_a_rollback_has_worked_although_another_node_is_away(upgrade, log):
+    with pytest.raises(ServiceError, match=r"no start.*4\.0\.3 runs again, but n3 is away"):
+        upgrade(fails=["start"], back=OthersAway("n3 is away"))
+    assert log == [*FORWARD, *BACK]
 
 
 def test_without_a_way_back_it_stays_stopped_on_the_new_files(upgrade, log):

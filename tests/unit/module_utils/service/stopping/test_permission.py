@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import json
 import time
@@ -734,3 +735,70 @@ def test_no_other_node_is_restarted_without_a_quorum(sweeps, monkeypatch, script
     sweeps[0][:] = script
     with pytest.raises(ServiceError, match="no-majority"):
         permit(cluster(), stop)
+
+
+# -- a second stop, and a node that is down already --------------------------------------------------------------------
+
+SECOND_DOWN = [
+    node(number, REFUSED if number == 2 else cluster_of("Master", "Slave dead", "Slave")) for number in (1, 2, 3)
+]
+ONLY_FIRST = [node(1, cluster_of("Unknown", "Slave dead", "Slave dead")), node(2, REFUSED), node(3, REFUSED)]
+
+
+def unstopped(*, stop: Stop = NODE2, waits: bool = True, **changes: t.Any) -> permission.Unstopped:
+    return permission.Unstopped(cluster(**changes), lambda: stop, waits=waits)
+
+
+@pytest.mark.parametrize("was_stopped", [True, False])
+@pytest.mark.parametrize(
+    ("script", "is_refused"),
+    [
+        pytest.param([WHOLE], False, id="the others have quorum"),
+        pytest.param([ONE_DOWN], True, id="the quorum needs it"),
+        pytest.param([ONLY_FIRST], False, id="it has not come back"),
+        pytest.param([ONE_DOWN, ONLY_FIRST], False, id="it exits meanwhile"),
+    ],
+)
+def test_a_rollback_asks_again_for_a_node_in_sync(sweeps, monkeypatch, was_stopped, script, is_refused):
+    WaitedTime(monkeypatch)
+    sweeps[0][:] = [WHOLE]
+    permitted = permit(cluster()) if was_stopped else unstopped()
+    sweeps[0][:] = script
+    with pytest.raises(ServiceError, match="no-majority") if is_refused else contextlib.nullcontext():
+        permitted.keep()
+
+
+@pytest.mark.parametrize(("seen", "is_refused"), [(WHOLE, True), (ONLY_FIRST, False)])
+def test_only_the_rollback_of_a_node_in_sync_needs_the_lease(sweeps, lent, seen, is_refused):
+    sweeps[0][:] = [WHOLE]
+    permitted = permit(cluster(DATABASES + MANAGERS))
+    sweeps[0][:], lent.answers = [seen], itertools.repeat(lease.LeaseHeld("too few managers answer"))
+    with pytest.raises(lease.LeaseHeld) if is_refused else contextlib.nullcontext():
+        permitted.keep()
+
+
+@pytest.mark.parametrize("waits", [False, True])
+@pytest.mark.parametrize("given", [{"maintenance": True}, {"whole": True, "hold": "patch"}])
+def test_a_node_is_kept_down_only_while_the_others_have_quorum(sweeps, given, waits):
+    sweeps[0][:] = [SECOND_DOWN]
+    unstopped(**given, waits=waits).keep_down()
+    assert len(sweeps[1]) == 1  # no settle time
+    sweeps[0][:] = [ONLY_FIRST]
+    with pytest.raises(ServiceError, match="no-majority"):
+        unstopped(**given, waits=waits).keep_down()
+
+
+@pytest.mark.parametrize(
+    "given",
+    [
+        pytest.param({"hold": "repair"}, id="a repair, which the quorum may need"),
+        pytest.param({"whole": True}, id="a stop that is repeated"),
+        pytest.param({"maintenance": True, "override": "c"}, id="a confirmed outage"),
+        pytest.param({"maintenance": True, "stop": Stop("es", ())}, id="only a manager"),
+        pytest.param({"maintenance": True, "cluster_size": 1, "stop": replace(NODE2, cluster_size=1)}, id="single"),
+    ],
+)
+def test_other_nodes_that_are_down_need_nobody(sweeps, given):
+    sweeps[0][:] = [ONLY_FIRST]
+    unstopped(**given).keep_down()
+    assert sweeps[1] == []

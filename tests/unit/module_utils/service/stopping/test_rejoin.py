@@ -14,7 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import RejoinWait
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.rejoin import OthersAway, RejoinWait
 from tests.doubles.gossip.answers import REFUSED, cluster_of, node
 from tests.doubles.waited_time import WaitedTime
 
@@ -87,6 +87,27 @@ def test_another_node_is_waited_for_if_it_was_in_sync_before() -> None:
     wait(see("Slave", DOWN), before=see("Slave", DOWN))
     with pytest.raises(ServiceError, match="n3 was in sync before the stop"):
         wait(see("Slave", DOWN))
+
+
+@pytest.mark.parametrize(
+    ("after", "problem", "error"),
+    [
+        pytest.param(see("Slave", DOWN), "", OthersAway, id="it is back"),
+        pytest.param(see("Unknown", DOWN, "Master dead"), "", OthersAway, id="nobody is left to join"),
+        pytest.param(see("Unknown", DOWN, "Unknown"), "", ServiceError, id="it could complete the quorum"),
+        pytest.param(see(DOWN, DOWN, "Unknown"), "", ServiceError, id="it is silent itself"),
+        pytest.param(see("CatchingUp at=1", DOWN), "", ServiceError, id="it does not catch up"),
+        pytest.param(see("Slave", DOWN), "it keeps exiting", ServiceError, id="it keeps exiting"),
+    ],
+)
+def test_whose_failure_it_is_if_another_node_is_away(after: ClusterView, problem: str, error: type) -> None:
+    with pytest.raises(ServiceError, match=r"\[not-back]") as failed:
+        wait(after, problem=lambda: problem)
+    assert failed.type is error
+
+
+def test_another_node_is_waited_for_while_it_catches_up() -> None:
+    wait(*(see("Slave", f"CatchingUp at={at}") for at in (100, 100, 200, 200, 300, 300)), see())
 
 
 def test_a_node_that_was_not_in_sync_before_its_restart_has_to_come_back_too() -> None:
