@@ -11,6 +11,7 @@ import pytest
 
 from ansible_collections.eventstore.cluster.plugins.action import es_migrate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, RunState
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import step_notes
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
     Failure,
     Rollback,
@@ -106,7 +107,7 @@ def test_a_run_that_was_rolled_back_fails_with_the_cause_and_the_outage(tmp_path
     rollback = Rollback([Failure("start", "new1", "it exited")], True, True, True, [], stopped_at=100.0)
     now = make_situation({"gossip": Gossip()})._replace(rollback=rollback)
     progress = Progress(now, Wish(is_back=True), [], RunState(str(tmp_path)))
-    progress.remember("elected at", 142.0)
+    progress.remember(step_notes.ELECTED_AT, 142.0)
     action = mock.Mock(_recall_progress=lambda: (progress, None), _read_options=lambda: Wish("old"))
     with pytest.raises(TaskFailure, match=r"old takes writes.*\n.*on new1: it exited.\nThe outage took 42 s"):
         es_migrate.ActionModule._report(action)

@@ -15,6 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import ACCEPT
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import step_notes
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
     BACK,
     OLD_EVENTS,
@@ -40,13 +41,13 @@ ROLLED_BACK = "migration-rolled-back"
 def describe(progress: Progress, rollback: Rollback, typed: Wish, hosts: Hosts) -> tuple[list[str], Problem]:
     """Return what has happened, and the error of the run. ``progress``: that of its rollback."""
     now, failures = progress.now, progress.list_failures()
-    lines = [*format_failures(rollback.failures), *(progress.recall("report") or ())]
+    lines = [*format_failures(rollback.failures), *progress.report]
     lines += (f"In the rollback: {line}" for line in format_failures(failures))
     former, target = now.order(typed)
     failed = f"the {'return' if typed.is_back else 'switch'} to {target.name} has failed"
     remedies = _advise_to_repeat(now, typed, rollback.failures)
     undo = build_command(now, typed._replace(is_back=not typed.is_back))
-    elected_at = progress.recall("elected at")
+    elected_at = progress.recall(step_notes.ELECTED_AT)
     if not elected_at:
         leading = [it.name for side, it in ((OLD, now.old), (NEW, now.new)) if hosts.read_gossip(side).leader]
         state = f"writes go to {' and '.join(leading)}" if leading else "NEITHER CLUSTER TAKES WRITES"

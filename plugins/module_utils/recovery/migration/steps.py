@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     end_sentence,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import decision, record
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import decision, record, step_notes
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
     Failure,
     Rollback,
@@ -31,6 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import RunState
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.step_notes import Note, T
 
 FIRST, FIRST_OLD, FIRST_NEW = "first", "first old", "first new"
 
@@ -151,14 +152,24 @@ class Progress:
             lines = [*lines, "Nothing was changed. A real run would do this:", *planned]
             steps = [step for step in steps if STEPS[step].kind is Kind.CHECK]
         progress = cls(now, wish, steps, state)
-        progress.remember("report", list(lines))
+        progress.remember(step_notes.REPORT, list(lines))
         return progress
 
-    def remember(self, name: str, value: object) -> None:
-        self._state.store(f"{self._prefix} {name}", value)
+    def remember(self, note: Note[T], value: T) -> None:
+        self._state.store(f"{self._prefix} {note.name}", value)
 
-    def recall(self, name: str) -> t.Any:
-        return self._state.load(f"{self._prefix} {name}")
+    def recall(self, note: Note[T]) -> T | None:
+        """Return a note; None if no step has written it."""
+        return t.cast("T | None", self._state.load(f"{self._prefix} {note.name}"))
+
+    def require(self, note: Note[T]) -> T:
+        """Return a note that an earlier step must have written, or raise ServiceError."""
+        return t.cast("T", self._state.load(f"{self._prefix} {note.name}", is_required=True))
+
+    @property
+    def report(self) -> list[str]:
+        """The lines that the steps have left for the end of the playbook."""
+        return self.recall(step_notes.REPORT) or []
 
     @property
     def guarded(self) -> t.Sequence[str]:
@@ -183,7 +194,7 @@ class Progress:
         return host in list_hosts(step, self.now)
 
     def end(self, step: str, host: str, failure: Failure | None = None) -> None:
-        self.remember(f"result {step} {host}", failure or True)
+        self.remember(step_notes.RESULT.of(step, host), failure or True)
 
     def list_failures(self, before: str = "") -> list[Failure]:
         """List the failures, up to the first step without which the run cannot go on. No result is a failure too."""
@@ -196,7 +207,7 @@ class Progress:
 
     def _list_failures_of(self, step: str) -> t.Iterator[Failure]:
         for host in list_hosts(step, self.now):
-            result = self.recall(f"result {step} {host}") or Failure(step, host, "it did not run to its end")
+            result = self.recall(step_notes.RESULT.of(step, host)) or Failure(step, host, "it did not run to its end")
             if isinstance(result, Failure):
                 yield result
 
@@ -215,10 +226,10 @@ class Progress:
     @property
     def projections(self) -> list[str]:
         """The projections that ran before this switch or an interrupted one."""
-        return sorted({*self.now.projections, *(self.recall("running") or ())})
+        return sorted({*self.now.projections, *(self.recall(step_notes.RUNNING) or ())})
 
     def note_stop(self, host: str) -> None:
-        self.remember(f"stopped at {host}", time.time())
+        self.remember(step_notes.STOPPED_AT.of(host), time.time())
 
     def find_outage_start(self) -> float:
         """Return when the cluster in use was stopped, by this run or by an interrupted one; 0 if it was not."""
@@ -226,7 +237,9 @@ class Progress:
         earlier = [each.stopped_at for each in self.now.records if each.stopped_at]
         if earlier and not stopped.gossip.leader:
             return min(earlier)
-        return float(min(filter(None, (self.recall(f"stopped at {host}") for host in stopped.hosts)), default=0))
+        return float(
+            min(filter(None, (self.recall(step_notes.STOPPED_AT.of(host)) for host in stopped.hosts)), default=0)
+        )
 
     def find_rollback(self) -> Rollback | None:
         """After the last step, return what a rollback has to know; None if the run needs none."""

@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""Everything that the steps of a migration leave for each other. The comments name the steps that write a note.
+
+Each step is a process of its own, so ``Progress`` keeps the notes in files. A rollback begins without any.
+"""
+
+from __future__ import annotations
+
+import typing as t
+from dataclasses import dataclass
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
+
+if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.applications import Applications
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.comparison import Catalog
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import Failure
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.estimates import Timing
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.later_events import Fork
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Survey, Usage
+
+T = t.TypeVar("T")
+
+
+@dataclass(frozen=True)
+class Note(t.Generic[T]):
+    """The name of a value of type T."""
+
+    name: str
+
+
+@dataclass(frozen=True)
+class Notes(t.Generic[T]):
+    """One note for each node, or for each host."""
+
+    name: str
+
+    def of(self, *subject: str) -> Note[T]:
+        return Note(" ".join([self.name, *subject]))
+
+
+class Copied(t.NamedTuple):
+    """The old node that this run has copied, its log at that time, and the speed of that copy."""
+
+    origin: str
+    log: Listing
+    bytes_per_s: float
+
+
+# -- every step --------------------------------------------------------------------------------------------------------
+
+REPORT: Note[list[str]] = Note("report")  # the lines that end the playbook
+RESULT: Notes[Failure | t.Literal[True]] = Notes("result")  # by step and host
+
+# -- the preparation ---------------------------------------------------------------------------------------------------
+
+CATALOG: Note[Catalog] = Note("catalog")  # greet: what the old cluster had before the copy
+APPLICATIONS: Note[Applications] = Note("applications")  # greet
+USAGE: Notes[Usage] = Notes("usage")  # hold, by new node: what it has after its stop
+COPIED: Note[Copied] = Note("copied")  # copy, copy_again
+TIMING: Notes[Timing] = Notes("timing")  # index, by new node
+RUNNING: Note[t.Sequence[str]] = Note("running")  # rehearse: the projections that run on the old cluster
+IS_BEHIND: Note[bool] = Note("is behind")  # rehearse: whether to copy again before the outage
+
+# -- the checks before a stop ------------------------------------------------------------------------------------------
+
+OBSTACLE: Notes[Problem] = Notes("obstacle")  # try_new, try_old, by host: why its nodes could not start
+END: Notes[int] = Notes("end")  # read_old, by old node: where its log ends
+UNREADABLE: Notes[Problem] = Notes("unreadable")  # read_old, by host: why a log has no END
+FORK: Note[Fork] = Note("fork")  # count
+COUNT: Notes[int | None] = Notes("count")  # count, stop, by old node: its events since the switch; None if unknown
+
+# -- the outage --------------------------------------------------------------------------------------------------------
+
+SURVEY: Notes[Survey] = Notes("survey")  # announce, by new node
+STOPPED_AT: Notes[float] = Notes("stopped at")  # stop, hold, by host: the Unix time just before its stop
+LOG: Notes[Listing] = Notes("log")  # stop, by old node: its final log, if that can be read
+ELECTED_AT: Note[float] = Note("elected at")  # elect, elect_old
