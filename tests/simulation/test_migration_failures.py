@@ -20,13 +20,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     split_list,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
-    decision,
     later_events,
+    preparation,
     record,
-    run,
+    refusals,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import OLD_EVENTS, Wish
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import OLD_EVENTS, Wish
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Refusal
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from tests.simulation import reader
@@ -57,7 +57,7 @@ def world(tmp_path: Path) -> t.Iterator[Migration]:
 
 @pytest.fixture(autouse=True)
 def _wait_for_no_scavenge(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(run, "LISTING_S", 0.0)
+    monkeypatch.setattr(preparation, "LISTING_S", 0.0)
 
 
 def read_command(command: object, last: Wish) -> Wish | None:
@@ -421,7 +421,7 @@ def test_the_events_of_an_old_cluster_from_an_earlier_snapshot_are_counted(
 def test_one_whole_old_log_is_not_enough_if_the_others_could_elect_without_it(
     world: Migration, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(decision, "UNACKNOWLEDGED_BYTES", 1)
+    monkeypatch.setattr(refusals, "UNACKNOWLEDGED_BYTES", 1)
     for node in world.old.nodes[1:]:
         shutil.copytree(node.db, f"{node.db}-snapshot")
     world.write(world.old, 10)

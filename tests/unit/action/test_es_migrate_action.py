@@ -12,12 +12,12 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.action import es_migrate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, RunState
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import step_notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Gossip, Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
     Failure,
     Rollback,
     Wish,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Gossip, Node
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Progress
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs as other_runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure

@@ -42,8 +42,8 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.node_checks import (
         NodeAnswers,
     )
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import Situation
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Hosts, Node
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import Situation
 
 CLIENTS = "migration-clients"
 # Findings of an upgrade whose advice ignores the options of the new nodes. This file says what applies instead.

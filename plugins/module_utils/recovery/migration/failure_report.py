@@ -16,7 +16,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter im
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import ACCEPT
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import step_notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD, Hosts
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
     BACK,
     OLD_EVENTS,
     UNFINISHED,
@@ -25,7 +26,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     Situation,
     Wish,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD, Hosts
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import (
     STEPS,
     Kind,

@@ -17,7 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import CHUNK_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.gate import list_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import ACCEPT
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
     UNCHANGED,
     Cluster,
     Situation,

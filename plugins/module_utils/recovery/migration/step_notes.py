@@ -16,10 +16,10 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.applications import Applications
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.comparison import Catalog
-    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import Failure
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.estimates import Timing
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.later_events import Fork
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Survey, Usage
+    from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import Failure
 
 T = t.TypeVar("T")
 

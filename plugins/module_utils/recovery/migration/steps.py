@@ -20,13 +20,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import decision, record, step_notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
     Failure,
     Rollback,
     Situation,
     Wish,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import HELD, HOLD_LOST
 
 if t.TYPE_CHECKING:

@@ -21,12 +21,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import DeployedServer, HostState
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
-    INVALID,
-    UNCHANGED,
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.refusals import (
     report_other_migration,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import INVALID, UNCHANGED
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 
 SOURCE = "eventstore_migrate_from"

@@ -20,13 +20,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.client_settings import (
     ClientSettings,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.decision import (
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Login, Node
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import ChunkFile, Listing
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
     Cluster,
     Situation,
     Wish,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import Login, Node
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import ChunkFile, Listing
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.config.certificate_folder import Folder, make_authority
 from tests.doubles.calls import call_here
 

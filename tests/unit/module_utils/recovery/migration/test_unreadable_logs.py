@@ -5,7 +5,12 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import decision, record
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
+    decision,
+    hosts,
+    record,
+    situation,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import holds
 from tests.unit.module_utils.recovery.migration.test_migration_checks import make_situation
@@ -15,8 +20,8 @@ from tests.unit.module_utils.recovery.migration.test_migration_checks import mak
 def test_a_follower_without_new_events_does_not_answer_for_unreadable_logs(
     counts: list[int | None], codes: list[str]
 ) -> None:
-    now = make_situation({"gossip": decision.Gossip()}, hold="migrate", migration=holds.Migration("new", "old"))
+    now = make_situation({"gossip": hosts.Gossip()}, hold="migrate", migration=holds.Migration("new", "old"))
     finished = record.Record(record.FINISHED, fork=900)
     usage = {name: Usage(finished, count, 0) for name, count in zip(now.usage, counts)}
-    decided = decision.decide(now._replace(usage=usage), decision.Wish(is_back=True))
+    decided = decision.decide(now._replace(usage=usage), situation.Wish(is_back=True))
     assert ([problem.code for problem in decided.problems], bool(decided.steps)) == (codes, not codes)

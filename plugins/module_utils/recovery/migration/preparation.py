@@ -1,0 +1,272 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The steps of playbook migrate that copy, index and rehearse while the old cluster takes writes."""
+
+from __future__ import annotations
+
+import time
+import typing as t
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    Again,
+    CorruptionError,
+    Playbook,
+    Problem,
+    Remedy,
+    ServiceError,
+    format_problem_lines,
+    join_list,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.gate import list_names
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import (
+    ACCEPT,
+    Assessment,
+    assess,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
+    applications,
+    comparison,
+    estimates,
+    new_options,
+    record,
+    refusals,
+    situation,
+    step_notes,
+    trial,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.comparison import Catalog
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.copying import Copier
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import (
+    OLD,
+    Node,
+    Source,
+    SourceChanged,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.shared_work import SharedWork
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import UNCHANGED
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Refusal
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
+
+DIFFERS = "migration-differs"
+# Findings of an upgrade that a migration avoids: it stops the projections, and opens only a copy.
+_HANDLED = (catalog.PROJECTIONS_REPLAY.code, catalog.OLD_CHUNK.code, *applications.REPLACED)
+# With more left to copy after the rehearsal, a switch copies and indexes once more before the outage.
+CATCH_UP_BYTES = 16 * 1024 * 1024
+LISTING_S = 10.0  # for a scavenge or a truncation to leave a log that can be listed
+
+
+class Preparation(SharedWork):
+    """None of these steps changes the old cluster."""
+
+    def greet(self) -> bool:
+        with self._open_old_leader() as leader:
+            before = self._read_catalog(leader)
+        self._remember(step_notes.CATALOG, before)
+        origin = self._list_origins()[0]
+        with self._hosts.open_source(origin) as source:
+            log = _list_running_log(source)
+        self._check_new_options(before, log)
+        for node in self._now.new.nodes:
+            self._check_new_host(node, log)
+        if self._wish.is_dry_run:
+            self._report(f"The log of {origin.name} has {format_byte_size(log.stored_bytes)}. It was not checked.")
+        return False
+
+    def _check_new_host(self, node: Node, log: Listing) -> None:
+        """Refuse a host that could not store or index the copy."""
+        software = self._hosts.describe_software(node)
+        needed, room = estimates.estimate_space(log, software), self._now.usage[node.name].room
+        if room < needed:
+            text = f"the copy needs {format_byte_size(needed)}, and has room for {format_byte_size(room)}"
+            hint = f"{UNCHANGED}. Add space for the log, and for its indexes"
+            raise Refusal([Problem(situation.INVALID, text, hint, node.name)])
+        if server_traits.traits(software.version).licensed_clusters:
+            self._hosts.call(node.host, trial.require_licence, software)
+
+    def _check_new_options(self, before: Catalog, log: Listing) -> None:
+        """Refuse options that do not fit the old cluster, and say which clients they would cut off."""
+        found = applications.inspect(self._now, self._hosts, self._hosts.check_old_nodes(None))
+        found = found.omit_new_users(before.users)
+        self._remember(step_notes.APPLICATIONS, found)
+        problems = new_options.check_options(self._now, self._wish, before.projections, log)
+        problems += found.refuse(self._wish.accepted) if self._wish.stop_cluster else []
+        if self._wish.is_dry_run and not problems:
+            self._report(*found.describe_clients(), *found.describe_changes(has_switched=False))
+        else:  # at once, because the copy can take hours
+            for line in found.describe_clients():
+                self._hosts.show(line)
+        if problems:
+            raise Refusal(problems)
+
+    def _list_origins(self) -> list[Node]:
+        """List the old nodes to copy from, the followers first.
+
+        Each node scavenges its chunks in its own way. So the last source stays first, even if it has become leader,
+        unless none of its chunks would have to be copied again.
+        """
+        gossip = self._hosts.read_gossip(OLD, awaits_leader=True)
+        names = [name for name in (*gossip.followers, gossip.leader) if name in self._old]
+        last = self._now.usage[self._now.new.nodes[0].name].record
+        if last and last.source in names and (last.source != gossip.leader or last.is_scavenged):
+            names.sort(key=last.source.__ne__)
+        if not names:
+            raise ServiceError("no old node is in sync on a host that answers", hint="Run the same command again")
+        return [self._old[name] for name in names]
+
+    def try_stop(self) -> bool:
+        self._hosts.stop_services(is_trial=True)
+        return False
+
+    def clear(self) -> bool:
+        self._refuse_after_hold(list(refusals.check_unused(self._now, self._recall_usage())))
+        has_changed = False
+        for node in self._own:
+            known = self._now.usage[node.name].record
+            if not known or known.phase not in (record.COPYING, record.SWITCHING):
+                has_changed |= self._call(self._hosts.locate(node).clear, self._now.new.version)
+        return has_changed
+
+    def copy(self, *, verifies_all: bool = True) -> bool:
+        node, origins = self._now.new.nodes[0], self._list_origins()
+        for origin in origins:
+            with self._hosts.open_source(origin) as source:
+                copier, began = Copier(self._hosts, node, origin, source, is_outage=False), time.monotonic()
+                try:
+                    log = copier.run(_list_running_log(source), verifies_all=verifies_all)
+                    break
+                except CorruptionError as error:
+                    if origin is origins[-1]:
+                        raise
+                    self._report(f"{error}. Another node was copied. Repair this one, or it may fail the switch.")
+        rate = copier.sent / max(time.monotonic() - began, 1.0)
+        self._remember(step_notes.COPIED, step_notes.Copied(origin.name, log, rate))
+        sizes = f"{format_byte_size(copier.sent)} of {format_byte_size(log.stored_bytes)}"
+        self._report(f"Copied {sizes} from {origin.name}, up to position {log.end}.")
+        return copier.has_changed
+
+    def spread(self, *, verifies_all: bool = True) -> bool:
+        """Copy from the first new node, so that the old cluster is read only once."""
+        first, has_changed = self._now.new.nodes[0], False
+        for node in self._own:
+            if node != first:
+                with self._hosts.open_source(first) as source:
+                    copier = Copier(self._hosts, node, first, source, is_outage=False)
+                    copier.run(source.list_log(), verifies_all=verifies_all)
+                    has_changed |= copier.has_changed
+        return has_changed
+
+    def index(self) -> bool:
+        """Build the index, and time a start with it. All new hosts do so at once, as they will in the outage."""
+        has_changed = self._build_index()
+        for node in self._own:
+            began = time.monotonic()
+            start = self._call(trial.time_start, self._hosts.locate(node), self._hosts.describe_software(node))
+            call_s = time.monotonic() - began - start.total_s
+            self._remember(step_notes.TIMING.of(node.name), estimates.Timing(start.opened_s, call_s))
+        return has_changed
+
+    def _build_index(self) -> bool:
+        has_changed = False
+        for node in self._own:
+            has_changed |= self._call(trial.build_index, self._hosts.locate(node), self._hosts.describe_software(node))
+        return has_changed
+
+    def rehearse(self) -> bool:
+        """Say whether it is safe to switch, and refuse a switch that is not."""
+        now, node, before = self._now, self._now.new.nodes[0], self._require(step_notes.CATALOG)
+        scan = self._scan(node)
+        of_nodes = self._hosts.check_old_nodes(scan)
+        clients = self._require(step_notes.APPLICATIONS).add_clients(of_nodes)
+        found = assess(now.old.version, now.new.version, scan, of_nodes, new_index=True)
+        found = found._replace(findings=[each for each in found.findings if each.code not in _HANDLED])
+        files, software, login = self._hosts.locate(node), self._hosts.describe_software(node), self._hosts.read_login()
+        answers = self._call(trial.rehearse, files, software, login, before, scan["deleted_sample"])
+        with self._open_old_leader() as leader:
+            reads = self._read(leader, [path for path in answers if path.startswith("/streams/")])
+            self._remember(step_notes.RUNNING, self._read_catalog(leader).projections)
+        verdict = comparison.compare(before, answers, reads)
+        problems = [*self._list_losses(found, verdict), *clients.refuse(self._wish.accepted)]
+        result = f"{len(verdict.missing)} are missing" if verdict.missing else "nothing is missing"
+        compared = f"A trial node of {now.new.version} was compared with {now.old.name} in {verdict.summary}: {result}."
+        self._report(compared, *(f"{text}." for text in verdict.notices), *found.format_lines(), "")
+        self._report(*self._describe_outage())
+        self._report(*clients.describe_clients())
+        if problems and self._wish.stop_cluster:
+            for line in self._progress.report:
+                self._hosts.show(line)
+            raise Refusal(problems)
+        if not self._wish.stop_cluster:
+            self._report(*clients.describe_changes(has_switched=False))
+            self._report(*(self._describe_obstacles() or self._advise_on_switch(problems, clients)))
+        return False
+
+    def _list_losses(self, found: Assessment, verdict: comparison.Verdict) -> list[Problem]:
+        accepted = self._wish.accepted
+        problems = found.refuse(accepted)
+        if verdict.missing and DIFFERS not in accepted:
+            text = f"the trial node lacks what the old cluster has: {list_names(verdict.missing)}"
+            again = Again({ACCEPT: join_list([*accepted, *(problem.code for problem in problems), DIFFERS])})
+            remedy = Remedy("To go on nevertheless", again, discards="these events or groups")
+            problems.append(Problem(DIFFERS, text, "Fix that on the old cluster, and prepare again", remedies=[remedy]))
+        return problems
+
+    def _describe_outage(self) -> list[str]:
+        copied = self._require(step_notes.COPIED)
+        with self._hosts.open_source(self._old[copied.origin]) as source:
+            left = max(0, _list_running_log(source).end - copied.log.end)
+        self._remember(step_notes.IS_BEHIND, left > CATCH_UP_BYTES)
+        timings = [self._require(step_notes.TIMING.of(node.name)) for node in self._now.new.nodes if node.is_voter]
+        outage_s = estimates.estimate_outage(timings, min(left, CATCH_UP_BYTES), copied.bytes_per_s)
+        start_s = estimates.estimate_start(timings)
+        return [
+            f"Left to copy: {format_byte_size(left)}. Expected outage: about {format_duration(outage_s)}, of which the "
+            f"server's start took {format_duration(start_s)} in the trial."
+        ]
+
+    def _advise_on_switch(self, problems: t.Sequence[Problem], clients: applications.Applications) -> list[str]:
+        if problems:
+            lines = [f"- {problem.text} [{problem.code}]" for problem in problems]
+            accepted = join_list([*self._wish.accepted, *(problem.code for problem in problems)])
+            switch = Playbook(MIGRATE, {**self._now.switch.variables, ACCEPT: accepted})
+            return [
+                "It is NOT safe to switch:",
+                *lines,
+                f"Fix that, or switch and accept the loss: {switch}",
+            ]
+        accepted_before = {ACCEPT: join_list(self._wish.accepted)} if self._wish.accepted else {}
+        switch = Playbook(MIGRATE, {**self._now.switch.variables, **accepted_before})
+        return clients.advise_on_switch(switch)
+
+    def _describe_obstacles(self) -> list[str]:
+        lines = format_problem_lines(problem.facts() for problem in self._check_startable() if problem.where)
+        return [f"The switch would be refused, because {self._now.new.name} could not start:", *lines] if lines else []
+
+    def copy_again(self) -> bool:
+        return self._require(step_notes.IS_BEHIND) and self.copy(verifies_all=False)
+
+    def spread_again(self) -> bool:
+        return self._require(step_notes.IS_BEHIND) and self.spread(verifies_all=False)
+
+    def index_again(self) -> bool:
+        return self._require(step_notes.IS_BEHIND) and self._build_index()
+
+
+def _list_running_log(source: Source) -> Listing:
+    """List the log of a running node. A scavenge or a truncation can make one attempt fail."""
+
+    def attempt() -> Listing | SourceChanged:
+        try:
+            return source.list_log()
+        except SourceChanged as error:
+            return error
+
+    found = wait_until(attempt, lambda it: isinstance(it, Listing), timeout_s=LISTING_S, longest_pause_s=2.0).last
+    if isinstance(found, SourceChanged):
+        raise found
+    return found
