@@ -299,7 +299,6 @@ def format_hop_lines(hop: HopFacts, plan: Plan) -> t.Iterator[str]:
         told.append(("ONE WAY", f"from {change['since']} on: {change['text']}"))
         told.append(("rollback", change["going_back"]))
     told += [("note", note) for note in hop["notes"]]
-    told += [("inferred", hop["inferred"]), ("measured", hop["measured"]), ("source", "; ".join(hop["sources"]))]
     for label, text in told:
         if text:
             yield from _wrap(f"  {label:9} {text}", 12)

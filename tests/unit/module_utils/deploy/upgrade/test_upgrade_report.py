@@ -99,8 +99,6 @@ def test_every_hop_is_told_with_what_cannot_be_undone_before_it_is_done():
             "RECOMMENDED: playbook migrate moves this cluster to 20.10.6",
             "Hop 1 of 5: 3.4.0 -> 3.9.4, rolling ONE WAY from 3.9.4 on: older versions cannot read the index",
             "note Each node rebuilds its index",
-            "inferred the vendor's post covers upgrades from 3.9.x",
-            "source release notes of 3.9.4 (2017-05-03)",
             "Hop 2 of 5: 3.9.4 -> 4.0.3, rolling ONE WAY from 4.0.0 on",
             "whenAny",
             "Hop 3 of 5: 4.0.3 -> 4.1.4, rolling, followers first, leader last before Back up the index",
@@ -317,7 +315,7 @@ def test_each_version_of_today_is_told_the_new_names_once():
     assert "PrepareCount is omitted: a majority of ClusterSize acknowledges" in said
     assert "26.1.0 is not a long-term support release; 26.0.4 is" in said
     assert "on 23.10.6, a persistent subscription began at event 0 again" in said
-    assert "measured 22.10.5 -> 26.1.0 on three real nodes" in said
+    assert "on three real nodes" not in said
     again = text(gossip(*["23.10.6.0"] * 3), "24.10.4", of_22_10())
     assert "all options in the inventory are valid in each of these versions" in again
 
