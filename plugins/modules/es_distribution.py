@@ -130,7 +130,7 @@ notes:
 EXAMPLES = r"""
 - name: Unpack the software from an archive on the controller, and install the built-in manager
   eventstore.cluster.es_distribution:
-    src: EventStore-OSS-Ubuntu-16.04-v3.4.0.tar.gz
+    src: EventStore-OSS-Ubuntu-14.04-v3.4.0.tar.gz
     checksum: sha256:5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8
     home: /opt/eventstore/3.4.0
     keep_versions: 2
@@ -140,7 +140,7 @@ EXAMPLES = r"""
 
 - name: Unpack the software from an archive that each host downloads
   eventstore.cluster.es_distribution:
-    url: https://artifacts.example.com/EventStore-OSS-Ubuntu-16.04-v3.4.0.tar.gz
+    url: https://artifacts.example.com/EventStore-OSS-Ubuntu-14.04-v3.4.0.tar.gz
     checksum: sha256:5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8
     home: /opt/eventstore/3.4.0
 

@@ -216,6 +216,7 @@ class Distribution:
         """Check the archive and, unless in check mode, transfer and unpack it; return its top-level entries."""
         check_checksum(path, self._checksum)
         with open_archive(path) as archive:
+            archive.require_zip(self._executable, ntpath.basename(self._home))
             archive.require(self._executable)
             archive.require_version(ntpath.basename(self._home))
             for entry in archive.entries:
@@ -226,8 +227,6 @@ class Distribution:
                         hint="Nothing was unpacked. Check that the archive is for Windows",
                     )
             entries, top, size = archive.top_level(), archive.top, archive.size
-        if not _is_zip(path):
-            raise DistributionError("is not a zip file", where=path, hint="Use the vendor's archive for Windows")
         if not self._host.check_mode:
             # Without a manager, only a wrapper can run a node up to 5.x.
             has_logs = network.MANAGER_PROGRAM in entries or bool(self._params["programs"] and self._is_before_20_6)
@@ -384,9 +383,3 @@ def _find_inside(directory: str, programs: t.Iterable[str]) -> list[str]:
     """Return the programs, or command lines of services, that are in a directory."""
     place = ntpath.normpath(directory).lower() + "\\"
     return [program for program in programs if place in program.replace("/", "\\").lower()]
-
-
-def _is_zip(path: str) -> bool:
-    """Tell whether a file begins as a zip does: Windows unpacks nothing else by itself."""
-    with open(path, "rb") as file:
-        return file.read(2) == b"PK"

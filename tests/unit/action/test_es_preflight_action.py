@@ -6,6 +6,8 @@ from __future__ import annotations
 import copy
 import hashlib
 import pathlib
+import re
+import shutil
 import time
 import typing as t
 import zipfile
@@ -149,6 +151,27 @@ def test_an_archive_that_the_host_needs_is_looked_at_before_anything_is_made(
     action._execute_module.return_value = {"problems": [], "software_installed": True}
     if not windows:
         assert action.run(task_vars={"inventory_hostname": "node1"})["problems"] == []
+
+
+@pytest.mark.parametrize(("kind", "words"), [("gztar", "is not a zip file"), ("zip", "another zip file, server.zip")])
+def test_a_windows_host_of_26_is_told_how_to_get_the_zip_file(make_action, monkeypatch, tmp_path, kind, words):
+    content = tmp_path / "content"
+    content.mkdir()
+    for name in ["KurrentDB.exe"] if kind == "gztar" else ["kurrentdb.nuspec", "server.zip"]:
+        (content / name).write_text("content")
+    path = pathlib.Path(shutil.make_archive(str(tmp_path / "download"), kind, content))
+    checksum = "sha256:" + hashlib.sha256(path.read_bytes()).hexdigest()
+    software = {"archive": str(path), "checksum": checksum, "executable": "KurrentDB.exe", "home": "c:\\es\\26.1.2"}
+    planned = {"software": software, "platform": "windows", "nodes": [], "manager": None}
+    action = make_action({"plan": planned}, windows=True)
+    seen = {"problems": [], "software_installed": False, "nodes": [], "deployed": {"nodes": [], "managers": []}}
+    monkeypatch.setattr(windows_preflight, "inspect", lambda *_args, **_named: seen)
+    action._find_needle = lambda _kind, name: name
+    action._play_context.become = False
+    (problem,) = action.run(task_vars={"inventory_hostname": "node1"})["problems"]
+    assert words in problem["text"]
+    guide = (pathlib.Path(__file__).parents[3] / "docs/docsite/rst/guide_windows.rst").read_text("utf-8")
+    assert re.findall("`(.*?)`", problem["hint"]) == re.findall(r"\$ ((?:curl|unzip) .*)", guide) != []
 
 
 def test_a_replaced_host_that_goes_back_asks_for_the_old_package(make_action, archive):

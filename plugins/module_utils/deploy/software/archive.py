@@ -40,6 +40,8 @@ REFUSED = (
 )
 MAX_LINK_HOPS = 40  # as Linux
 _REPACK = "Unpack it, and pack its files as tar.gz or zip"
+_USE_TAR = ". Up to 5.0, use the vendor's tar file, because its packages keep the program in /usr/bin"
+_NUGET = "https://packages.kurrent.io/public/kurrent-latest/nuget/kurrentdb"
 # The server's directory in the vendor's Chocolatey packages: eventstoredb-24.10.6-ee-windows.x64. Its tar archives
 # for Linux are assumed to follow that pattern.
 _PLATFORM_RELEASE = re.compile(r"-([0-9]+\.[0-9]+\.[0-9]+)(?:-ee)?-(?:windows|linux)[.-]")
@@ -88,6 +90,7 @@ class Archive:
         """Read and check the entries. ``package``: name and version of a package, of which only the server counts."""
         self._path = path
         self._opened = opened
+        self._is_package = bool(package)
         entries = _list_zip(path, opened) if isinstance(opened, zipfile.ZipFile) else _list_tar(path, opened)
         raw = list(itertools.islice(entries, MAX_ENTRIES + 1))
         if len(raw) > MAX_ENTRIES:
@@ -118,12 +121,26 @@ class Archive:
             self.top = "/".join(filter(None, (self.top, *below)))
             self.entries = _strip_top(below, self.entries)
         if not any(entry.path == wanted and entry.kind == "file" for entry in self.entries):
+            hint = "Check that the archive is for this operating system, and that executable is right"
             raise DistributionError(
                 f"has no file {executable}; it contains {', '.join(self.top_level()[:20]) or 'nothing'}",
                 where=self._path,
-                hint="Nothing was unpacked. Check that the archive is for this operating system, and that executable "
-                "is right",
+                hint=f"Nothing was unpacked. {hint}{_USE_TAR if self._is_package else ''}",
             )
+
+    def require_zip(self, executable: str, version: str) -> None:
+        """Refuse what Windows cannot unpack by itself: anything but a zip file, and a zip file inside another."""
+        names = [entry.path[-1] for entry in self.entries if entry.kind == "file"]
+        inner = [name for name in names if name.endswith(".zip")]
+        with open(self._path, "rb") as file:
+            is_zip = file.read(2) == b"PK"
+        if not is_zip:
+            problem = "is not a zip file, and Windows unpacks no other kind"
+        elif inner and executable.rpartition("/")[2] not in names:
+            problem = f"has no file {executable}, but another zip file, {inner[0]}"
+        else:
+            return
+        raise DistributionError(problem, where=self._path, hint=f"Nothing was unpacked. {_advise_zip(version)}")
 
     def read_head(self, executable: str) -> bytes:
         """Return the first bytes of the program; none if the archive lacks it."""
@@ -213,6 +230,19 @@ def open_archive(path: str, package: str = "") -> t.Iterator[Archive]:
         with _translate_errors(path, "its entries"):
             archive = Archive(path, opened, package)
         yield archive
+
+
+def _advise_zip(version: str) -> str:
+    """Say where the zip file for Windows is. From 26.0 on, the vendor publishes it only inside a NuGet package."""
+    release = parse_release(version)
+    if not release or release.major < 26:
+        return "Use the vendor's zip file for Windows"
+    package = f"kurrentdb.{release}.nupkg"
+    download, extract = f"curl -fLO {_NUGET}/{release}/{package}", f"unzip -p {package} '*.zip'"
+    return (
+        f"The vendor's NuGet package contains the zip file. Get it on the controller with `{download}` and "
+        f"`{extract} > kurrentdb-{release}.zip`, and use that file and its checksum"
+    )
 
 
 def _refuse_other_formats(path: str) -> None:

@@ -442,6 +442,11 @@ def test_of_a_package_only_the_server_is_unpacked(packaged, tmp_path, compressio
     assert os.access(tmp_path / "home/eventstored", os.X_OK)
 
 
+def test_a_package_without_the_program_points_to_the_tar_file(packaged):
+    with open_archive(str(packaged())) as opened, pytest.raises(DistributionError, match="the vendor's tar file"):
+        opened.require("other")
+
+
 def test_a_package_that_cannot_be_read_is_refused_with_the_reason(packaged, tmp_path):
     with (
         pytest.raises(DistributionError, match=r"packed with zstd, which Python cannot read; repack it"),
