@@ -120,6 +120,7 @@ class Watched:
         for (node, _request), answer in zip(requests, answers):
             node.stats = output.stats(answer.body) if node.runs else {}
             certificate = read(answer.certificate)
+            node.certificate_begins = certificate.begins if certificate else None
             node.certificate_ends = certificate.ends if certificate else None  # also of one that has expired
 
 

@@ -329,6 +329,11 @@ METRICS = (
         lambda own: {(job, job, code): bool(code) for disk in own.disks for job, code in disk.jobs.items()},
     ),
     _own(
+        "eventstore_machine_certificate_start_timestamp_seconds",
+        "Unix time from which the certificate that the node serves is valid. Missing without TLS.",
+        lambda own: own.certificate_begins,
+    ),
+    _own(
         "eventstore_machine_certificate_end_timestamp_seconds",
         "Unix time at which the certificate that the node serves expires. Missing without TLS.",
         lambda own: own.certificate_ends,

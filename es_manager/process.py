@@ -51,6 +51,7 @@ class Node:
     restarts: int = 0  # after it had exited by itself, since this program started
     exit_code: int | None = None
     is_held: bool = False  # it is not started until a condition has gone
+    certificate_begins: float | None = None
     certificate_ends: float | None = None
     stats: t.Mapping[str, t.Any] = field(default_factory=dict)  # its answer to GET /stats
     disks: t.Sequence[Disk] = ()  # those of its data, the fullest first

@@ -196,7 +196,11 @@ groups:
             The last scavenge of {{ $labels.name }} on {{ $labels.instance }} was {{ $value | humanizeDuration }} ago
           description: Run the playbook eventstore.cluster.scavenge.
       - alert: EventStoreCertificateEnds
-        expr: (eventstore_machine_certificate_end_timestamp_seconds - time()) / 86400 < 14
+        # In the last 14 days, or in the last sixth of the lifetime if that is less: 4 hours for a certificate of one day.
+        expr: >-
+          (eventstore_machine_certificate_end_timestamp_seconds - time()) / 86400 < 14
+          unless eventstore_machine_certificate_end_timestamp_seconds - time()
+          > (eventstore_machine_certificate_end_timestamp_seconds - eventstore_machine_certificate_start_timestamp_seconds) / 6
         for: 1h
         labels: {severity: critical}
         annotations:

@@ -14,7 +14,6 @@ from datetime import datetime, timedelta, timezone
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import ALLOWED_SKEW_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_reachability import ENDS_NOW_S
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import (
     Watched,
     describe_switchover,
@@ -25,8 +24,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits, space
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
-    ENDS_SOON_S,
     CertificateFacts,
+    ends_now,
+    ends_soon,
+    format_time_left,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
@@ -272,11 +273,13 @@ def _describe_free_space(free: int | None) -> Cell:
 def _describe_expiry(certificate: CertificateFacts | None, asked: datetime) -> Cell:
     if not certificate:
         return _EMPTY
-    left = datetime.strptime(certificate["not_after"], _TIME).replace(tzinfo=timezone.utc) - asked
-    if left.days < 0:
+    ends = datetime.strptime(certificate["not_after"], _TIME)
+    lifetime_s = (ends - datetime.strptime(certificate["not_before"], _TIME)).total_seconds()
+    left_s = (ends.replace(tzinfo=timezone.utc) - asked).total_seconds()
+    if left_s < 0:
         return "expired", BAD
-    tone = BAD if left.total_seconds() < ENDS_NOW_S else DOUBTFUL if left.total_seconds() < ENDS_SOON_S else PLAIN
-    return f"{left.days} day{'s' if left.days != 1 else ''} left", tone
+    tone = BAD if ends_now(left_s, lifetime_s) else DOUBTFUL if ends_soon(left_s, lifetime_s) else PLAIN
+    return f"{format_time_left(left_s)} left", tone
 
 
 def _lay_out_timeline(turns: t.Sequence[tuple[str, Watched]]) -> list[View]:

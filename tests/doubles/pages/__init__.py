@@ -88,7 +88,8 @@ def nine(name: str = "prod-eventstore-euc1-{}.internal.example.net") -> ClusterF
 def with_health(facts: ClusterFacts) -> ClusterFacts:
     """The facts with free disk space and certificates."""
     members = [{**member, "free_bytes": 40 * 2**30} for member in facts["members"]]
-    views = [{**view, "certificate": {"not_after": "2027-11-28T04:00:00Z"}} for view in facts["views"]]
+    certificate = {"not_before": "2026-11-28T04:00:00Z", "not_after": "2027-11-28T04:00:00Z"}
+    views = [{**view, "certificate": certificate} for view in facts["views"]]
     return t.cast("ClusterFacts", {**facts, "members": members, "views": views})
 
 

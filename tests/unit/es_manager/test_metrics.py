@@ -266,6 +266,7 @@ HEALTHY = {
     'eventstore_machine_backup_loss_seconds{name="database"': "8",
     'eventstore_machine_corrupt_files{name="database"': "0",
     'eventstore_machine_job_failed{name="database",timer="send",exported_job="send",reason="lease-held"': "0",
+    'eventstore_machine_certificate_start_timestamp_seconds{name="database"': f"-{77 * 86400}",
     'eventstore_machine_certificate_end_timestamp_seconds{name="database"': f"{30 * 86400}",
     'eventstore_queue_length{name="database",queue="MainQueue"': "3",
     'eventstore_writer_mean_flush_seconds{name="database"': "0.002",
@@ -350,6 +351,19 @@ def test_what_a_former_leader_says_of_projections_is_no_alert(tmp_path: Path) ->
     follows = {'eventstore_statuses_total{name="Node",status="Follower"': "0+60x90"}
     alert = "EventStoreProjectionFaulted"
     require_alerts(tmp_path, [(alert, {**faulted, **leads}), ("", {**faulted, **led, **follows})])
+
+
+@pytest.mark.skipif(not PROMTOOL, reason="promtool is not installed (Debian's package prometheus)")
+def test_the_alert_for_a_certificate_follows_its_lifetime(tmp_path: Path) -> None:
+    start, end = (f'eventstore_machine_certificate_{name}_timestamp_seconds{{name="a"' for name in ("start", "end"))
+    cases = [
+        ("", {start: "0", end: "86400"}),
+        ("", {start: "0", end: f"{6 * 86400}"}),
+        ("", {start: f"-{16 * 3600}", end: f"{8 * 3600}"}),  # step is about to renew it
+        ("EventStoreCertificateEnds", {start: f"-{21 * 3600}", end: f"{3 * 3600}"}),
+        ("EventStoreCertificateEnds", {end: f"{13 * 86400}"}),  # from the exporter of an earlier release
+    ]
+    require_alerts(tmp_path, cases)
 
 
 @pytest.mark.skipif(not PROMTOOL, reason="promtool is not installed (Debian's package prometheus)")

@@ -23,8 +23,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
-    ENDS_SOON_S,
     describe_presented,
+    ends_now,
+    ends_soon,
+    format_time_left,
     read,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement, join_names
@@ -36,9 +38,6 @@ if t.TYPE_CHECKING:
         View,
     )
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
-
-DAY_S = 24 * 3600
-ENDS_NOW_S = 7 * DAY_S
 
 
 def check_own_cluster(cluster: ClusterView) -> Findings:
@@ -196,21 +195,21 @@ def check_certificate_expiry(cluster: ClusterView) -> Findings:
     """Report certificates that expire soon. The servers warn of that only in their log, once a day."""
     for view in cluster.views:
         certificate = read(view.answer.certificate)
-        left_s = certificate.ends - view.answer.time if certificate else ENDS_SOON_S
-        if view.error in {*tls.MISTRUSTED, tls.HANDSHAKE} or left_s >= ENDS_SOON_S:
+        if not certificate or view.error in {*tls.MISTRUSTED, tls.HANDSHAKE}:
             continue
-        days = f"{left_s / DAY_S:.1f} days left"
-        if left_s < ENDS_NOW_S:
+        left_s = certificate.ends - view.answer.time
+        left = f"{format_time_left(left_s)} left"
+        if ends_now(left_s, certificate.lifetime_s):
             yield Problem(
                 "certificate-ends",
-                f"{view.target.label} has only {days}: the {certificate}",
+                f"{view.target.label} has only {left}: the {certificate}",
                 "Install a new certificate on the node and reload it now: once this one expires, clients refuse it, "
                 "and a restart fails",
             )
-        else:
+        elif ends_soon(left_s, certificate.lifetime_s):
             yield Problem(
                 "certificate-ends-soon",
-                f"{view.target.label} has {days}: the {certificate}",
+                f"{view.target.label} has {left}: the {certificate}",
                 "Install a new certificate on the node and reload it",
             )
 

@@ -22,6 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.untruste
 
 # From 30 days on the servers warn, in their log alone; see CertificateExpiryMonitor of 20.10 to 26.1.
 ENDS_SOON_S = 30 * 24 * 3600
+ENDS_NOW_S = 7 * 24 * 3600
 MAX_BYTES = 64 * 1024
 MAX_NAMES = 100
 MAX_TEXT = 253
@@ -39,6 +40,22 @@ _BITS = {0x80: "digitalSignature", 0x20: "keyEncipherment", 0x08: "keyAgreement"
 _PURPOSE = b"\x2b\x06\x01\x05\x05\x07\x03"  # 1.3.6.1.5.5.7.3
 _KNOWN_PURPOSES = {_PURPOSE + b"\x01": "serverAuth", _PURPOSE + b"\x02": "clientAuth"}
 _ENCODINGS = {0x0C: "utf-8", 0x1E: "utf-16-be"}  # the other kinds of text are ASCII, or close to it
+
+
+def ends_soon(left_s: float, lifetime_s: float) -> bool:
+    """Tell whether a certificate is due for renewal. certbot and step renew when a third of its lifetime is left."""
+    return left_s < min(ENDS_SOON_S, lifetime_s / 3)
+
+
+def ends_now(left_s: float, lifetime_s: float) -> bool:
+    """Tell whether the renewal of a certificate is overdue."""
+    return left_s < min(ENDS_NOW_S, lifetime_s / 10)
+
+
+def format_time_left(left_s: float) -> str:
+    """Return whole days, or hours in the last two days: some certificates last only one."""
+    hours = left_s / 3600
+    return f"{int(hours // 24)} days" if hours >= 48 else f"{hours:.1f} hours"
 
 
 class CertificateFacts(t.TypedDict):
@@ -69,6 +86,10 @@ class Certificate(t.NamedTuple):
     is_root: bool = False
     has_rsa_key: bool = False
     issuer: str = ""
+
+    @property
+    def lifetime_s(self) -> int:
+        return self.ends - self.begins
 
     @property
     def common_name(self) -> str:

@@ -16,7 +16,10 @@ from dataclasses import dataclass, replace
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import is_ip
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import ENDS_SOON_S
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.certificate import (
+    ends_soon,
+    format_time_left,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import is_accepted
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
 
@@ -426,10 +429,10 @@ def find_missing_usages(usages: t.Collection[str], *, server_only: bool = False)
 def _check_expiry(cluster: Cluster, node: Node) -> t.Iterator[Problem]:
     for seen in _find_chain(cluster, node):
         left_s = seen.certificate.ends - cluster.now
-        if left_s < ENDS_SOON_S:
+        if ends_soon(left_s, seen.certificate.lifetime_s):
             yield Problem(
                 ENDS_SOON,
-                f"{int(left_s // 86400)} days are left until the {seen.certificate} expires",
+                f"{format_time_left(left_s)} are left until the {seen.certificate} expires",
                 "Renew the certificate",
                 remedies=[Remedy("Then", Playbook("renew_certificates"))],
             )

@@ -323,3 +323,9 @@ def test_the_ca_that_signs_is_in_use_even_if_no_certificate_of_the_folder_needs_
     controller.put("ca", authority("former"), "former")
     controller.put("es1", issue(signer=authority("former")))
     assert controller.list_codes() == []
+
+
+@pytest.mark.parametrize(("age", "left", "codes"), [(0.1, 0.9, []), (0.8, 0.2, [checks.ENDS_SOON]), (1, 5, [])])
+def test_a_short_certificate_is_due_only_in_its_last_third(controller: Controller, age, left, codes) -> None:
+    controller.put("es1", issue(begins_days=-age, ends_days=left))
+    assert controller.list_codes() == codes

@@ -115,7 +115,7 @@ def test_the_table_has_free_space_and_days_of_certificates_where_they_are_known(
     for member, free in zip(facts["members"], (40 * 2**30, 300 * 2**20, None)):
         member["free_bytes"] = free
     for answer, end in zip(facts["views"], ("2027-11-28T04:00:00Z", "2026-12-08T04:00:00Z", "2026-11-28T03:00:00Z")):
-        answer["certificate"] = {"not_after": end}
+        answer["certificate"] = {"not_before": "2026-01-01T00:00:00Z", "not_after": end}
     shown = view(facts, {**PLAN, "version": "26.0.4"}, asked=ASKED)
     assert shown["heads"][-2:] == ("Free disk", "Certificate")
     assert [[(cell["text"], cell["tone"]) for cell in row["cells"][-2:]] for row in shown["rows"]] == [
