@@ -225,16 +225,30 @@ def _replace(module: AnsibleModule, directory: str, there: dict[str, str]) -> di
         )
     files = {**wanted.files(), sets.KEY: key}
     changed = files != there or not installed.is_private(directory, _find_owner(module))
+    new_root = sets.find_new_root(present.bundle, wanted.bundle)
+    # In a dry run, the step before this one has not given the other nodes the new root.
+    keeps_trust = is_usable and not (new_root and module.check_mode and params["part"] == sets.CERTIFICATE)
     return {
         "changed": changed,
+        "warnings": [_warn_of_new_root(new_root)] if new_root else [],
         "certificate": _describe(wanted),
-        "refused_by": _install(module, directory, files, is_usable=is_usable) if changed else {},
+        "refused_by": _install(module, directory, files, keeps_trust=keeps_trust) if changed else {},
         "diff": {"before": present.lines(), "after": wanted.lines()},
     }
 
 
-def _install(module: AnsibleModule, directory: str, files: dict[str, str], *, is_usable: bool) -> dict[str, str]:
-    """Try the files and install them. Return the refusals of nodes that also refuse the present certificate."""
+def _warn_of_new_root(subject: str) -> str:
+    return (
+        f"The new certificates are from another root CA, {subject}. Clients must trust that root before the nodes "
+        "serve them: a client that trusts only the old root cannot connect. See 'Rotating the CA' in the manual"
+    )
+
+
+def _install(module: AnsibleModule, directory: str, files: dict[str, str], *, keeps_trust: bool) -> dict[str, str]:
+    """Try the files and install them. Return the refusals of the other nodes.
+
+    ``keeps_trust``: fail instead if one of these nodes accepts the present certificate.
+    """
     parent, name = os.path.split(directory)
     if module.check_mode:
         parent = module.tmpdir
@@ -252,7 +266,7 @@ def _install(module: AnsibleModule, directory: str, files: dict[str, str], *, is
                 hint="Nothing was changed. Without a key on the controller, the host keeps its own key",
             )
         refused = _try_on_peers(module, fresh)
-        if is_usable and any(refused.values()):
+        if keeps_trust and any(refused.values()):
             _refuse_worse(_try_on_peers(module, directory), refused)
         if not module.check_mode:
             installed.use(directory, fresh)
@@ -270,8 +284,9 @@ def _refuse_worse(before: dict[str, str], after: dict[str, str]) -> None:
         if why and before.get(name) == "":
             raise ConfigError(
                 f"{name} accepts the present certificate of this host, but not the new one: {name} {why}",
-                hint="Nothing was changed. Keep the old root certificate in the folder ca, next to the new one",
-                remedies=[Remedy("To let all nodes trust both first", Playbook("renew_certificates"))],
+                hint="Nothing was changed. To keep the CA, get its key or certificates from whoever deployed the "
+                "cluster. To replace it, keep the old root certificate in the folder ca, next to the new one",
+                remedies=[Remedy("When all clients trust the new root", Playbook("renew_certificates"))],
             )
 
 

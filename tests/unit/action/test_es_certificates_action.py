@@ -110,7 +110,13 @@ def test_a_faulty_folder_installs_nothing_and_a_check_needs_no_fence(controller:
 def test_a_node_counts_as_single_before_it_is_deployed(controller: Controller, count: int) -> None:
     controller.plan = {**controller.plan, "endpoints": controller.plan["endpoints"][:count]}
     controller.run(state="checked")
-    controller.folder.problems.assert_called_once_with(is_single=count == 1)
+    controller.folder.problems.assert_called_once_with(is_single=count == 1, is_in_use=False)
+
+
+def test_one_host_with_a_certificate_shows_that_the_cluster_has_a_ca(controller: Controller) -> None:
+    controller.looks = {"es1": {"deployed": {}}, "es2": {"deployed": {"common_name": "eventstoredb-node"}}}
+    controller.run(state="checked")
+    assert controller.folder.problems.call_args.kwargs["is_in_use"]
 
 
 def test_only_a_promotion_changes_the_common_name_while_hosts_are_unseen(controller: Controller) -> None:

@@ -11,9 +11,10 @@ from unittest import mock
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, trial
-from tests.doubles.certificates import leaf
+from tests.doubles.certificates import authority, leaf
 
 PEM = {name: leaf(name).certificate_pem.decode() for name in ("old", "new")}
+PEM["foreign"] = leaf("foreign", signer=authority("another")).certificate_pem.decode()
 
 
 class Host:
@@ -87,3 +88,23 @@ def test_a_directory_with_other_files_stays(host: Host, tmp_path: Path) -> None:
     host.directory.mkdir(parents=True)
     (host.directory / "admin.key").touch()
     assert (host.run("new")["failed"], os.listdir(host.directory)) == (True, ["admin.key"])
+
+
+@pytest.mark.parametrize("check", [False, True])
+def test_a_certificate_of_another_root_comes_with_a_warning_about_clients(host: Host, monkeypatch, check) -> None:
+    said: list[str] = []
+    monkeypatch.setattr("ansible.module_utils.basic.AnsibleModule.warn", lambda _module, text: said.append(text))
+    host.run("new", check=check)
+    host.run("foreign", part="authorities", check=check)
+    assert not said
+    host.run("foreign", check=check)
+    (warning,) = said
+    assert "CN=another. Clients must trust that root before" in warning
+
+
+def test_a_dry_run_of_a_rotation_does_not_expect_the_other_nodes_to_trust_the_new_root_yet(host: Host) -> None:
+    host.refusals = {"old": {"a": ""}, "new": {"a": "no"}, "foreign": {"a": "no"}}
+    assert host.run("foreign", part="certificate", check=True)["changed"]
+    assert "When all clients trust the new root" in host.run("foreign", part="certificate")["msg"]
+    assert host.run("foreign", check=True)["failed"]
+    assert host.run("new", part="certificate", check=True)["failed"]

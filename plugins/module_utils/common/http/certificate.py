@@ -32,6 +32,7 @@ _SEQUENCE, _BIT_STRING, _OCTETS, _UTC_TIME, _LONG_TIME = 0x30, 0x03, 0x04, 0x17,
 _VERSION, _EXTENSIONS, _DNS_NAME, _IP_ADDRESS = 0xA0, 0xA3, 0x82, 0x87
 _ALTERNATIVE_NAMES = b"\x55\x1d\x11"  # 2.5.29.17
 _KEY_USAGE, _PURPOSES = b"\x55\x1d\x0f", b"\x55\x1d\x25"  # 2.5.29.15, 2.5.29.37
+_ISSUER_KEY, _KEY_IDENTIFIER = b"\x55\x1d\x23", 0x80  # 2.5.29.35, and its first field
 _RSA = b"\x2a\x86\x48\x86\xf7\x0d\x01\x01"  # 1.2.840.113549.1.1
 _COMMON_NAME = b"\x55\x04\x03"
 _ATTRIBUTES = {_COMMON_NAME: "CN", b"\x55\x04\x06": "C", b"\x55\x04\x0a": "O", b"\x55\x04\x0b": "OU"}
@@ -86,6 +87,7 @@ class Certificate(t.NamedTuple):
     is_root: bool = False
     has_rsa_key: bool = False
     issuer: str = ""
+    issuer_key: bytes = b""  # the identifier of the key that has signed it, if it names one
 
     @property
     def lifetime_s(self) -> int:
@@ -145,6 +147,7 @@ def parse(der: bytes) -> Certificate:
         common_names=tuple(text for kind, text in attributes if kind == _COMMON_NAME),
         is_root=attributes == of_issuer,
         issuer=_format_subject(of_issuer),
+        issuer_key=_read_issuer_key(extensions),
         has_rsa_key=key_algorithm.content.startswith(_RSA),
     )
 
@@ -241,6 +244,12 @@ def _read_extensions(rest: t.Iterable[_Element]) -> t.Iterator[tuple[bytes, byte
             kind, *values = _split_elements(extension.content)
             if values and values[-1].tag == _OCTETS:
                 yield kind.content, values[-1].content
+
+
+def _read_issuer_key(extensions: t.Mapping[bytes, bytes]) -> bytes:
+    with contextlib.suppress(KeyError, FormatError):
+        return _read_first(_read_first(extensions[_ISSUER_KEY], _SEQUENCE), _KEY_IDENTIFIER)
+    return b""
 
 
 def _read_usages(extensions: t.Mapping[bytes, bytes]) -> t.Iterator[str]:

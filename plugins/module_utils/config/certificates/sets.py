@@ -53,6 +53,25 @@ class Certificates(t.NamedTuple):
         return "".join(f"{path}: {certificate}\n" for path, certificate in found)
 
 
+def find_new_root(present: str, wanted: str) -> str:
+    """Return the subject of the root behind the bundle ``wanted``, if another one is behind ``present``; else ""."""
+    old, new = _find_top(present), _find_top(wanted)
+    if not old or not new:
+        return ""
+    has_other_key = old.issuer_key and new.issuer_key and old.issuer_key != new.issuer_key
+    return new.issuer if old.issuer != new.issuer or has_other_key else ""
+
+
+def _find_top(bundle: str) -> Certificate | None:
+    """Return the certificate of a bundle that the root has signed. A bundle also has other nodes' intermediates."""
+    found = list(parse_pem_blocks(bundle).values())
+    intermediates = {certificate.subject: certificate for certificate in found[1:]}
+    top = found[0] if found else None
+    while top and top.issuer in intermediates:
+        top = intermediates.pop(top.issuer)
+    return top
+
+
 def read_leaf_name(bundle: str) -> str:
     """Return the common name of the first certificate in a text; empty if there is none."""
     leaf = Certificates({}, bundle).leaf

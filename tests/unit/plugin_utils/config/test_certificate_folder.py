@@ -190,7 +190,8 @@ def test_a_new_ca_keeps_what_is_there_of_the_former_one(controller: Controller, 
     before = read_files(folder)
     assert make_authority(str(controller.root), "orders", check_mode=True)["changed"]
     assert read_files(folder) == before
-    make_authority(str(controller.root), "orders", check_mode=False)
+    said = make_authority(str(controller.root), "orders", check_mode=False)["msg"]
+    assert ("All clients must trust" in said) == (present == "ca.crt")
     assert [path.read_bytes() for path in folder.glob(f"2*{Path(present).suffix}")] == [before[present]]
     assert (folder / "ca.key").stat().st_mode & 0o777 == 0o600
     assert controller.open().sign("es1")
@@ -329,3 +330,12 @@ def test_the_ca_that_signs_is_in_use_even_if_no_certificate_of_the_folder_needs_
 def test_a_short_certificate_is_due_only_in_its_last_third(controller: Controller, age, left, codes) -> None:
     controller.put("es1", issue(begins_days=-age, ends_days=left))
     assert controller.list_codes() == codes
+
+
+@pytest.mark.parametrize(("has_root", "is_in_use"), [(True, False), (False, True), (False, False)])
+def test_only_a_cluster_without_a_ca_is_offered_a_new_one(controller: Controller, has_root, is_in_use) -> None:
+    for name in ["ca.key"] if has_root else ["ca.key", "ca.crt"]:
+        (controller.root / "ca" / name).unlink()
+    (problem,) = controller.open().problems(is_in_use=is_in_use)
+    is_new = not (has_root or is_in_use)
+    assert ("new_ca" in problem.facts()["hint"], problem.hint.startswith("Get ca/ca.key")) == (is_new, not is_new)

@@ -12,8 +12,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.certific
     Certificates,
     compute_next_set,
     extract_intermediates,
+    find_new_root,
     join_certificates,
 )
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.config import certificates
 from tests.doubles.certificates import Pair, authority, leaf
 
 OLD, NEW = authority("old"), authority("new")
@@ -67,3 +69,20 @@ def test_the_lines_of_a_diff_name_files_and_certificates():
     assert first.startswith("ca/ca.crt: certificate CN=old, without alternative names, from ")
     assert second.startswith("node.crt: certificate CN=")
     assert "BEGIN" not in PRESENT.lines()
+
+
+def test_only_another_root_counts_as_a_new_one() -> None:
+    assert find_new_root(pem(BEFORE, NEW_MIDDLE, OLD_MIDDLE), pem(AFTER, OLD_MIDDLE, NEW_MIDDLE)) == "CN=new"
+    assert not find_new_root(pem(BEFORE, OLD_MIDDLE), pem(leaf("10.0.0.1", signer=OLD), NEW_MIDDLE))
+    assert not find_new_root("", pem(AFTER, NEW_MIDDLE))
+    assert not find_new_root(pem(BEFORE, OLD_MIDDLE, OLD), pem(BEFORE, OLD_MIDDLE))
+
+
+def test_a_root_with_the_same_name_and_another_key_is_a_new_one() -> None:
+    bundles = []
+    for _number in range(2):
+        made = certificates.create_authority("same")
+        key = certificates.load_private_key(made.key.encode(), "ca.key")
+        root = certificates.certificates(made.certificate.encode())[0]
+        bundles.append(certificates.sign(root, key, ["10.0.0.1"], "node").certificate)
+    assert (find_new_root(*bundles), find_new_root(bundles[0], bundles[0])) == ("CN=same", "")
