@@ -166,9 +166,10 @@ def hand_over(
         # The module says what is wrong, but needs no endpoints for a forced stop.
         return HandedOver(skipped="" if cluster.get("endpoints") else NO_ENDPOINTS)
     whole = boolean(cluster.get("whole") or False, strict=False)
+    maintenance = boolean(cluster.get("maintenance") or False, strict=False)
     is_forced = bool(cluster.get("override"))
     is_exempt = preparation.is_exempt(str(cluster.get("hold")), removes=removes)
-    stop = preparation.PlannedStop(host, leaving, batch.hosts, is_forced, is_exempt, wait_s, whole, check)
+    stop = preparation.PlannedStop(host, leaving, batch.hosts, is_forced, is_exempt, wait_s, whole, check, maintenance)
     turn = stop.await_turn(look)
     if turn.successors and not (turn.refusal or check or operator.rehearse()):
         return HandedOver()
