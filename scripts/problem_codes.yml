@@ -285,16 +285,18 @@ codes:
   certificate-ends:
     severity: [unhealthy]
     meaning: >-
-      The certificate that a node serves expires in less than 7 days. After that, clients reject the node, and it cannot
-      be restarted. This code follows [certificate-ends-soon] and precedes [certificate-expired].
+      The certificate that a node serves expires in less than 7 days, and is in the last tenth of its lifetime. After
+      that, clients reject the node, and it cannot be restarted. This code follows [certificate-ends-soon] and precedes
+      [certificate-expired].
     remedy: >-
       Renew the certificate now with playbook `renew_certificates`.
 
   certificate-ends-soon:
     severity: [warning, certificate-warning]
     meaning: >-
-      A certificate expires in less than 30 days. It is one that a node serves, or one in `eventstore_certificates`,
-      where it can also be that of a CA. In the last 7 days, a served certificate is reported as [certificate-ends].
+      A certificate expires in less than 30 days, and is in the last third of its lifetime. It is one that a node
+      serves, or one in `eventstore_certificates`, where it can also be that of a CA. Later, a served certificate is
+      reported as [certificate-ends].
     remedy: >-
       Get a new certificate, and install it with playbook `renew_certificates`.
 
