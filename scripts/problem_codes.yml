@@ -945,8 +945,9 @@ codes:
   lagging:
     severity: [unhealthy]
     meaning: >-
-      A follower is more than 16 MiB behind the leader's log. For a node that is not a follower yet, see [not-in-sync];
-      for a read-only replica, see [replica-lagging].
+      A follower still lacks what the leader had some seconds earlier: 4 seconds if its log stands still, as when its
+      disk hangs, and 7 if its log moves. It does not count for the quorum. For a node that is not a follower yet, see
+      [not-in-sync]; for a read-only replica, see [replica-lagging].
     remedy: >-
       Check the disk and the network of that host. Do not stop another node until it has caught up.
 
@@ -965,6 +966,14 @@ codes:
       chunk ([data-corrupt]). The copy would get a valid checksum.
     remedy: >-
       Make an intact node the leader with playbook `move_leader`, or repair the leader with playbook `repair`.
+
+  leader-stuck:
+    severity: [unhealthy]
+    meaning: >-
+      The leader has not got its last record to its disk for 4 seconds, as when that disk hangs. No write is
+      acknowledged. The node keeps its state and gossips, so the others elect no new leader.
+    remedy: >-
+      Run the playbook `move_leader`. Then check the data disk of the former leader.
 
   lease-held:
     severity: [stop]
@@ -2025,7 +2034,7 @@ codes:
   replica-lagging:
     severity: [warning, refusal]
     meaning: >-
-      A read-only replica is more than 16 MiB behind the leader's log, so its clients read stale data. The quorum does
+      A read-only replica is behind in the sense of [lagging], so its clients read stale data. The quorum does
       not depend on it. A backup of a replica is refused with this code if the replica takes more than a minute to reach
       the position that the leader had when the backup began.
     remedy: >-

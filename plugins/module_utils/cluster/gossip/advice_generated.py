@@ -62,6 +62,7 @@ UNHEALTHY = frozenset(
         "held",
         "held-node-runs",
         "lagging",
+        "leader-stuck",
         "log-deleted",
         "machine-unreachable",
         "master-silent",
