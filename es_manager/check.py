@@ -13,12 +13,14 @@ import os
 import shutil
 import signal
 import sys
+import time
 import typing as t
 from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projections
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.health import Health
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import machines, query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE, report
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import space
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
@@ -31,6 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.untruste
     make_printable,
     parse_json,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview
 from es_manager import contacts
@@ -146,10 +149,33 @@ def _check(options: argparse.Namespace) -> tuple[int, str]:
     if options.ca:
         asked = dataclasses.replace(asked, ca=options.ca)
     cluster = look(asked, timeout_s)
+    logs = Replication()
+    facts = report(cluster, now=time.monotonic(), replication=logs)
     disks_and_projections = beyond_gossip(cluster, asked, timeout_s)
-    facts = disks_and_projections.added_to(report(cluster))
+    left_s = _find_time_left(timeout_s)
+    if logs.is_open(replicas=True) and left_s > 0:
+        facts = _follow_logs(cluster, asked, logs, timeout_s, left_s)
     status_if_unreachable = WORDS.index(options.unreachable.upper())
-    return judge(facts, status_if_unreachable)
+    return judge(disks_and_projections.added_to(facts), status_if_unreachable)
+
+
+def _find_time_left(timeout_s: float) -> float:
+    """Return for how long the check may still begin queries, the last of which may time out."""
+    return signal.getitimer(signal.ITIMER_REAL)[0] - timeout_s - 0.5
+
+
+def _follow_logs(
+    first: view.ClusterView, asked: contacts.Contacts, logs: Replication, timeout_s: float, left_s: float
+) -> ClusterFacts:
+    """Ask the same servers again until it is known which logs keep up, for at most ``left_s``."""
+    targets = [each.target for each in first.views]
+    with asked.sweeper() as sweeper:
+
+        def observe() -> ClusterFacts:
+            cluster = view.ClusterView(query.ask(targets, timeout_s, sweeper), asked.cluster_size)
+            return report(cluster, now=time.monotonic(), replication=logs)
+
+        return wait_until(observe, lambda _facts: not logs.is_open(replicas=True), timeout_s=left_s).last
 
 
 def look(asked: contacts.Contacts, timeout_s: float) -> view.ClusterView:
@@ -193,8 +219,7 @@ def _check_projections(health: Health, sweeper: sweep.Sweeper, leader: view.Targ
         return projections.parse(sweeper.sweep([request], timeout_s=timeout_s)[0].body)
 
     found = sample() or []
-    left_s = signal.getitimer(signal.ITIMER_REAL)[0]
-    watch_s = min(projections.WATCH_S, left_s - timeout_s - 0.5)  # the last sample may time out
+    watch_s = min(projections.WATCH_S, _find_time_left(timeout_s))
     stalled = projections.watch_for_stalls(found, sample, watch_s) if watch_s >= projections.SHORTEST_WATCH_S else []
     health.add_projections(found, stalled, (), watch_s)
 

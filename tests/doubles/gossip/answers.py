@@ -10,6 +10,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
     findings,
     members,
     membership,
+    replication,
     report,
     view,
 )
@@ -112,6 +113,13 @@ def judge(*views: view.View, size: int | None = 3, sure: bool = True) -> Cluster
     cluster, doubts = view.ClusterView(views, size), findings.Doubts()
     first = report.report(cluster, doubts)
     return report.report(cluster, doubts, findings.CONFIRM_AFTER_S) if sure else first
+
+
+def judge_logs(*views: view.View, size: int = 3) -> ClusterFacts:
+    """The report on a cluster whose logs stay at these positions. For ``judge``, they are one moment."""
+    cluster, logs = view.ClusterView(views, size), replication.Replication()
+    logs.add(cluster, 0.0)
+    return report.report(cluster, now=replication.LONGEST_S + 0.1, replication=logs)
 
 
 def codes(facts: ClusterFacts) -> set[str]:

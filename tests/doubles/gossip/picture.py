@@ -26,9 +26,9 @@ def time_stamp(skew_s: float = 0.0) -> str:
 
 
 def member(ip: str, words: str, *, skew_s: float = 0.0) -> Member:
-    """A member from a state and any of ``dead``, ``port=2112``, ``at=17102`` (position), ``epoch=1``, ``start=1`` (how
-    often its process was started), ``id=new`` (of the epoch), ``priority=0``, ``seed`` (not reached), and ``manager``
-    (whatever its state).
+    """A member from a state and any of ``dead``, ``port=2112``, ``at=17102`` (position), ``chaser=17102`` (if it is
+    elsewhere), ``epoch=1``, ``start=1`` (how often its process was started), ``id=new`` (of the epoch), ``priority=0``,
+    ``seed`` (not reached), and ``manager`` (whatever its state).
     """
     state, *rest = words.split()
     options = dict(word.partition("=")[::2] for word in rest)
@@ -53,7 +53,7 @@ def member(ip: str, words: str, *, skew_s: float = 0.0) -> Member:
         external_http=Endpoint(ip, int(options.get("port", INTERNAL_PORT)) + 1),
         last_commit_position=position,
         writer_checkpoint=position,
-        chaser_checkpoint=position,
+        chaser_checkpoint=int(options.get("chaser", position)),
         epoch_position=0,
         epoch_number=int(options.get("epoch", 1)),
         epoch_id=options.get("id", EPOCH_ID),

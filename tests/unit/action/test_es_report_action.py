@@ -47,7 +47,7 @@ def test_the_table_is_shown_in_colours_and_returned(shown):
     result = run(gossip=nine("host{}"), outcome=["orders: deployed on host1"])
     assert (result["changed"], result["lines"]) == (False, [text for text, _colour in shown])
     colours = dict(shown)
-    assert colours["orders has quorum, 6 of 9 nodes in sync, 5 needed, can lose 1"] == "green"
+    assert colours["orders has quorum, 5 of 9 nodes in sync, 5 needed, can lose 0"] == "green"
     assert {colour for text, colour in shown if "no answer" in text} == {"red"}
     assert shown[-1] == ("orders: deployed on host1", None)
 

@@ -14,6 +14,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
     expansion,
     query,
     replica_lag,
+    replication,
     view,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import CONFIRM_AFTER_S, Doubts
@@ -25,7 +26,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import Waited, wait_until
 
 ARGUMENT_SPEC: dict[str, dict[str, t.Any]] = {
     **query.PARTS,
@@ -126,17 +127,17 @@ def _gather(params: t.Mapping[str, t.Any], look: _Observer, tell: Tell) -> Gossi
     until = params["until"]
     if until == "none":
         longest_s = max(params["watch"], look.election_s) + 2 * CONFIRM_AFTER_S
-        return wait_until(look, look.is_over, timeout_s=longest_s).last
+        return look.await_verdicts(wait_until(look, look.is_over, timeout_s=longest_s).last, replicas=True)
     holds = _choose_condition(until, params.get("lost") or ())
     began = time.monotonic()
-    waited = wait_until(look, holds, timeout_s=params["wait_timeout"], settle_s=params["settle"])
+    waited = look.wait(holds, params["wait_timeout"])
     while not waited.ok and params.get("copying"):
         left_s = look.advance.find_deadline(params["wait_timeout"]) - time.monotonic()
         if left_s <= 0:
             break
         tell(look.cluster)
         timeout_s = min(left_s + params["settle"], params["wait_timeout"])
-        waited = wait_until(look, holds, timeout_s=timeout_s, settle_s=params["settle"])
+        waited = look.wait(holds, timeout_s)
     if not waited.ok:
         why = (
             f"the condition was not true for {params['settle']:g} s without interruption"
@@ -197,6 +198,7 @@ class _Observer:
         self.advance = Advance()
         self._doubts = Doubts()
         self._meter = replica_lag.Meter()
+        self._logs = replication.Replication()
         self.election_s = election.LONGEST_S if params["await_election"] else 0.0
 
     def __call__(self) -> GossipFacts:
@@ -204,8 +206,28 @@ class _Observer:
         now = time.monotonic()
         self._watch.add(cluster, now)
         self.advance.add(cluster, now)
-        facts = report(cluster, self._doubts, now, self._meter, self._params.get("replicas") or 0)
+        facts = report(cluster, self._doubts, now, self._meter, self._params.get("replicas") or 0, self._logs)
         return {**facts, "watched": self._watch.facts()}
+
+    def wait(self, holds: t.Callable[[GossipFacts], bool], timeout_s: float) -> Waited[GossipFacts]:
+        """Wait for a condition. It is met only if it still holds once it is known whether the voters' logs move."""
+        began = time.monotonic()
+        while True:
+            left_s = timeout_s - (time.monotonic() - began)
+            waited = wait_until(self, holds, timeout_s=left_s, settle_s=self._params["settle"])
+            if not waited.ok or self._params["until"] == "answered":
+                return waited
+            facts = self.await_verdicts(waited.last, replicas=False)
+            elapsed_s = time.monotonic() - began
+            if holds(facts) or elapsed_s >= timeout_s:
+                return Waited(holds(facts), facts, elapsed_s)
+
+    def await_verdicts(self, facts: GossipFacts, *, replicas: bool) -> GossipFacts:
+        """Look again while it is open whether a node is behind, and return the last facts."""
+        if not self._logs.is_open(replicas=replicas):
+            return facts
+        longest_s = replication.LONGEST_S + 2 * self._params["timeout"]
+        return wait_until(self, lambda _facts: not self._logs.is_open(replicas=replicas), timeout_s=longest_s).last
 
     def _ask(self) -> view.ClusterView:
         views = query.ask(self.targets, self._params["timeout"], self._sweeper)

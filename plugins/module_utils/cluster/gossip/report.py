@@ -21,6 +21,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
     Meter,
     summarise_replicas,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
     ClusterFacts,
     MasterFacts,
@@ -60,8 +61,10 @@ RULES: tuple[t.Callable[[ClusterView], Findings], ...] = (
     rules_quorum.check_nodes_in_sync,
     rules_quorum.check_can_replicate,
     rules_quorum.check_agreement,
-    rules_quorum.check_follower_lag,
-    rules_quorum.check_read_only_replicas,
+    rules_quorum.check_replicas_have_leader,
+)
+# These come after the nodes that are behind.
+LESSER_RULES: tuple[t.Callable[[ClusterView], Findings], ...] = (
     rules_reachability.check_certificate_expiry,
     rules_quorum.check_clock_skew,
     rules_quorum.check_same_version,
@@ -70,24 +73,33 @@ RULES: tuple[t.Callable[[ClusterView], Findings], ...] = (
 
 
 def report(
-    cluster: ClusterView, doubts: Doubts | None = None, now: float = 0.0, meter: Meter | None = None, replicas: int = 0
+    cluster: ClusterView,
+    doubts: Doubts | None = None,
+    now: float = 0.0,
+    meter: Meter | None = None,
+    replicas: int = 0,
+    replication: Replication | None = None,
 ) -> ClusterFacts:
     """Apply all rules to one sweep, and return the facts of the cluster.
 
     ``doubts`` remembers the findings of earlier sweeps that count only if they last. Without it, none is confirmed.
     ``meter`` remembers the leader's positions, and gets this sweep. ``replicas``: their number in the inventory.
+    ``replication`` gets this sweep too. Without it, no node is behind, because one sweep cannot tell.
     """
-    meter = meter or Meter()
+    meter, replication = meter or Meter(), replication or Replication()
     meter.add(cluster, now)
-    nodes = [_describe_member(cluster, node, meter) for node in cluster.nodes]
-    problems = (doubts or Doubts()).settle([finding for rule in RULES for finding in rule(cluster)], now)
+    replication.add(cluster, now)
+    in_sync = [node for node in cluster.in_sync if not replication.is_behind(node.key) and not cluster.is_too_old(node)]
+    has_quorum = _takes_writes(cluster, replication)
+    nodes = [_describe_member(cluster, node, meter, in_sync=node in in_sync) for node in cluster.nodes]
+    problems = (doubts or Doubts()).settle(list(_apply_rules(cluster, replication)), now)
     return {
         "cluster_size": cluster.cluster_size,
         "quorum_size": cluster.quorum_size,
-        "has_quorum": cluster.has_quorum,
-        "can_lose": max(0, cluster.can_lose - sum(map(cluster.is_too_old, cluster.in_sync))),
+        "has_quorum": has_quorum,
+        "can_lose": max(0, len(in_sync) - cluster.quorum_size) if has_quorum else 0,
         "agreed": cluster.agreed,
-        "healthy": cluster.has_quorum and cluster.agreed and is_healthy_with(problem.code for problem in problems),
+        "healthy": has_quorum and cluster.agreed and is_healthy_with(problem.code for problem in problems),
         "master": _describe_node(cluster.master) if cluster.master else None,
         "members": nodes,
         "managers": [_describe_server(node) for node in cluster.managers],
@@ -98,6 +110,21 @@ def report(
         "views": [_describe_view(cluster, view) for view in cluster.views],
         "problems": [problem.facts() for problem in problems],
     }
+
+
+def _takes_writes(cluster: ClusterView, replication: Replication) -> bool:
+    """Tell whether the cluster has quorum without the nodes that are behind."""
+    keeping_up = [node for node in cluster.in_sync if not replication.is_behind(node.key)]
+    return cluster.has_quorum and cluster.master in keeping_up and len(keeping_up) >= cluster.quorum_size
+
+
+def _apply_rules(cluster: ClusterView, replication: Replication) -> Findings:
+    yield from rules_quorum.check_stuck_leader(cluster, replication)
+    for rule in RULES:
+        yield from rule(cluster)
+    yield from rules_quorum.check_lag(cluster, replication)
+    for rule in LESSER_RULES:
+        yield from rule(cluster)
 
 
 def is_healthy_with(codes: t.Iterable[str]) -> bool:
@@ -136,12 +163,12 @@ def _describe_server(node: ServerView) -> ServerFacts:
     }
 
 
-def _describe_member(cluster: ClusterView, node: ServerView, meter: Meter) -> MemberFacts:
+def _describe_member(cluster: ClusterView, node: ServerView, meter: Meter, *, in_sync: bool) -> MemberFacts:
     member = node.member
     return {
         **_describe_server(node),
         "state": node.state,
-        "in_sync": node in cluster.in_sync and not cluster.is_too_old(node),
+        "in_sync": in_sync,
         "is_replica": not member.is_voting if member else None,
         "lag_bytes": cluster.lag_bytes(node),
         "lag_s": meter.measure_lag(node),

@@ -13,10 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
     Doubt,
     Findings,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
-    ALLOWED_LAG_BYTES,
-    collect_live_states,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import collect_live_states
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import allows_split_brain
@@ -28,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentence
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
 
 if t.TYPE_CHECKING:
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
 
@@ -300,34 +298,42 @@ def _describe_differences(cluster: ClusterView) -> t.Iterator[str]:
             yield f"{cluster.name_at(key)} is {details}"
 
 
-def check_follower_lag(cluster: ClusterView) -> Findings:
-    for node in cluster.in_sync:
-        lag = cluster.lag_bytes(node) or 0
-        if lag > ALLOWED_LAG_BYTES:
-            yield Problem(
-                "lagging",
-                f"{node.label} is {node.state}, but {lag} bytes behind the leader",
-                f"Check the disk and network of {node.place}; do not stop another node until it has caught up",
-            )
+def check_stuck_leader(cluster: ClusterView, replication: Replication) -> Findings:
+    leader = cluster.master
+    if leader and replication.is_leader_stuck:
+        yield Problem(
+            "leader-stuck",
+            f"the log of the leader {leader.label} stands still, so no write is acknowledged",
+            f"No election follows by itself: run move_leader. Then check the data disk of {leader.place}",
+            remedies=[Remedy("To let another node lead", Playbook("move_leader"))],
+        )
 
 
-def check_read_only_replicas(cluster: ClusterView) -> Findings:
-    """Report read-only replicas that lag or have no leader. They have no part in the quorum, so they have own codes."""
+def check_lag(cluster: ClusterView, replication: Replication) -> Findings:
+    """Report the nodes that are behind. Read-only replicas have no part in the quorum, so they have their own code."""
+    for node in cluster.asked:
+        if node is cluster.master or not replication.is_behind(node.key):
+            continue
+        lag = cluster.lag_bytes(node)
+        lacks = f"{lag} bytes behind the leader" if lag else "has not written the leader's last record to its disk"
+        advice = f"Check the disk and network of {node.place}"
+        if node.state == members.REPLICA:
+            text = f"the read-only replica {node.label} {'is ' if lag else ''}{lacks}"
+            yield Problem("replica-lagging", text, f"{advice}; the quorum does not depend on it")
+        else:
+            text = f"{node.label} is {node.state}, but {lacks}"
+            yield Problem("lagging", text, f"{advice}; do not stop another node until it has caught up")
+
+
+def check_replicas_have_leader(cluster: ClusterView) -> Findings:
     for node in cluster.asked:
         if not node.own or not (node.own.is_read_only_replica or node.own.state in members.READ_ONLY):
             continue
-        lag = cluster.lag_bytes(node) or 0
         if cluster.master and node.own.state != members.REPLICA:
             yield Problem(
                 "replica-leaderless",
                 f"the read-only replica {node.label} is {node.state}, and has no leader",
                 f"After an election this may last some seconds. If it persists, check its log on {node.place}",
-            )
-        elif lag > ALLOWED_LAG_BYTES:
-            yield Problem(
-                "replica-lagging",
-                f"the read-only replica {node.label} is {lag} bytes behind the leader",
-                f"Check the disk and network of {node.place}; the quorum does not depend on it",
             )
 
 

@@ -285,3 +285,32 @@ def test_access_that_cannot_be_is_refused_before_anything_is_asked(given, expect
         facts.gather(params(**given))
     assert str(caught.value).startswith(expected)
     assert "s3cret" not in str(caught.value)
+
+
+def at(*positions):
+    words = cluster_of(*(f"{state} at={each}" for state, each in zip(("Master", "Slave", "Slave"), positions)))
+    return [node(number, words) for number in (1, 2, 3)]
+
+
+@pytest.mark.parametrize("until", ["none", "quorum", "healthy"])
+def test_logs_are_looked_at_again_only_while_they_differ(sweeps, until):
+    asked = sweeps(at(9, 9, 9))
+    assert facts.gather(params(until=until))["healthy"]
+    assert len(asked) == 1
+    sweeps(at(9, 9, 1), at(20, 9, 5), at(30, 20, 9), ONE)
+    assert facts.gather(params(until=until, wait_timeout=0.0))["healthy"]
+    assert len(asked) == 4
+
+
+def test_a_log_that_stands_still_is_found_without_watch(sweeps):
+    sweeps(at(9, 9, 8), at(9, 9, 8))
+    found = facts.gather(params())
+    assert [problem["code"] for problem in found["problems"]] == ["lagging"]
+    assert 4 <= found["watched"]["seconds"] < 4.5
+
+
+@pytest.mark.parametrize(("until", "wait_timeout"), [("quorum", 0.0), ("healthy", 30.0), ("steady", 1.0)])
+def test_no_condition_is_met_while_the_logs_stand_still(sweeps, until, wait_timeout):
+    sweeps(at(9, 8, 8), at(9, 8, 8))
+    with pytest.raises(ConditionNotMet, match="1 bytes behind the leader"):
+        facts.gather(params(until=until, wait_timeout=wait_timeout))

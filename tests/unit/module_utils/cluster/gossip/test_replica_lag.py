@@ -7,7 +7,13 @@ import typing as t
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import facts, query, replica_lag, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import (
+    facts,
+    query,
+    replica_lag,
+    replication,
+    view,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import report
 from tests.doubles.gossip.answers import AWAY, FROZEN, HEALTHY, codes, judge, node, problem
 from tests.doubles.gossip.two_sites import FENCED, FIRST, LEADERLESS, PROMOTED, SECOND, VOTERS, ask, place, sweep
@@ -84,6 +90,7 @@ def test_a_long_watch_keeps_few_samples_and_the_oldest(monkeypatch):
 )
 def test_one_query_sweeps_again_only_until_the_replicas_have_what_it_saw(monkeypatch, positions, count, is_known):
     monkeypatch.setattr(replica_lag, "WAIT_S", 60.0 if is_known else 0.05)
+    monkeypatch.setattr(replication, "LONGEST_S", 60.0 if is_known else 0.05)
     rest = [sweep(place(end, at, at, at)).views for end, at in positions]
     monkeypatch.setattr(query, "ask", lambda *_arguments: rest.pop(0) if len(rest) > 1 else rest[0])
     found = facts.gather({**facts.DEFAULTS, "endpoints": ["10.0.0.1:2113"], "cluster_size": 3})

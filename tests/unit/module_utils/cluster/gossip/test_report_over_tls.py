@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import Result
 from tests.doubles import certificates
 from tests.doubles.gossip import picture
-from tests.doubles.gossip.answers import codes, info, judge, ok, problem, status
+from tests.doubles.gossip.answers import codes, info, judge, judge_logs, ok, problem, status
 
 DAY_S = 24 * 3600
 GOOD = certificates.leaf("10.0.0.3", begins_days=0, ends_days=1000)
@@ -143,10 +143,10 @@ def test_the_end_of_a_certificate_is_advice_before_it_is_a_problem(days, code, h
 
 
 def test_replicas_lag_apart_from_the_voters():
-    far = picture.POSITION + view.ALLOWED_LAG_BYTES + 1
+    far = picture.POSITION + 1
     words = {"10.0.0.1": f"Leader at={far}", "10.0.0.2": f"Follower at={far}", "10.0.0.3": f"Follower at={far}"}
     words["10.0.0.4"] = "ReadOnlyReplica"
-    facts = judge(*(node(number, words) for number in (1, 2, 3, 4)))
+    facts = judge_logs(*(node(number, words) for number in (1, 2, 3, 4)))
     assert codes(facts) == {"replica-lagging"}
     assert (facts["healthy"], facts["can_lose"]) == (True, 1)
 

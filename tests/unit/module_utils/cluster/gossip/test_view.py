@@ -25,6 +25,7 @@ from tests.doubles.gossip.answers import (
     codes,
     info,
     judge,
+    judge_logs,
     manager,
     node,
     ok,
@@ -344,17 +345,17 @@ def test_clock_skew_is_advice(skew_s, advice):
     assert facts["healthy"]
 
 
-@pytest.mark.parametrize(("position", "lag", "told"), [(17102, 0, False), (1000, 16102, False), (18000, 0, False)])
+@pytest.mark.parametrize(("position", "lag", "told"), [(17102, 0, False), (1000, 16102, True), (18000, 0, False)])
 def test_lag(position, lag, told):
     words = cluster_of("Master at=17102", "Slave", f"Slave at={position}")
-    facts = judge(*(node(number, words) for number in (1, 2, 3)))
+    facts = judge_logs(*(node(number, words) for number in (1, 2, 3)))
     assert facts["members"][2]["lag_bytes"] == lag
     assert ("lagging" in codes(facts)) == told
 
 
 def test_a_slave_far_behind_is_told():
     words = cluster_of("Master at=100000000", "Slave at=100000000", "Slave at=1")
-    facts = judge(*(node(number, words) for number in (1, 2, 3)))
+    facts = judge_logs(*(node(number, words) for number in (1, 2, 3)))
     assert (
         "n3 on host3 (10.0.0.3:2113) is Slave, but 99999999 bytes behind the leader"
         in (problem(facts, "lagging")["text"])

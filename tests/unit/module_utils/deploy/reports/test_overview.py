@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.
     format_certificate_table,
     format_cluster_table,
 )
-from tests.doubles.gossip.answers import REFUSED, judge, manager, node
+from tests.doubles.gossip.answers import REFUSED, judge_logs, manager, node
 
 
 def planned(*hosts: str, mode: str = "managers", logs: str = "/var/log/eventstore") -> dict[str, object]:
@@ -42,7 +42,7 @@ def cluster(count: int, *, silent: int = 0, behind: int = 0, managers: bool = Tr
     words |= {f"10.0.0.{number}/m": "Manager" for number in range(1, count + 1)} if managers else {}
     nodes = [node(number, words if number <= count - silent else REFUSED) for number in range(1, count + 1)]
     others = [manager(number, words) for number in range(1, count + 1)] if managers else []
-    return judge(*nodes, *others, size=count)
+    return judge_logs(*nodes, *others, size=count)
 
 
 def test_a_cluster_in_order_is_one_line_for_each_machine():
@@ -60,11 +60,12 @@ def test_a_cluster_in_order_is_one_line_for_each_machine():
 
 
 def test_what_is_wrong_stands_out_and_problems_are_plain_bullets():
-    lines = format_cluster_table(cluster(3, silent=1, behind=50 * 1024 * 1024), planned("host1", "host2", "host3"))
+    hosts = planned(*(f"host{number}" for number in range(1, 6)))
+    lines = format_cluster_table(cluster(5, silent=1, behind=50 * 1024 * 1024), hosts)
     by_text = {" ".join(line.text.split()): line.tone for line in lines}
-    assert by_text["orders has quorum, 2 of 3 nodes in sync, 2 needed, can lose 0"] == GOOD
-    assert by_text["host2 Slave 10.0.0.2:2113 50.0 MiB 3.4.0.0 up :30778"] == PLAIN
-    assert by_text["host3 no answer 10.0.0.3:2113 up :30778"] == BAD
+    assert by_text["orders has quorum, 3 of 5 nodes in sync, 3 needed, can lose 0"] == GOOD
+    assert by_text["host2 Slave 10.0.0.2:2113 50.0 MiB 3.4.0.0 up :30778"] == DOUBTFUL
+    assert by_text["host5 no answer 10.0.0.5:2113 up :30778"] == BAD
     problems = [line for line in lines if line.text.startswith("- ")]
     assert [line.text.partition(":")[0] for line in problems] == ["- no-answer", "- lagging"]
     assert {line.tone for line in problems} == {BAD}
@@ -72,7 +73,7 @@ def test_what_is_wrong_stands_out_and_problems_are_plain_bullets():
 
 def test_advice_is_only_doubtful():
     words = {"10.0.0.1": "Master", "10.0.0.2": "Slave", "10.0.0.3": "Slave"}
-    facts = judge(node(1, words), node(2, words, skew_s=75.0), node(3, words))
+    facts = judge_logs(node(1, words), node(2, words, skew_s=75.0), node(3, words))
     assert [line.tone for line in format_cluster_table(facts, planned("host1")) if "clock-skew" in line.text] == [
         DOUBTFUL
     ]
@@ -175,14 +176,14 @@ def test_a_manager_at_another_address_than_its_node_is_shown_whole():
 @pytest.mark.parametrize(("is_alive", "expected"), [(True, "seen alive"), (False, "seen dead")])
 def test_a_server_that_was_not_asked_has_not_failed_to_answer(is_alive, expected):
     words = {"10.0.0.1": "Master", "10.0.0.2": "Slave", "10.0.0.9": "Clone" if is_alive else "Clone dead"}
-    lines = format_cluster_table(judge(node(1, words), node(2, words), size=2), planned("host1"))
+    lines = format_cluster_table(judge_logs(node(1, words), node(2, words), size=2), planned("host1"))
     line = next(line for line in lines if line.text.startswith("10.0.0.9"))
     assert expected in line.text
     assert line.tone == (DOUBTFUL if is_alive else BAD)
 
 
 def test_a_cluster_that_does_not_answer_points_to_the_logs():
-    facts = judge(*(node(number, REFUSED) for number in (1, 2, 3)))
+    facts = judge_logs(*(node(number, REFUSED) for number in (1, 2, 3)))
     assert "State of the cluster: no server answers; see the logs" in [
         line.text for line in format_cluster_table(facts, planned("host1"))
     ]
