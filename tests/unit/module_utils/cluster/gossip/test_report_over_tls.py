@@ -123,23 +123,29 @@ def test_who_sees_nobody_either_is_cut_off():
 
 
 @pytest.mark.parametrize(
-    ("days", "code", "healthy"),
+    ("lifetime", "days", "code", "left"),
     [
-        (30.1, None, True),
-        (29.9, "certificate-ends-soon", True),
-        (7.1, "certificate-ends-soon", True),
-        (6.9, "certificate-ends", False),
+        (100, 30.1, None, ""),
+        (100, 29.9, "certificate-ends-soon", "29 days"),
+        (100, 7.1, "certificate-ends-soon", "7 days"),
+        (100, 6.9, "certificate-ends", "6 days"),
+        (6, 5.9, None, ""),
+        (6, 1.9, "certificate-ends-soon", "45.6 hours"),
+        (6, 0.5, "certificate-ends", "12.0 hours"),
+        (1, 0.34, None, ""),
+        (1, 0.3, "certificate-ends-soon", "7.2 hours"),
+        (1, 0.05, "certificate-ends", "1.2 hours"),
     ],
 )
-def test_the_end_of_a_certificate_is_advice_before_it_is_a_problem(days, code, healthy):
+def test_the_end_of_a_certificate_is_advice_before_it_is_a_problem(lifetime, days, code, left):
     answer = gossip(3, HEALTHY)
     ends_days = (answer.time - time.time()) / DAY_S + days
-    ending = certificates.leaf("10.0.0.3", begins_days=ends_days - 100, ends_days=ends_days).der
+    ending = certificates.leaf("10.0.0.3", begins_days=ends_days - lifetime, ends_days=ends_days).der
     own = node(3, answer._replace(certificate=ending), info("Follower", "24.10.4"))
     facts = judge(node(1, HEALTHY), node(2, HEALTHY), own)
-    assert (codes(facts), facts["healthy"]) == ({code} if code else set(), healthy)
+    assert (codes(facts), facts["healthy"]) == ({code} if code else set(), code != "certificate-ends")
     if code:
-        assert f"{days:.1f} days left: the certificate CN=eventstoredb-node" in problem(facts, code)["text"]
+        assert f"{left} left: the certificate CN=eventstoredb-node" in problem(facts, code)["text"]
 
 
 def test_replicas_lag_apart_from_the_voters():
