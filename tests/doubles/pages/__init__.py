@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import
     verification,
 )
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery.page import render
-from tests.doubles.gossip.answers import AWAY, REFUSED, judge, manager, node
+from tests.doubles.gossip.answers import AWAY, REFUSED, judge, judge_logs, manager, node
 
 ASKED = datetime(2026, 11, 28, 3, 4, 5, tzinfo=timezone.utc)
 FAILURE = (
@@ -81,7 +81,7 @@ def nine(name: str = "prod-eventstore-euc1-{}.internal.example.net") -> ClusterF
     words |= {f"10.0.0.{n}/m": "Manager" for n in range(1, 10)}
     nodes = [node(n, words, skew_s=75.0 if n == 3 else 0.0) for n in range(1, 7)]
     silent = [node(n, AWAY if n == 8 else REFUSED) for n in (7, 8, 9)]
-    facts = judge(*nodes, *silent, *[manager(n, words) for n in range(1, 9)], manager(9, REFUSED), size=9)
+    facts = judge_logs(*nodes, *silent, *[manager(n, words) for n in range(1, 9)], manager(9, REFUSED), size=9)
     return renamed(facts, name)
 
 
