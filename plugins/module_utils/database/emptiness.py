@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import itertools
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
@@ -14,8 +15,10 @@ if t.TYPE_CHECKING:
     from pathlib import Path
 
 CANARY = b"eventstore.cluster-canary"  # the stream of this collection's own events
-# A longer log is not searched: nodes need months to write so much by themselves.
+# Nodes need months to write so much by themselves, apart from their statistics. Up to 5.0, each node appends 50 MB of
+# those a day, so the size of a log says nothing.
 LONGEST_BYTES = 64 * 1024 * 1024
+_RECENT_RECORDS = 100
 
 
 def is_of_client(event: Record) -> bool:
@@ -26,12 +29,45 @@ def is_of_client(event: Record) -> bool:
     return not is_generated(event) and event.stream.removeprefix(b"$$") != CANARY
 
 
+def shows_use(events: t.Iterable[Record]) -> bool:
+    """Tell whether a client has written any of these events. The search ends at the first such event.
+
+    An administrator's application can write to streams whose names begin with $. So can the servers, but they put a $
+    before the type too, except in a few small events.
+    """
+    doubtful_bytes = 0
+    for event in events:
+        if not (event.type.startswith(b"$") or event.stream.startswith(b"$stats")):
+            doubtful_bytes += event.length
+        if is_of_client(event) or doubtful_bytes > LONGEST_BYTES:
+            return True
+    return False
+
+
+class Watch:
+    """Follows a log that only grows, and reads each part of it once."""
+
+    def __init__(self, db: Path) -> None:
+        self._db, self._searched, self._is_empty = db, 0, True
+
+    def is_empty(self) -> bool:
+        """Tell whether the log is still known to have no event of a client."""
+        try:
+            self._is_empty = self._is_empty and not self._search_new_part(reader.Log(self._db))
+        except (FormatError, OSError):  # an encrypted log can have anything
+            self._is_empty = False
+        return self._is_empty
+
+    def _search_new_part(self, log: reader.Log) -> bool:
+        """Tell whether the log may have got an event of a client since the last search."""
+        start, self._searched = self._searched, log.end
+        if log.start or log.end < start:  # a part is in an archive, or the log was cut
+            return True
+        # A cluster in use may have been idle for its first weeks, so the end is the quicker place to look.
+        recent = log.select_events(itertools.islice(log.walk_back(log.end), _RECENT_RECORDS))
+        return shows_use(recent) or shows_use(log.read_events(start))
+
+
 def is_empty(db: Path) -> bool:
     """Tell whether a log is known to have no event of a client, but only those of the servers and this collection."""
-    try:
-        log = reader.Log(db)
-        if log.start or log.end > LONGEST_BYTES:
-            return False
-        return not any(map(is_of_client, log.read_events()))
-    except (FormatError, OSError):  # an encrypted log can have anything
-        return False
+    return Watch(db).is_empty()

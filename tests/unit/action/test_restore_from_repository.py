@@ -721,3 +721,26 @@ def test_the_suggested_name_restores_the_other_events_of_the_repository(cluster:
     (name,) = re.findall(r"instead, use backup_name=(\S+)", " ".join(cluster.said))
     cluster.restore(backup=name)
     expect(cluster, *range(1, 9))
+
+
+@pytest.mark.parametrize("place", ["es1", "elsewhere"])
+def test_latest_is_refused_if_the_backup_turns_out_to_be_empty(
+    cluster: Cluster, original: Original, monkeypatch: pytest.MonkeyPatch, place: str
+) -> None:
+    original.deploy()
+    new = Original.__new__(Original)
+    vars(new).update(vars(original), writer=logs.Writer(cluster.folder / "new", chunk_size=CHUNK))
+    new.writer.elect()
+    new.writer.write(b"$stats-192.0.2.1:2113", kind=b"$statsCollected")
+    with monkeypatch.context() as as_2_11:
+        as_2_11.setattr(node_copy.emptiness, "is_empty", lambda _db: False)
+        if place == "es1":
+            as_2_11.setattr(upload, "upload_backup", lambda *_any: None)
+        name = new.back_up(place)
+    with pytest.raises(TaskFailure, match="has no event of a client") as refused:
+        cluster.plan(backup="latest")
+    expect(cluster, 1, 2, 3, 4, 5, 6)
+    monkeypatch.setattr(transfer, "copy_pieces", COPY_PIECES)
+    cluster.restore(backup=re.findall(r"backup_name=(\S+)`", str(refused.value))[0])
+    expect(cluster)
+    assert name in str(refused.value)

@@ -36,6 +36,7 @@ _TIME_AND_TYPE = struct.Struct("<32xqB")  # behind the IDs of the event and of i
 _COMMITS = (struct.Struct("<14xqi24xq"), struct.Struct("<14xqq24xq"))
 _SYSTEM = struct.Struct("<14xqBB8xi")
 _EPOCH_AS_JSON = (1, 2)
+_EMITTED_METADATA = b'{"$acl":{}}'  # EmittedStream.cs
 
 
 class Record(t.NamedTuple):
@@ -105,6 +106,9 @@ def is_generated(event: Record) -> bool:
         return True
     # The connectors of 24.10.0 to 24.10.4 and 25.0.0 write to $$connectors-ctrl/..., which looks like metadata.
     if stream[:1] == b"$" and event.type.startswith(b"$conn-"):
+        return True
+    # Before a projection first emits to a stream, it writes metadata that set nothing, without its version.
+    if stream[:2] == b"$$" and event.number == 0 and event.data == _EMITTED_METADATA and not event.metadata:
         return True
     return event.block.startswith(b'{"$v":"', event.data_at + event.size + 4)
 

@@ -418,12 +418,12 @@ class Uploader:
         if last_commit is None:
             last_commit = (checkpoints.read_checkpoint(self._db, data_directory.WRITER) or 0) - 1
         if session.shipper.defect is Defect.OTHER_DATABASE:
-            session.is_empty = session.is_empty and emptiness.is_empty(self._db)
+            session.is_empty = session.watch.is_empty()
             return self._judge(session)
         while session.shipper.position <= last_commit:
             if not self._is_still_leading(role):
                 return None
-            session.is_empty = session.is_empty and emptiness.is_empty(self._db)
+            session.is_empty = session.watch.is_empty()
             upload = session.shipper.read_next(last_commit)
             if self._is_behind or not session.shipper.is_restorable:
                 self._note_risk(session)
@@ -557,7 +557,8 @@ class _Session:
 
     def __init__(self, reading: _Reading, uploads: Shipper, db: Path, role: Role) -> None:
         """Set up the uploads for one term in which the node leads, from a listing of the repository."""
-        self.reading, self.term, self.is_empty = reading, role.term, emptiness.is_empty(db)
+        self.reading, self.term, self.watch = reading, role.term, emptiness.Watch(db)
+        self.is_empty = self.watch.is_empty()
         self.version, self.inode = role.version, _LogEnd.read(db).inode
         self.shipper, self.sender = uploads, Sender(reading.repository.rclone)
         self.review: _Review | None = None

@@ -10,7 +10,13 @@ import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import CorruptionError, FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import parse_record, read_length
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.records import (
+    DATA,
+    DELETES,
+    Record,
+    parse_record,
+    read_length,
+)
 
 if t.TYPE_CHECKING:
     from pathlib import Path
@@ -44,6 +50,16 @@ class Content(t.NamedTuple):
             return parse_record(self.records[-length:], 0, length).time
         except FormatError:
             return None
+
+    def read_events_back(self) -> t.Iterator[Record]:
+        """Yield the events, the last one first, also those of open transactions; FormatError for a corrupt record."""
+        at = len(self.records)
+        while at > 0:
+            length = read_length(self.records, at - 4)
+            at -= length
+            record = parse_record(self.records, at, length)
+            if record.flags & (DATA | DELETES):
+                yield record
 
     def to_bytes(self) -> bytes:
         """Return the segment as it is stored."""

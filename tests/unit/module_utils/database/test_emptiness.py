@@ -60,9 +60,63 @@ def test_an_archived_or_unreadable_part_may_have_events(tmp_path: Path, missing:
     assert not emptiness.is_empty(tmp_path)
 
 
-@pytest.mark.parametrize(("excess", "is_empty"), [(0, True), (1, False)])
-def test_a_long_log_is_not_searched(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, excess: int, is_empty: bool
+@pytest.mark.parametrize(
+    ("stream", "kind", "is_empty"),
+    [
+        (b"$stats-192.0.2.1:2113", b"$statsCollected", True),
+        (b"$et-$statsCollected", b"$>", True),
+        (b"$projections-$master", b"$statistics-report", True),
+        (b"$ledger", b"Booked", False),
+    ],
+)
+def test_what_the_servers_write_never_fills_a_log(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stream: bytes, kind: bytes, is_empty: bool
 ) -> None:
-    monkeypatch.setattr(emptiness, "LONGEST_BYTES", write_log(tmp_path, b"$settings") - excess)
-    assert emptiness.is_empty(tmp_path) is is_empty
+    monkeypatch.setattr(emptiness, "LONGEST_BYTES", 10_000)
+    writer = logs.Writer(tmp_path)
+    writer.elect()
+    for _event in range(10):
+        writer.write(stream, kind=kind, data=bytes(17_000))
+    assert emptiness.is_empty(writer.close()) is is_empty
+
+
+def write_statistics(writer: logs.Writer) -> None:
+    for _event in range(500):
+        writer.write(b"$stats-192.0.2.1:2113", kind=b"$statsCollected")
+
+
+def test_one_event_between_long_idle_times_counts(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path)
+    writer.elect()
+    write_statistics(writer)
+    watch = emptiness.Watch(writer.close())
+    assert watch.is_empty()
+    writer.write(b"orders")
+    for _idle_time in range(2):
+        write_statistics(writer)
+        assert (emptiness.is_empty(writer.close()), watch.is_empty()) == (False, False)
+
+
+def test_a_watch_does_not_read_a_chunk_again(tmp_path: Path) -> None:
+    writer = logs.Writer(tmp_path, chunk_size=4096)
+    writer.elect()
+    write_statistics(writer)
+    watch = emptiness.Watch(writer.close())
+    assert watch.is_empty()
+    with open(tmp_path / "chunk-000001.000000", "r+b") as chunk:
+        chunk.seek(128)
+        chunk.write(bytes(100))
+    assert (watch.is_empty(), emptiness.is_empty(tmp_path)) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("number", "data", "is_empty"),
+    [(0, b'{"$acl":{}}', True), (1, b'{"$acl":{}}', False), (0, b'{"$tb":3,"$acl":{}}', False)],
+)
+def test_the_metadata_with_which_a_projection_begins_a_stream_are_not_a_clients(
+    tmp_path: Path, number: int, data: bytes, is_empty: bool
+) -> None:
+    writer = logs.Writer(tmp_path)
+    writer.elect()
+    writer.write(b"$$totals", number, data, kind=b"$metadata")
+    assert emptiness.is_empty(writer.close()) is is_empty

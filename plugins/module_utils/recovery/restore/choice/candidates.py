@@ -20,7 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database import
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import read_checkpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import ASIDE as ASIDE_PREFIX
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import PROPOSAL
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.emptiness import is_of_client
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.emptiness import is_empty, is_of_client
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import (
     LISTED_EPOCHS,
@@ -61,7 +61,13 @@ class CutFacts(LineageFacts):
     last_of_clients: EventFacts | None
 
 
-class SourceLog(t.TypedDict):
+class _OfEmptyLog(t.TypedDict, total=False):
+    """``is_empty``: it is restored whole, and is known to have no event of a client."""
+
+    is_empty: bool
+
+
+class SourceLog(_OfEmptyLog):
     """A log that can be restored, and what is ``kept`` of it. ``machine``: a host, the controller or the repository."""
 
     machine: str
@@ -238,7 +244,10 @@ def survey(sources: t.Sequence[Source], point: Point | None, named: str) -> Surv
             continue
         try:
             if source.log.epochs:
-                found["offers"].append(source.log.read_intact(functools.partial(_make_offer, source, sources, point)))
+                offer = source.log.read_intact(functools.partial(_make_offer, source, sources, point))
+                if named and not (point or offer["kept"]["last_of_clients"]) and is_empty(source.directory):
+                    offer["is_empty"] = True
+                found["offers"].append(offer)
         except (FormatError, OSError) as error:
             found["unread"].append(str(error))
         except ConfigError as error:

@@ -307,7 +307,9 @@ class RestoreCoordinator:
         work = {host: report.costs for host, report in reports.items() if report.costs}
         plan = self._add_target(dataclasses.replace(run.plan, files=run.list_sources()))
         plan = dataclasses.replace(plan, preview=(*unused_sources, *plan.preview, *costs.format_costs(work)))
+        planner.require_events(request, plan)
         plan = planner.choose_data_to_delete(request, plan, work)
+        plan = dataclasses.replace(plan, relayed_bytes=planner.count_relayed_in_outage(plan, work))
         planner.require_confirmation(request, plan)
         plan = planner.add_fork_to_name(plan, work)
         run.store_plan(dataclasses.replace(plan, is_approved=not request.is_dry_run))

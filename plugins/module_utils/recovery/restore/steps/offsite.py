@@ -215,7 +215,7 @@ class Offsite:
             report.blueprint = dataclasses.replace(files, is_draft=bool(self._request.clone_of)).pack()
             report.later = description["later"]
             report.target_lines = [*description["lines"], *warnings]
-        source = SourceLog(machine=REPOSITORY, name=name, kept=description["kept"])
+        source = SourceLog(machine=REPOSITORY, name=name, kept=description["kept"], is_empty=description["is_empty"])
         run.store_plan(dataclasses.replace(run.plan, source=source, backup_hosts=()))
 
     def download_backup(self, name: str, *, is_stored: bool) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import dataclass, field
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
 
 if t.TYPE_CHECKING:
@@ -35,6 +36,7 @@ class RestorePlan:
     # Decided when all hosts have measured the work.
     delete_data_on: t.Sequence[str] = ()  # hosts that DELETE all old data to make room
     delete_index_on: t.Sequence[str] = ()  # hosts that DELETE only the old index
+    relayed_bytes: int = 0  # what the hosts of ``delete_data_on`` get through the controller, during the outage
     preview: t.Sequence[str] = ()  # the target, the dropped events, and the work of each node
     facts: t.Sequence[str] = ()  # the part of the preview that the report repeats
     later: t.Sequence[str] = ()  # sentences on later events that are left out, and where they are
@@ -64,6 +66,11 @@ class RestorePlan:
         if self.delete_data_on:
             hosts = ", ".join(self.delete_data_on)
             lines.append(f"The old data on {hosts} are DELETED to make room. This cannot be undone")
+        if self.relayed_bytes:
+            lines.append(
+                f"{format_byte_size(self.relayed_bytes)} pass through the controller while the nodes are stopped. "
+                "Its network link decides how long that takes, so run the playbook on a computer near the hosts"
+            )
         if self.delete_index_on:
             hosts = ", ".join(self.delete_index_on)
             lines.append(f"The old index on {hosts} is DELETED to make room. The old log stays")

@@ -19,6 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.backup
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.lineage import History
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.points import SECOND, format_second
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.restore_name import RestoreName
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.lookup import LATEST
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import source_choice
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.candidates import (
     has_other_last_record,
@@ -27,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restor
     ASIDE,
     BACKUP,
     NODE,
+    REPOSITORY,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import costs
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import resumption
@@ -184,6 +186,22 @@ def require_fit_version(chosen: Offer, surveys: t.Iterable[Survey], unfinished: 
         )
 
 
+def require_events(request: RestoreRequest, plan: RestorePlan) -> None:
+    """Raise Refusal if ``latest`` has turned out to be the backup of an empty cluster.
+
+    A list of off-site backups shows only names, and up to 2.11.0 a manifest did not call a long idle log empty.
+    """
+    if request.backup == LATEST and not plan.is_resumed and plan.source and plan.source.get("is_empty"):
+        name = plan.source["name"]
+        text = f"the latest backup, {name}, has no event of a client, so it is probably that of a new, empty cluster"
+        remedies = [
+            Remedy("To list the backups", Playbook("backups")),
+            Remedy("To restore the empty one", Again({"backup_name": name}), discards="all events of the cluster"),
+        ]
+        hint = f"{request.nothing_was_done} Set backup_name to an earlier backup"
+        raise Refusal("", problems=[Problem("backup-missing", text, hint, remedies=remedies)])
+
+
 def choose_data_to_delete(request: RestoreRequest, plan: RestorePlan, work: costs.Work) -> RestorePlan:
     """Add to a plan the hosts that must DELETE their old data, or only their old index, to make room.
 
@@ -212,6 +230,16 @@ def choose_data_to_delete(request: RestoreRequest, plan: RestorePlan, work: cost
     if would_fit:
         heading += " With the backup_name of a backup from after the point, restore_discard can make room."
     raise Refusal(heading, problems=problems)
+
+
+def count_relayed_in_outage(plan: RestorePlan, work: costs.Work) -> int:
+    """Return the bytes that pass through the controller while the nodes are stopped.
+
+    Hosts that DELETE their data get their files only then. A host needs no controller for those of the repository.
+    """
+    if set(plan.files) <= {REPOSITORY}:
+        return 0
+    return sum(cost["transfer"] for host in plan.delete_data_on for cost in work[host].values())
 
 
 def _suggest_deleting_data(cluster: str) -> Remedy:

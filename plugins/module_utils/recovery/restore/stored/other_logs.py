@@ -214,7 +214,7 @@ class Branches:
             for segment in tail:
                 content = segment_file.read(scratch / segment.path)
                 version = version or content.version
-                if event := _find_last_event(content.records, start, segment.end):
+                if event := _find_last_event(content, start, segment.end):
                     return _Search(event, version=version)
             return _Search(has_none=(tail[-1].start if tail else end.end) <= start, version=version)
         return _Search()
@@ -239,16 +239,10 @@ def _find_end(log: StoredLog) -> EpochRange:
     return log._replace(beyond_gap=None).stretch
 
 
-def _find_last_event(block: bytes, start: int, end: int) -> records.Record | None:
+def _find_last_event(content: segment_file.Content, start: int, end: int) -> records.Record | None:
     """Return the last event of a client between two positions, among the records of a segment."""
-    at = len(block)
-    while at > 0:
-        length = records.read_length(block, at - 4)
-        at -= length
-        record = records.parse_record(block, at, length)
-        if start <= record.position < end and record.flags & (records.DATA | records.DELETES) and is_of_client(record):
-            return record
-    return None
+    in_range = (event for event in content.read_events_back() if start <= event.position < end)
+    return next(filter(is_of_client, in_range), None)
 
 
 def _name(event: records.Record | None) -> str:

@@ -31,7 +31,12 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.po
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.reader import Log
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.log.summary import describe_event
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.move_aside import DB, INDEX
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import download, storage
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository import (
+    download,
+    segment_file,
+    storage,
+)
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.rclone import make_scratch
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.repository.settings import STORAGE
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice import candidates, losses
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging.blueprint import (
@@ -54,18 +59,20 @@ if t.TYPE_CHECKING:
 
 _INDEX_MAP = str(FileKey(INDEX, data_directory.INDEX_MAP))
 _PREVIEWED_CHUNKS = 2  # the last one can be empty
+_SEARCHED_BYTES, _BATCH_GROWTH = 64 * 1024 * 1024, 16  # of one download in the search for an event
 
 
 class Description(t.TypedDict):
     """A log of the repository: its packed ``blueprint``, the ``lines`` of the preview, and what is ``kept``.
 
-    ``later``: the logs of the repository with events that it lacks.
+    ``later``: the logs of the repository with events that it lacks. ``is_empty``: it has no event of a client.
     """
 
     blueprint: str
     lines: list[str]
     kept: candidates.CutFacts
     later: list[OtherLog]
+    is_empty: bool
 
 
 class StoredReader:
@@ -233,11 +240,26 @@ class StoredReader:
             return False
 
     def has_events(self) -> bool:
-        """Tell whether a client has written to this log. That of a new cluster has only the events of its servers."""
-        if self.log.end > emptiness.LONGEST_BYTES:
+        """Tell whether a client may have written to the segments of this log, which follow an empty backup."""
+        try:
+            return emptiness.shows_use(self._read_events_back())
+        except (CorruptionError, FormatError, FileNotFoundError):  # a restore of this log reports it
             return True
-        with self.download_end(chunks=None) as (db, _positions):
-            return not emptiness.is_empty(db)
+
+    def _read_events_back(self) -> t.Iterator[Record]:
+        """Yield the events of the segments, the last first. Each download is larger, as the first usually suffices."""
+        unread, count = list(self.log.segments), 1
+        while unread:
+            batch, size = list["Segment"](), 0
+            while unread and len(batch) < count and size < _SEARCHED_BYTES:
+                batch.append(unread.pop())
+                size += batch[-1].size
+            count *= _BATCH_GROWTH
+            with make_scratch() as scratch:
+                self._repository.download_readable([segment.path for segment in batch], scratch)
+                for segment in batch:
+                    events = segment_file.read(scratch / segment.path).read_events_back()
+                    yield from (event for event in events if event.position < segment.end)
 
     def describe(self, name: str, target: str) -> Description:
         """Check that the repository has all files of the log, and describe it for the restore of a cluster."""
@@ -248,6 +270,7 @@ class StoredReader:
         self.files.require_no_known_damage()
         with self._download_last_event() as (db, positions):
             kept, last_event = self._describe_kept(db)
+            is_empty = not kept["last_of_clients"] and emptiness.is_empty(db)
             has_index = _INDEX_MAP in pieces and not (lost or downloader.download([_INDEX_MAP], db))
             indexed = index_rewind.read_reach(db) if has_index else 0
         stored = StoredParts(
@@ -267,7 +290,7 @@ class StoredReader:
             f"{target} gets backup {backup.name}{more} from the repository, up to position {self.log.end}",
             last_event,
         ]
-        return Description(blueprint=found.pack(), lines=lines, kept=kept, later=[])
+        return Description(blueprint=found.pack(), lines=lines, kept=kept, later=[], is_empty=is_empty)
 
     def _describe_kept(self, db: Path) -> tuple[candidates.CutFacts, str]:
         """Return the lineage and the last events of the log whose end is in a directory, and the line about them."""

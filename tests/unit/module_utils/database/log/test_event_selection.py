@@ -120,6 +120,8 @@ def test_what_a_projection_emits_is_not_a_clients_event() -> None:
     generated = {event.stream for event in events if is_generated(event) and not event.stream.startswith(b"$")}
     assert generated
     assert not generated & {b"orders-0", b"hard", b"soft"}
+    metadata = {event.stream: is_generated(event) for event in events if event.stream in (b"$$linked", b"$$orders-0")}
+    assert metadata == {b"$$linked": True, b"$$orders-0": False}
 
 
 def test_a_large_event_is_exported_in_pieces(monkeypatch: pytest.MonkeyPatch, writer: logs.Writer) -> None:

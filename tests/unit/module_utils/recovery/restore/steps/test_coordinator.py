@@ -335,7 +335,13 @@ CLONE: Result = {"clone_of": "shop"}
 SECOND_HALF: Result = {**CLONE, "clone_copy": COPY}
 OFFER: Result = {"kind": "node", "epoch": "e", "kept": {"end": 900}, "history": "original", "faults": []}
 OFFER |= {"is_whole": True, "may_revive": True, "base": "BASE", "base_end": 0, "proposal": 1, "time_before": 1}
-STORED: t.Any = {"later": [], "lines": ["from the repository"], "blueprint": PACKED, "kept": {"end": 800}}
+STORED: t.Any = {
+    "later": [],
+    "lines": ["from the repository"],
+    "blueprint": PACKED,
+    "kept": {"end": 800},
+    "is_empty": False,
+}
 
 
 class Sources(Restore):

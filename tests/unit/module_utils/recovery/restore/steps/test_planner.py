@@ -9,6 +9,7 @@ from dataclasses import replace
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.choice.sources import REPOSITORY
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.staging import costs, open_files
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps import planner, resumption
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.restore.steps.plan import RestorePlan
@@ -286,3 +287,23 @@ def test_a_clone_that_has_replaced_all_data_is_finished_and_not_repeated() -> No
     nodes = {"a": {"history": EARLIER, "restore": EARLIER}}
     assert resumption.choose_restore_name(nodes, "b", NOW, again=False, is_clone=True) == EARLIER
     assert not resumption.has_replaced_all_data({"a": {"history": EARLIER}}, EARLIER)
+
+
+@pytest.mark.parametrize(
+    ("source", "deleting", "said"),
+    [
+        ("es1", ("es1", "es2", "es3"), "6.0 GiB pass through the controller while the nodes are stopped"),
+        ("", ("es3",), "4.0 GiB pass through the controller while the nodes are stopped"),
+        ("es1", ("es1",), ""),
+        ("es1", (), ""),
+        (REPOSITORY, ("es2", "es3"), ""),
+    ],
+)
+def test_the_plan_says_what_passes_through_the_controller_in_the_outage(
+    source: str, deleting: tuple[str, ...], said: str
+) -> None:
+    transfer = {"es1": [0], "es2": [2], "es3": [2, 2]}
+    needs: t.Any = {host: dict(enumerate({"transfer": it * GIB} for it in sizes)) for host, sizes in transfer.items()}
+    plan = replace(OF_BACKUP, files={source: "packed"}, delete_data_on=deleting)
+    lines = replace(plan, relayed_bytes=planner.count_relayed_in_outage(plan, needs)).format_lines()
+    assert "".join(line.partition(". ")[0] for line in lines if "controller" in line) == said

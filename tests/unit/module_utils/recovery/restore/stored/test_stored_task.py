@@ -161,17 +161,21 @@ def test_latest_is_never_a_log_without_events_of_clients(stored: Stored, monkeyp
     stored.writer.write(b"$users")
     stored.back_up_after()
     assert (stored.list_stored()["latest"], "/objects/" in str(stored.gets)) == ("", False)
-    for _chunk in range(3):
-        stored.writer.write(b"$users", data=bytes(3000))
-    stored.ship()
-    monkeypatch.setattr(emptiness, "LONGEST_BYTES", stored.writer.position)
+    monkeypatch.setattr(emptiness, "LONGEST_BYTES", CHUNK)
+
+    def ship_statistics() -> None:
+        for _chunk in range(20):
+            stored.writer.write(b"$stats-192.0.2.1:2113", data=bytes(3000), kind=b"$statsCollected")
+        stored.ship()
+
+    ship_statistics()
     found = stored.list_stored()
     assert (found["latest"], found["error"]) == ("", None)
-    monkeypatch.setattr(emptiness, "LONGEST_BYTES", 10 * CHUNK)
     (last,) = stored.ship(5)
-    assert stored.list_stored()["until"].startswith("2026-12-18T12:00:05")
-    monkeypatch.setattr(emptiness, "LONGEST_BYTES", CHUNK)
-    damage(last)  # a long log is not read
+    assert stored.list_stored()["until"].startswith("2026-12-18T12:00:22")
+    ship_statistics()
+    assert stored.list_stored()["latest"]
+    damage(last)  # it may have had an event
     assert stored.list_stored()["latest"]
 
 
