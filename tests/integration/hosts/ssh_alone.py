@@ -161,7 +161,7 @@ def a_dead_host(company: Company) -> None:
             played = company.play("hosts.yml", "rolling_restart", status=4)
         print(f"{played.seconds:.0f} s after {opener}", flush=True)
         assert played.says("UNREACHABLE"), played.text
-        assert 20 < played.seconds < 60  # a new login, without a shared connection, would fail sooner
+        assert 60 < played.seconds < 110  # a gap of 30 s, with TCP's pause after it, must not end a run
         machine("thaw", "es1")
 
 

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import sys
 import typing as t
 from unittest.mock import MagicMock
 
@@ -54,3 +55,11 @@ def test_a_command_for_this_machine_gets_its_name() -> None:
         return Problem("code", "text", "Look", "es2", [Remedy("Then", Shell(machine, "a"), Shell("es1", "b"))]).facts()
 
     assert name_machine(make(""), "es2") == make("es2")
+
+
+def test_commands_in_warnings_have_the_inventory_and_the_group(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sys, "argv", ["ansible-playbook", "eventstore.cluster.site", "-i", "hosts.yml"])
+    warning = str(Remedy("To check", Playbook("status")))
+    for _nested_step in range(2):
+        (warning,) = run(lambda text=warning: {"warnings": [text]}, **{GROUP: "a"})["warnings"]
+        assert warning == f"To check: `ansible-playbook eventstore.cluster.status -e {GROUP}=a -i hosts.yml`"

@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+---
+bugfixes:
+  - >-
+    A gap of 30 seconds in the controller's link no longer ends an SSH connection, or the wait for ``sudo``. A host that has lost power is now noticed after 70
+    seconds instead of 40. Your own ``ServerAliveInterval``, ``ServerAliveCountMax`` and ``timeout`` take precedence.
+  - >-
+    Commands in warnings now have the inventory and the group of the run, as those in errors do.
