@@ -111,9 +111,9 @@ def _render_context(definition: Definition, environment_file: Path | None) -> li
         # To the end of the line, with any spaces: systemd takes no quotes here.
         lines.append(f"WorkingDirectory={definition.directory.replace('%', '%%')}")
     own_dir = definition.own_dir
-    if own_dir and _is_below_run(own_dir):
+    if own_dir and (below_run := _find_below_run(own_dir)):
         # /run is empty after a boot, and a manager that was killed is to find its state file there.
-        lines += [f"RuntimeDirectory={_quote(str(own_dir.relative_to('/run')))}", "RuntimeDirectoryMode=0750"]
+        lines += [f"RuntimeDirectory={_quote(below_run)}", "RuntimeDirectoryMode=0750"]
         lines.append("RuntimeDirectoryPreserve=yes")
     return lines
 
@@ -142,7 +142,7 @@ def _needs_no_restart(file: _FileChange) -> bool:
 def _find_writable(definition: Definition) -> list[str]:
     """Return the directories that the sandbox must let the service write to."""
     writable = list(definition.writable)
-    if definition.own_dir and not _is_below_run(definition.own_dir):
+    if definition.own_dir and not _find_below_run(definition.own_dir):
         writable.append(str(definition.own_dir))
     if definition.is_dotnet:
         writable.append("/tmp")  # noqa: S108 -- for the lock of the database
@@ -153,8 +153,12 @@ def _find_writable(definition: Definition) -> list[str]:
     return writable
 
 
-def _is_below_run(directory: Path) -> bool:
-    return directory.parts[:2] == ("/", "run")
+def _find_below_run(directory: Path) -> str:
+    """Return the path of a directory relative to /run, to which /var/run is a link; empty if it is elsewhere."""
+    for run in ("/run", "/var/run"):
+        if directory.is_relative_to(run):
+            return str(directory.relative_to(run))
+    return ""
 
 
 def _quote_all(paths: t.Iterable[str]) -> str:

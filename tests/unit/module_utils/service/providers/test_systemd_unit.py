@@ -164,6 +164,10 @@ def test_units():
     )
 
 
+def test_systemd_also_creates_a_directory_below_var_run_after_a_boot():
+    assert unit(dataclasses.replace(MANAGER, run_dir=Path("/var/run/eventstore")), None) == unit(MANAGER, None)
+
+
 def test_the_only_place_to_write_is_named_when_it_is_not_below_run():
     text = unit(dataclasses.replace(MANAGER, run_dir=Path("/srv/run")), None)
     assert 'ReadWritePaths=/var/lib/eventstore "/var/log/event store" /srv/run/es-cluster1\n' in text
