@@ -165,9 +165,9 @@ def _deploy(module: DiscreetModule, steps: dict[str, t.Any], changed_by: list[st
 def _is_protected(module: DiscreetModule, service: str) -> bool:
     """Tell whether automatic updates leave a service alone, so that es_patch would have nothing to do or to say."""
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import patches, reboots
-    from ansible_collections.eventstore.cluster.plugins.module_utils.host import vendor
+    from ansible_collections.eventstore.cluster.plugins.module_utils.host import programs, vendor
 
-    module.run_command_environ_update = {"LC_ALL": "C.UTF-8"}
+    module.run_command_environ_update = dict(programs.ENGLISH)
     ask = module.run_command
     return not (
         vendor.list_database_packages(ask) or patches.find_unprotected([service]) or reboots.read_unattended_reboot(ask)

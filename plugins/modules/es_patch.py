@@ -113,6 +113,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import vendor
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import ENGLISH
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "update": {"type": "bool", "default": True},
@@ -173,7 +174,7 @@ def _refuse_unfinished(reasons: t.Sequence[str], not_booted: str) -> None:
 
 def main() -> None:
     module = AnsibleModule(argument_spec=ARGUMENTS, supports_check_mode=True)
-    module.run_command_environ_update = {"LC_ALL": "C.UTF-8", "DEBIAN_FRONTEND": "noninteractive"}
+    module.run_command_environ_update = {**ENGLISH, "DEBIAN_FRONTEND": "noninteractive"}
     finish(module, lambda: run(module))
 
 

@@ -17,6 +17,8 @@ import typing as t
 
 # No program here waits for a service: the longest is daemon-reload on a machine with many units.
 TIMEOUT_S = 60.0
+# For programs whose output is read. LANGUAGE outranks LC_ALL in Python, as in dnf, and under C.UTF-8 up to glibc 2.38.
+ENGLISH = {"LC_ALL": "C.UTF-8", "LANGUAGE": "C"}
 
 
 class Program(subprocess.Popen[bytes]):
@@ -26,7 +28,8 @@ class Program(subprocess.Popen[bytes]):
 def make_plain_environment() -> dict[str, str]:
     """Return the environment of this process, but without translations, colours and a pager."""
     # systemd 243 to 247 colour their log even in a pipe, and ignore SYSTEMD_COLORS there.
-    return {**os.environ, "LC_ALL": "C", "SYSTEMD_PAGER": "", "SYSTEMD_COLORS": "0", "SYSTEMD_LOG_COLOR": "0"}
+    plain = {"LC_ALL": "C", "SYSTEMD_PAGER": "", "SYSTEMD_COLORS": "0", "SYSTEMD_LOG_COLOR": "0"}
+    return {**os.environ, **ENGLISH, **plain}
 
 
 def run(

@@ -22,7 +22,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software
     compute_checksum,
     open_archive,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, programs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import atomic
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.directories import (
     give,
@@ -219,6 +219,7 @@ def _install_version(module: AnsibleModule, home: Path) -> list[str]:
         return []
     if not params["package"]:
         return _install_archive(module, home, params["src"] or _download(module))
+    module.run_command_environ_update = dict(programs.ENGLISH)  # or apt's lock is not recognized
     # Ansible removes module.tmpdir as the login user, who cannot empty a directory of root in it.
     with tempfile.TemporaryDirectory(dir=module.tmpdir) as folder:
         return _install_archive(module, home, repositories.fetch(params["package"], folder, module.run_command))
