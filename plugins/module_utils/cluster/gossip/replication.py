@@ -13,6 +13,7 @@ import typing as t
 from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA, SLAVES
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.membership import find_latest_leader
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import Member
@@ -43,7 +44,7 @@ class Entry(t.NamedTuple):
 
 @dataclass
 class _Log:
-    """One node's log. It has had to reach ``goal`` since ``since``; ``moved``: the first entry with its position."""
+    """One node's log. The leader had ``goal`` at ``since``; ``moved``: its entry then, or at its last move."""
 
     goal: int
     since: float
@@ -74,6 +75,12 @@ class Replication:
                     others.append(entry)
         self.add_entries(leader, others)
 
+    def add_gossip(self, members: t.Iterable[Member], now: float) -> None:
+        """Take the members as a manager lists them."""
+        listed = list(members)
+        leader = find_latest_leader(listed)
+        self.add_entries(Entry(leader, now) if leader else None, [Entry(member, now) for member in listed])
+
     def add_entries(self, leader: Entry | None, others: t.Iterable[Entry]) -> None:
         """Take the entries of the leader and of the other nodes."""
         self._latest = {}
@@ -102,6 +109,9 @@ class Replication:
     def is_behind(self, key: Endpoint) -> bool:
         return self.judge(key) is Verdict.BEHIND
 
+    def list_behind(self) -> frozenset[Endpoint]:
+        return frozenset(filter(self.is_behind, self._latest))
+
     def is_open(self, *, replicas: bool = False) -> bool:
         """Tell whether another sweep is needed to judge the voters, and with ``replicas`` those too."""
         keys = [key for key, member in self._latest.items() if replicas or member.is_voting]
@@ -128,7 +138,7 @@ class Replication:
             # A node that was late stays behind until it has reached a goal in time.
             if position >= end or not log.is_late or entry is leader:
                 log.verdict = Verdict.CURRENT
-            log.goal, log.since, log.is_late = end, leader.time, False
+            log.goal, log.since, log.moved, log.is_late = end, leader.time, entry, False
         elif _stands_still(log, entry) or entry.time - log.since >= LONGEST_S:
             log.verdict, log.is_late = Verdict.BEHIND, True
 

@@ -175,3 +175,10 @@ def test_a_stuck_leader_is_named_with_its_cure():
 def test_one_sweep_blames_no_node():
     words = cluster_of("Master at=100000000", "Slave at=1", "Slave at=1")
     assert report.report(view.ClusterView([node(number, words) for number in (1, 2, 3)], 3))["healthy"]
+
+
+def test_a_manager_judges_by_the_entries_that_it_has_heard():
+    logs, states = Replication(), ("Slave at=9", "Master at=9", "Slave at=8", "Manager")
+    for second in (0, 15):
+        logs.add_gossip([picture.member(f"10.0.0.{number}", said) for number, said in enumerate(states, 1)], second)
+    assert logs.list_behind() == {KEYS[2]}
