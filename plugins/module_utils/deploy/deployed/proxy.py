@@ -67,11 +67,10 @@ def _select(variables: Variables) -> dict[str, str]:
 
 def check_proxy(plan: Plan, host: str, of_systemd: t.Mapping[str, Variables]) -> Problem | None:
     """Report a proxy through which the nodes of ``host`` would reach the others. The text is the same on all hosts."""
-    machine = plan["hosts"][host]
-    if server_traits.traits(plan["version"]).managers or not machine["nodes"] or len(plan["endpoints"]) < 2:
+    nodes, overriding = plan["hosts"][host].get("nodes"), of_systemd.get(_OVERRIDING, {})
+    variables = {**of_systemd.get(_INHERITED, {}), **nodes[0]["environment"], **overriding} if nodes else {}
+    if _NAMES.isdisjoint(variables) or server_traits.traits(plan["version"]).managers:
         return None
-    overriding = of_systemd.get(_OVERRIDING, {})
-    variables = {**of_systemd.get(_INHERITED, {}), **machine["nodes"][0]["environment"], **overriding}
     proxy = next((name for name in (_FOR_HTTPS if plan["tls"] else _FOR_HTTP) if variables.get(name)), "")
     no_proxy = next((variables[name] for name in _NO_PROXY if name in variables), "")
     entries = [entry.strip() for entry in no_proxy.split(",") if entry.strip()]

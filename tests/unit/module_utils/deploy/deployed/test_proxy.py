@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks import proxy
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed import proxy
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 
 URL = "http://user:secret@proxy.example.org:3128"
