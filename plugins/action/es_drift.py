@@ -70,6 +70,6 @@ def _drop_other_version(targets: list[view.Target], anonymous: Admin, version: s
 class Answering(ActionModule):
     """Runs es_drift without the nodes that were ``silent`` a moment ago: one that hangs would cost 10 s."""
 
-    def __init__(self, silent: t.Container[str], **given: t.Any) -> None:
+    def __init__(self, silent: t.Container[str] = (), **given: t.Any) -> None:
         super().__init__(**given)
         self.silent = silent
