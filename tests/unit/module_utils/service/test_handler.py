@@ -119,7 +119,11 @@ class Host:
             control,
             "Admission",
             lambda *_given, **_more: MagicMock(
-                decide=self._decide, list_unfit=list, let_in_later=list, has_operation=False
+                decide=self._decide,
+                list_unfit=list,
+                permit_unstopped=lambda: None,
+                let_in_later=list,
+                has_operation=False,
             ),
         )
         self.patch(

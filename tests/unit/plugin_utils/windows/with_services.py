@@ -17,7 +17,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows im
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows.answers import Ran
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import Permission
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.permission import (
+    Permission,
+    Unstopped,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.task import ARGUMENTS
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.windows import guard, service
 from tests.unit.plugin_utils.windows.in_memory import MemoryHost
@@ -208,6 +211,9 @@ class Admission:
     def decide(self, _occasion: object, obstacles: list[str], _size: int) -> list[str]:
         self.obstacles = obstacles
         return []
+
+    def permit_unstopped(self) -> Unstopped:
+        return Unstopped(None, lambda: Stop("es", ()), waits=False)
 
     def hold(self) -> list[str]:
         return []
