@@ -46,6 +46,8 @@ _LIKE_A_POINT = re.compile(r"\b\d|day|noon|night|morning|evening|ago|last", re.I
 _OBJECTIVE = re.compile(r"recovery_(time|point)=\d+(\.\d+)? ?[a-z]*", re.IGNORECASE)  # an RTO or RPO, such as 4h
 _FALSE = ("", "false", "no", "n", "f", "off", "0")
 _OF_REPOSITORY = ("new_repository", "repository_as_of")
+# Earlier releases of these playbooks ignored these names, so inventories use them for other things.
+_ADDED_LATER = {("site", "renew_days")}
 _DRY_RUN = re.compile(r"check(_mode)?|dry[_-]?run", re.IGNORECASE)
 
 
@@ -117,6 +119,13 @@ class Given:
         name = min(names, key=lambda name: (name not in self.passed, name != "until"))  # "before" may be the user's own
         return parse_value(name, self.resolve(name))
 
+    def read_if_valid(self, option: str) -> t.Any:
+        """Do as ``read``, but take a value that does not suit the option for the user's own variable."""
+        try:
+            return self.read(option)
+        except ConfigError:
+            return OPTIONS[option].default
+
     def _is_unrelated(self, name: str) -> bool:
         """Tell whether a variable with an everyday name, such as lost, is the user's own."""
         if "_" in name or name in self.passed:
@@ -173,7 +182,10 @@ def check_options(playbook: str, given: Given, command: CommandLine) -> t.Iterat
         try:
             given.read(option)
         except ConfigError as error:
-            yield Problem("option-invalid", error.problem, error.hint or _UNCHANGED, error.where)
+            if (playbook, option) not in _ADDED_LATER:
+                yield Problem("option-invalid", error.problem, error.hint or _UNCHANGED, error.where)
+            elif option in given.passed:
+                yield f"playbook {playbook} ignores {option}: {error.problem}"
     for name in sorted(given.passed):
         if NAMES.get(name) not in taken and not name.startswith(("ansible_", "_")):
             yield from _check_name(name, playbook, given, command)
@@ -198,6 +210,8 @@ def _check_name(name: str, playbook: str, given: Given, command: CommandLine) ->
 
 def _was_added_later(option: str, playbook: str, given: Given) -> bool:
     """Tell whether a release could make this run without knowing the option, and so ignored names that resemble it."""
+    if (playbook, option) in _ADDED_LATER:
+        return True
     if option == table.REPORT:
         return playbook in ("backups", "verify_data")
     return option in _OF_REPOSITORY and not given.is_set("eventstore_backup_repository")

@@ -71,7 +71,10 @@ def _describe_side(name: str, hosts: t.Iterable[str], looks: HostStates) -> Side
 
 
 def _recall_nodes(action: Action, host: str) -> list[NodeState]:
-    return get_host_state(action.variables["hostvars"][host], STATUS).get("partner_nodes", [])
+    try:
+        return get_host_state(action.variables["hostvars"][host], STATUS).get("partner_nodes", [])
+    except AnsibleError:  # as in _read
+        return []
 
 
 def _recall_partner(action: Action, host: str) -> Side:

@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import random
 import shlex
@@ -382,3 +383,15 @@ def test_a_name_like_an_option_of_the_repository_stops_only_a_run_that_has_one(l
 @pytest.mark.parametrize("playbook", ["backups", "verify_data"])
 def test_a_playbook_that_once_had_no_report_accepts_a_variable_of_that_name(playbook: str) -> None:
     assert check(f"{playbook} -e report=own.html") == ["warning"]
+
+
+@pytest.mark.parametrize(("name", "value"), [("days", "14"), ("renew_days", "weekly"), ("renew_days", {"web": 30})])
+def test_site_only_warns_of_what_may_be_meant_for_renew_days(name: str, value: object) -> None:
+    def list_kinds(playbook: str, *, is_typed: bool) -> list[type]:
+        given = Given({name: value}.get, [name] * is_typed)
+        assert given.read_if_valid("renew_days") == 30
+        command = CommandLine(playbook, [json.dumps({name: value})] * is_typed)
+        return list(map(type, check_options(playbook, given, command)))
+
+    assert (list_kinds("site", is_typed=False), list_kinds("site", is_typed=True)) == ([], [str])
+    assert list_kinds("renew_certificates", is_typed=True) == [Problem]
