@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import copy
+import json
 import multiprocessing
 import os
 import typing as t
@@ -61,6 +62,17 @@ class Base(ActionBase):
 
     def execute_module(self, arguments: Arguments | None, variables: Variables, **how: t.Any) -> Result:
         return _copy_warnings(self._execute_module(module_args=arguments, task_vars=variables, **how))
+
+    def complete_warning(self, text: str) -> str:
+        """Return a warning as the operator is to see it."""
+        return text
+
+    def _parse_returned_data(self, res: Result, *more: t.Any, **named: t.Any) -> t.Any:
+        """Complete the warnings in a module's output. From ansible-core 2.21 on, parsing them already reports them."""
+        if '"warnings"' in (res.get("stdout") or ""):
+            lines = [_change_warnings(line, self.complete_warning) for line in res["stdout"].split("\n")]
+            res = {**res, "stdout": "\n".join(lines)}
+        return super()._parse_returned_data(res, *more, **named)
 
     def execute_action(self, task: t.Any, variables: Variables, prepare: t.Callable[..., ActionBase]) -> Result:
         """Run another task on this connection. ``prepare`` takes the arguments of an action, and returns one."""
@@ -171,6 +183,26 @@ class Base(ActionBase):
 
 def _load_yaml(loader: t.Any, path: str) -> t.Any:
     return loader.load_from_file(path, **({"trusted_as_template": True} if HAS_TAGS else {}))
+
+
+def _change_warnings(line: str, change: t.Callable[[str], str]) -> str:
+    """Change the texts of the warnings, if a line is a module's result. From ansible-core 2.19 on they are nested."""
+
+    def change_texts(value: object) -> object:
+        if isinstance(value, dict):
+            return {key: change_texts(each) for key, each in value.items()}
+        if isinstance(value, list):
+            return list(map(change_texts, value))
+        return change(value) if isinstance(value, str) else value
+
+    try:
+        result = json.loads(line)
+    except ValueError:  # a line of the login or of sudo
+        return line
+    if not isinstance(result, dict) or "warnings" not in result:
+        return line
+    warnings = change_texts(result["warnings"])
+    return line if warnings == result["warnings"] else json.dumps({**result, "warnings": warnings})
 
 
 def _copy_warnings(result: Result) -> Result:
