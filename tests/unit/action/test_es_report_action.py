@@ -186,9 +186,9 @@ def test_advice_stays_and_a_pending_restart_brings_the_table(ended):
 def test_a_play_that_has_changed_something_ends_with_the_table(ended):
     _result, _ran, lines = ended(healthy(), {"host2": {REGISTERED: {"changed": True}}}, done="deployed")
     assert lines[0] == "orders has quorum, 3 of 3 nodes in sync, 2 needed, can lose 1"
-    assert lines[-2:] == [
+    assert lines[-3:-1] == [
         "orders: deployed on host1, host2, host3",
-        "Clients connect with: GossipSeeds=10.0.0.1:2113,10.0.0.2:2113,10.0.0.3:2113",
+        "Clients connect with: ConnectTo=discover://10.0.0.1:2113;UseSslConnection=false",
     ]
 
 

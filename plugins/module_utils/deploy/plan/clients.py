@@ -13,6 +13,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.options 
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
 
 CONNECT = "Clients connect with"
+_SEEDS_IN_STRING = "3.7.0"  # earlier .NET libraries throw an exception for a string without ConnectTo
 
 
 class Access(t.NamedTuple):
@@ -20,6 +21,8 @@ class Access(t.NamedTuple):
 
     ``has_tls``: on the HTTP port. ``has_users``: passwords and ACLs apply.
     ``anonymous_option``: the one that would admit requests without a user; empty if they are admitted.
+    ``has_gossip``: clients can ask it for the members.
+    ``has_seeds``: the .NET library of its version takes GossipSeeds.
     """
 
     http: Endpoint
@@ -30,6 +33,8 @@ class Access(t.NamedTuple):
     has_tls: bool = False
     has_users: bool = True
     anonymous_option: str = ""
+    has_gossip: bool = True
+    has_seeds: bool = True
 
 
 def read_access(version: str, options: addresses.Options, plugin_port: int = 0) -> Access:
@@ -44,6 +49,8 @@ def read_access(version: str, options: addresses.Options, plugin_port: int = 0) 
             plain_tcp=None if every.get("DisableInsecureTCP") else plain,
             tls_tcp=secure if secure.port else None,
             anonymous_option=_name_if_off(every, "DisableFirstLevelHttpAuthorization"),
+            has_gossip=bool(every["GossipOnExt"]),
+            has_seeds=bool(server_traits.has(version, _SEEDS_IN_STRING)),
         )
     port, is_secure = plugin_port, not every.get("Insecure")
     if every.get("EnableExternalTcp"):
@@ -70,12 +77,26 @@ def _name_if_off(options: addresses.Options, name: str) -> str:
 def format_connection(nodes: t.Sequence[Access]) -> str:
     """Return the connection string for these voting nodes, without a user.
 
-    From 20.6 on it is that of gRPC: the clients of KurrentDB take esdb:// too. Before, it is that of .NET's TCP client.
+    From 20.6 on it is that of gRPC: the clients of KurrentDB take esdb:// too. Before, it is that of the .NET library
+    of the server's own version.
     """
-    first, seeds = nodes[0], ",".join(str(node.http) for node in nodes)
+    first = nodes[0]
     if first.has_grpc:
-        return f"esdb://{seeds}?tls={str(first.has_tls).lower()}"
-    return f"GossipSeeds={seeds}" if len(nodes) > 1 else format_tcp_connection(first)  # a single node has no gossip
+        return f"esdb://{_join_seeds(nodes)}?tls={str(first.has_tls).lower()}"
+    gossiping = [node for node in nodes if node.has_gossip]
+    if len(nodes) == 1 or not gossiping:  # a single node has no gossip
+        return format_tcp_connection(first)
+    start = f"GossipSeeds={_join_seeds(gossiping)}" if first.has_seeds else f"ConnectTo=discover://{gossiping[0].http}"
+    return start + _format_tcp_security(first, first.http.host)
+
+
+def _join_seeds(nodes: t.Iterable[Access]) -> str:
+    return ",".join(str(node.http) for node in nodes)
+
+
+def _format_tcp_security(node: Access, host: str) -> str:
+    """Always say whether to use TLS, because .NET libraries from 20.6 on do by default, and earlier ones do not."""
+    return ";UseSslConnection=false" if node.plain_tcp else f";UseSslConnection=true;TargetHost={host}"
 
 
 def format_tcp_connection(node: Access, name: str = "") -> str:
@@ -84,14 +105,19 @@ def format_tcp_connection(node: Access, name: str = "") -> str:
     if not tcp:
         return ""
     tcp = Endpoint(name or tcp.host, tcp.port)
-    return f"ConnectTo=tcp://{tcp}" + ("" if node.plain_tcp else f";UseSslConnection=true;TargetHost={tcp.host}")
+    return f"ConnectTo=tcp://{tcp}" + _format_tcp_security(node, tcp.host)
 
 
 def describe_connection(plan: Plan) -> list[str]:
-    """Return the line with the clients' connection string; none for a plan without voting nodes."""
+    """Return the lines with the clients' connection string; none for a plan without voting nodes."""
     nodes = [node["options"] for host in plan["hosts"].values() for node in host["nodes"] if node["role"] == "voting"]
     if not nodes:
         return []
-    connection = format_connection([read_access(plan["version"], options) for options in nodes])
+    offers = [read_access(plan["version"], options) for options in nodes]
+    connection = format_connection(offers)
     trust = f" (they must trust the CA in {plan['tls']['ca']})" if plan["tls"] and plan["tls"].get("ca") else ""
-    return [f"{CONNECT}: {connection}{trust}"]
+    lines = [f"{CONNECT}: {connection}{trust}"]
+    with_seeds = format_connection([offer._replace(has_seeds=True) for offer in offers])
+    if with_seeds != connection:
+        lines.append(f"That needs the named node to be up. The .NET libraries 3.7 to 3.9 also take: {with_seeds}")
+    return lines

@@ -59,7 +59,7 @@ def test_a_single_node_is_taken_over_as_adopt_has_described_it(version: str, giv
 def test_an_old_single_node_is_reached_at_its_external_ports(more: dict[str, object]) -> None:
     made, codes = adopt_single("4.1.4", {"ExtIp": ANY, **more})
     assert (codes, made["endpoints"][0]["address"]) == ([], f"{IP}:2113")
-    assert clients.describe_connection(made)[0].endswith(f"ConnectTo=tcp://{IP}:1113")
+    assert clients.describe_connection(made)[0].endswith(f"ConnectTo=tcp://{IP}:1113;UseSslConnection=false")
 
 
 def test_with_tls_a_new_advertised_address_needs_a_confirmation() -> None:

@@ -9,6 +9,17 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.cli
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 
 SEEDS = "10.0.0.1:2113,10.0.0.2:2113,10.0.0.3:2113"
+NO_GOSSIP = {"eventstore_database_options": {"GossipOnExt": False}}
+ONLY_TLS = {
+    "eventstore_database_options": {
+        "DisableInsecureTCP": True,
+        "ExtSecureTcpPort": 1115,
+        "UseInternalSsl": True,
+        "IntSecureTcpPort": 1114,
+        "SslTargetHost": "es",
+        "CertificateFile": "/a.pfx",
+    }
+}
 PUBLIC = {"eventstore_database_options": {"AdvertiseHostToClientAs": "es.test", "AdvertiseNodePortToClientAs": 443}}
 
 
@@ -18,8 +29,11 @@ PUBLIC = {"eventstore_database_options": {"AdvertiseHostToClientAs": "es.test", 
         ("26.0.4", 3, {}, f"esdb://{SEEDS}?tls=true (they must trust the CA in certificates/ca)"),
         ("21.10.11", 3, {"eventstore_tls": "insecure"}, f"esdb://{SEEDS}?tls=false"),
         ("26.0.4", 1, {"eventstore_tls": "insecure", **PUBLIC}, "esdb://es.test:443?tls=false"),
-        ("3.4.0", 1, {"eventstore_cluster_mode": "nodes"}, "ConnectTo=tcp://10.0.0.1:1113"),
-        ("5.0.11", 3, {}, f"GossipSeeds={SEEDS}"),
+        ("3.4.0", 1, {"eventstore_cluster_mode": "nodes"}, "ConnectTo=tcp://10.0.0.1:1113;UseSslConnection=false"),
+        ("5.0.11", 3, {}, f"GossipSeeds={SEEDS};UseSslConnection=false"),
+        ("3.9.4", 3, {}, f"GossipSeeds={SEEDS};UseSslConnection=false"),
+        ("5.0.11", 3, ONLY_TLS, f"GossipSeeds={SEEDS};UseSslConnection=true;TargetHost=10.0.0.1"),
+        ("5.0.11", 3, NO_GOSSIP, "ConnectTo=tcp://10.0.0.1:1113;UseSslConnection=false"),
     ],
 )
 def test_it_has_the_addresses_that_the_nodes_give_to_clients(version, count, variables, said):
@@ -27,3 +41,12 @@ def test_it_has_the_addresses_that_the_nodes_give_to_clients(version, count, var
     made = plan({f"es{n}": {**common, "eventstore_int_ip": f"10.0.0.{n}"} for n in range(1, count + 1)})
     assert made["problems"] == []
     assert describe_connection(made) == [f"Clients connect with: {said}"]
+
+
+def test_the_library_of_3_4_needs_connect_to():
+    common = {"eventstore_version": "3.4.0", "eventstore_discovery": "seeds"}
+    own, later = describe_connection(
+        plan({f"es{n}": {**common, "eventstore_int_ip": f"10.0.0.{n}"} for n in (1, 2, 3)})
+    )
+    assert own == "Clients connect with: ConnectTo=discover://10.0.0.1:2113;UseSslConnection=false"
+    assert later.endswith(f"3.7 to 3.9 also take: GossipSeeds={SEEDS};UseSslConnection=false")

@@ -105,7 +105,7 @@ def test_the_licensed_plugin_counts_once_it_is_deployed(tmp_path: Path):
     assert inspect(new, CLIENT, planned={"TcpPlugin": TCP}).refuse([])
     config.write_text("TcpPlugin: {EnableExternalTcp: true, NodeTcpPort: 1119}\n")
     assert inspect(new, CLIENT).refuse([]) == []
-    assert "tcp://es.test:1119 " in str(inspect(new, CLIENT).describe_changes(has_switched=True))
+    assert "tcp://es.test:1119;UseSslConnection=false " in str(inspect(new, CLIENT).describe_changes(has_switched=True))
     assert "Turn on TLS" in inspect(describe("new", "26.0.4", {}, config=str(config)), CLIENT).refuse([])[0].hint
 
 
@@ -114,10 +114,25 @@ def test_the_licensed_plugin_counts_once_it_is_deployed(tmp_path: Path):
     [
         ("26.0.4", {}, ["esdb://10.0.0.1:2113?tls=true", "AllowAnonymous"], ["(HTTP)", "TCP", "Node.js", "password"]),
         ("26.0.4", HTTP | INSECURE, ["http://es.test:2113 ", "users and ACLs end"], ["CA", "AllowAnonymous"]),
-        ("23.10.8", HTTP | PLAIN, ["tcp://es.test:1113 ", "https://es.test:2113 ", "Node.js"], ["insecure"]),
+        (
+            "23.10.8",
+            HTTP | PLAIN,
+            ["tcp://es.test:1113;UseSslConnection=false ", "https://es.test:2113 ", "Node.js"],
+            ["insecure"],
+        ),
         ("23.10.8", TCP | {"AllowAnonymousStreamAccess": True}, ["UseSslConnection=true"], ["AllowAnonymous"]),
-        ("21.10.11", PLAIN | {"ExtTcpPort": 9}, ["es.test:9 ", "CompatibilityMode"], ["Node.js", "AllowAnonymous"]),
-        ("5.0.11", {}, ["ConnectTo=tcp://10.0.0.1:1113 ", "http://10.0.0.1:2113 "], ["gRPC", "CA", "Compatibility"]),
+        (
+            "21.10.11",
+            PLAIN | {"ExtTcpPort": 9},
+            ["es.test:9;UseSslConnection=false ", "CompatibilityMode"],
+            ["Node.js", "AllowAnonymous"],
+        ),
+        (
+            "5.0.11",
+            {},
+            ["ConnectTo=tcp://10.0.0.1:1113;UseSslConnection=false ", "http://10.0.0.1:2113 "],
+            ["gRPC", "CA", "Compatibility"],
+        ),
     ],
 )
 def test_only_the_changes_that_apply_are_printed(version, options, said, unsaid):
