@@ -2397,6 +2397,14 @@ codes:
     remedy: >-
       Scavenge on the old server before the upgrade.
 
+  transactions-skipped:
+    severity: [upgrade-notice]
+    meaning: >-
+      Some streams have events of explicit transactions, and the target version can skip these without an error in reads
+      of `$all`, above all in filtered ones. This affects 20.6 to 22.10.5, 23.6 to 23.10.1, and 24.2.
+    remedy: >-
+      Choose another version. If your clients need this one, let them read these streams by name.
+
   truncation-overflows:
     severity: [refusal, upgrade-notice]
     meaning: >-

@@ -44,11 +44,12 @@ class Defect(t.NamedTuple):
         return any(version in affected for affected in self.versions)
 
 
+SKIPS_TRANSACTIONS = Defect(
+    "events of transactions over TCP can be missing in $all",
+    (span("20.6.0", "22.10.6"), span("23.6.0", "23.10.2"), span("24.2.0", "24.6.0")),
+)
 DEFECTS = (
-    Defect(
-        "events of transactions over TCP can be missing in $all",
-        (span("20.6.0", "22.10.6"), span("23.6.0", "23.10.2"), span("24.2.0", "24.6.0")),
-    ),
+    SKIPS_TRANSACTIONS,
     Defect("its metrics do not show faulted projections", (span("24.10.0", "24.10.5"),)),
     Defect(
         "after appends to several streams at once, a stream can have a wrong last event number or appear not to exist",

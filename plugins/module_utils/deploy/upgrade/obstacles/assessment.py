@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentence
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import make_printable
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import old_index
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import matrix, support
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.catalog import Obstacle
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.clients import (
@@ -185,9 +185,18 @@ def assess(
         else:
             earlier = catalog.SUBSCRIPTION_HAS_SKIPPED if obstacle is catalog.SUBSCRIPTION_SKIPS else obstacle
             findings.append(Finding(earlier, listed, total, is_earlier=True))
+    findings += _find_skipped_transactions(findings, new)
     findings.sort(key=lambda finding: (not finding.loses_data, finding.is_later))
     gaps = [*unchecked, *_list_gaps(scan, old), *(text for answer in answers for text in answer["unchecked"])]
     return Assessment(start, target, findings, clients, list(dict.fromkeys(gaps)))
+
+
+def _find_skipped_transactions(findings: t.Sequence[Finding], target: Version) -> list[Finding]:
+    """Name the streams with explicit transactions again, if the target can skip their events."""
+    if not support.SKIPS_TRANSACTIONS.affects(target):
+        return []
+    found = [finding for finding in findings if finding.obstacle is catalog.TRANSACTIONS]
+    return [Finding(catalog.TRANSACTIONS_SKIPPED, finding.names, finding.total) for finding in found]
 
 
 def _is_settled(obstacle: Obstacle, old: Version, new: Version) -> bool:

@@ -210,6 +210,19 @@ TRANSACTIONS = Obstacle(
     "stream",
     _MODERN,
 )
+# Reported for the streams of TRANSACTIONS, if the target has that defect.
+TRANSACTIONS_SKIPPED = Obstacle(
+    Problem(
+        "transactions-skipped",
+        "They have events of explicit transactions. The target version can skip these without an error in reads of "
+        "$all, above all in filtered ones",
+        "Choose 23.10.2 or a later release of that series, or 24.6 or later. If your clients need this version, let "
+        "them read these streams by name",
+    ),
+    "stream",
+    _MODERN,
+    loses_data=True,
+)
 INTERLEAVED = Obstacle(
     Problem(
         "interleaved-transactions",

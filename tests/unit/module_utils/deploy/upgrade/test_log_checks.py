@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import log_checks, survey
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import assess
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import LOSS, assess
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.log_checks import scan_log
 from tests.doubles import logs
 
@@ -307,3 +307,24 @@ def test_a_deleted_stream_that_begins_again_at_0_is_found(log: Old) -> None:
     log.delete(b"orders")
     log.write(b"orders", 0)
     assert log.scan() == {"written-after-delete": ["orders"]}
+
+
+@pytest.mark.parametrize(
+    ("target", "is_affected"),
+    [
+        ("5.0.11", False),
+        ("21.10.11", True),
+        ("22.10.5", True),
+        ("23.10.1", True),
+        ("23.10.2", False),
+        ("26.0.4", False),
+    ],
+)
+def test_streams_with_transactions_are_named_if_the_target_can_skip_them(target: str, is_affected: bool) -> None:
+    found = {"explicit-transactions": ["orders-1"]}
+    scan: t.Any = {"found": found, "counts": {"explicit-transactions": 40}, "unchecked": [], "caught_up": []}
+    assessed = assess("4.1.4", target, scan)
+    named = "- transactions-skipped: 40 streams: orders-1 and 39 more"
+    assert (named in assessed.format_section(LOSS)) is is_affected
+    assert assessed.refuse([]) == []
+    assert assess("4.1.4", target, {**scan, "found": {}, "counts": {}}).findings == []
