@@ -119,7 +119,8 @@ def render_options(names: list[str]) -> str:
 
 def render_page() -> str:
     """Return the page in reStructuredText."""
-    overview = ((f"`{name}`_", rules.summary) for name, rules in table.PLAYBOOKS.items())
+    names = sorted(table.PLAYBOOKS, key=lambda name: name != "site")  # everyone begins with it
+    overview = ((f"`{name}`_", table.PLAYBOOKS[name].summary) for name in names)
     uses = Counter(option for rules in table.PLAYBOOKS.values() for option in rules.options)
     shared = sorted(option for option, count in uses.items() if count > MOST_REPETITIONS)
     contents = render_table("25 75", ("Playbook", "Purpose"), *overview)
