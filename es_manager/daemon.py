@@ -14,6 +14,7 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.membership import utc_now
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import document, whatif
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import option_set
@@ -92,14 +93,13 @@ async def _run(effective: Effective, nodes: list[Node], warnings: list[str]) -> 
             on_change=trust.stir,
             ask_peers=lambda node: histories.find_later_restore(effective, node),
         )
-    metrics = Metrics(nodes)
-    server = GossipServer(
-        trust,
-        internal,
-        external,
-        lambda: metrics.text(trust.members.values(), trust.clock_skew_s),
-        lambda: histories.list_running(nodes),
-    )
+    metrics, logs = Metrics(nodes), Replication()
+
+    def render_metrics() -> str:
+        logs.add_gossip(trust.members.values(), time.monotonic())
+        return metrics.text(trust.members.values(), trust.clock_skew_s, behind=logs.list_behind())
+
+    server = GossipServer(trust, internal, external, render_metrics, lambda: histories.list_running(nodes))
     await server.start()
     log.info("es-manager %s, pid %d, serves gossip on %s and %s", VERSION, os.getpid(), internal, external)
     for line in warnings:

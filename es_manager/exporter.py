@@ -13,7 +13,7 @@ import typing as t
 import uuid
 from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import replica_lag, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import replica_lag, replication, view
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA, Member
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.membership import utc_now
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import report
@@ -45,6 +45,7 @@ class Watched:
 
     def __init__(self, config: str, nodes: t.Sequence[Node], replicas: int = 0) -> None:
         self._replicas, self._meter = replicas, replica_lag.Meter()
+        self._logs = replication.Replication()
         self._config = config
         self._last: dict[str, Running] = {}
         self._told = ""
@@ -52,6 +53,7 @@ class Watched:
         self.members: list[Member] = []
         self.clock_skew_s = 0.0
         self.standby: StandbyFacts | None = None
+        self.behind: frozenset[Endpoint] = frozenset()
 
     def look(self) -> None:
         """Look for the processes of the nodes, and ask all servers."""
@@ -75,7 +77,7 @@ class Watched:
                 node.runs_unseen = node.endpoint in answering and any(map(unmanaged.is_unmanaged, node.data))
             self._ask(asked)
             self.members = [node.member for node in seen.nodes if node.member]
-            self.clock_skew_s = seen.clock_skew_s
+            self.clock_skew_s, self.behind = seen.clock_skew_s, self._logs.list_behind()
         self.standby = replica_lag.summarise_replicas(self._add_logged_lags(described), self._replicas)
         if problem and problem != self._told:
             log.error("the cluster cannot be asked: %s", problem)
@@ -87,15 +89,19 @@ class Watched:
 
         def observe() -> tuple[view.ClusterView, list[MemberFacts]]:
             seen = check.look(asked, TIMEOUT_S)
-            return seen, report(seen, now=time.monotonic(), meter=self._meter)["members"]
+            return seen, report(seen, now=time.monotonic(), meter=self._meter, replication=self._logs)["members"]
 
         def is_measured(sweep: tuple[view.ClusterView, list[MemberFacts]]) -> bool:
             lags = [member["lag_s"] for member in sweep[1] if member["answers"] and member["state"] == REPLICA]
             is_recent = any(lag is not None and lag <= time.monotonic() - began for lag in lags)
             return is_recent or not lags or sweep[0].master is None
 
+        pause_s = replica_lag.WAIT_S / 4
+        last = wait_until(observe, is_measured, timeout_s=replica_lag.WAIT_S, longest_pause_s=pause_s).last
+        if not self._logs.is_open():
+            return last
         return wait_until(
-            observe, is_measured, timeout_s=replica_lag.WAIT_S, longest_pause_s=replica_lag.WAIT_S / 4
+            observe, lambda _sweep: not self._logs.is_open(), timeout_s=replication.LONGEST_S, longest_pause_s=pause_s
         ).last
 
     def _add_logged_lags(self, members: list[MemberFacts]) -> list[MemberFacts]:
@@ -133,7 +139,10 @@ async def run(effective: Effective) -> None:
     # By its gossip, in which there is no one else, es_service knows a manager.
     alone = Trust(Member.manager(str(uuid.uuid4()), utc_now(), endpoint, endpoint))
     server = GossipServer(
-        alone, None, endpoint, lambda: metrics.text(watched.members, watched.clock_skew_s, watched.standby)
+        alone,
+        None,
+        endpoint,
+        lambda: metrics.text(watched.members, watched.clock_skew_s, watched.standby, watched.behind),
     )
 
     async def look() -> None:

@@ -32,6 +32,7 @@ from es_manager.disks import Disk, Disks
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import Member
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import StandbyFacts
+    from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
     from es_manager.process import Node
 
 CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
@@ -47,6 +48,7 @@ class Facts:
     clock_skew_s: float
     own_nodes: t.Sequence[Node]
     standby: StandbyFacts | None = None
+    behind: t.AbstractSet[Endpoint] = frozenset()  # the nodes whose logs do not keep up
 
     @property
     def cluster_size(self) -> int | None:
@@ -64,11 +66,14 @@ class Facts:
 
     @property
     def in_sync(self) -> int:
-        return sum(node.is_alive and node.is_in_sync for node in self.nodes)
+        return sum(node.is_alive and node.is_in_sync and node.key not in self.behind for node in self.nodes)
 
     @property
     def has_quorum(self) -> bool | None:
-        return self.masters == 1 and self.in_sync >= quorum(self.cluster_size) if self.cluster_size else None
+        if not self.cluster_size:
+            return None
+        is_stuck = any(node.is_master and node.key in self.behind for node in self.nodes)
+        return self.masters == 1 and not is_stuck and self.in_sync >= quorum(self.cluster_size)
 
     def lag_bytes(self, node: Member) -> int | None:
         master = membership.find_latest_leader(self.members)
@@ -180,12 +185,14 @@ METRICS = (
     ),
     _one(
         "eventstore_cluster_has_quorum",
-        "1 if one leader and enough followers are alive to acknowledge writes. Missing if the cluster size is missing.",
+        "1 if one leader and enough followers in sync acknowledge writes. Missing if the cluster size is missing.",
         lambda facts: facts.has_quorum,
     ),
     _one("eventstore_cluster_masters", "Nodes that are alive and leader.", lambda facts: facts.masters),
     _one(
-        "eventstore_cluster_in_sync_nodes", "Nodes that are alive and leader or follower.", lambda facts: facts.in_sync
+        "eventstore_cluster_in_sync_nodes",
+        "Nodes that are alive and leader or follower, and whose logs keep up.",
+        lambda facts: facts.in_sync,
     ),
     _one(
         "eventstore_cluster_clock_skew_seconds",
@@ -416,12 +423,18 @@ class Metrics:
         self._own_nodes = own_nodes
         self._disks = Disks(directory for own in own_nodes for directory in own.data)
 
-    def text(self, members: t.Iterable[Member], clock_skew_s: float, standby: StandbyFacts | None = None) -> str:
+    def text(
+        self,
+        members: t.Iterable[Member],
+        clock_skew_s: float,
+        standby: StandbyFacts | None = None,
+        behind: t.AbstractSet[Endpoint] = frozenset(),
+    ) -> str:
         found = self._disks.read()
         for own in self._own_nodes:
             disks = [found[directory] for directory in own.data if directory in found]
             own.disks = sorted(disks, key=lambda disk: disk.free / disk.size)
-        return render(Facts(tuple(members), clock_skew_s, self._own_nodes, standby))
+        return render(Facts(tuple(members), clock_skew_s, self._own_nodes, standby, behind))
 
 
 def render(facts: Facts) -> str:

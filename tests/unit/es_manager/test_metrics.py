@@ -455,3 +455,13 @@ def test_as_many_members_as_a_manager_lists_cost_little() -> None:
     with cProfile.Profile() as profile:
         render(many)
     assert sum(entry.callcount for entry in profile.getstats()) < 100_000
+
+
+@pytest.mark.parametrize(("behind", "in_sync", "has_quorum"), [((3,), 2, 1), ((2, 3), 1, 0), ((1,), 2, 0)])
+def test_a_node_whose_log_does_not_keep_up_does_not_count(
+    behind: tuple[int, ...], in_sync: int, has_quorum: int
+) -> None:
+    known = facts(node(1, "Master"), node(2, "Slave"), node(3, "Slave"))
+    seen = parse(render(dataclasses.replace(known, behind={node(number, "Slave").key for number in behind})))
+    assert seen["eventstore_cluster_in_sync_nodes"] == {(): in_sync}
+    assert seen["eventstore_cluster_has_quorum"] == {(): has_quorum}
