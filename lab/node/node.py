@@ -40,6 +40,8 @@ FORWARD_TIMEOUT_S = 20.0
 ELECTION = "LAB_ELECTION_S"
 # Seconds until the check of the chunks finds a wrong checksum. A real node with 2 GiB took 7 to 36.
 VERIFYING = "LAB_VERIFYING_S"
+DISK_HANGS = "lab-disk-hangs"
+UNWRITTEN_BYTES = 116  # a real writer is one record ahead of its chaser while the disk hangs
 
 
 class NotReady(Exception):
@@ -68,6 +70,7 @@ class Node:
 
         directory = Path(options.value("Db"))
         self.disk = FileLog(directory)
+        self._disk_fault = directory / DISK_HANGS
         self._epoch: tuple[int, dict[str, t.Any]] = (0, {"epochId": EMPTY_ID})
         self._instance_id = str(uuid.uuid4())
         own = self._own_member(None)
@@ -215,8 +218,8 @@ class Node:
             is_alive=True,
             **self._addresses(),
             last_commit_position=self.disk.start_of(commit) if commit else -1,
-            writer_checkpoint=self.disk.end,
-            chaser_checkpoint=self.disk.end_of(commit),
+            writer_checkpoint=self.disk.end + (UNWRITTEN_BYTES if raft and raft.has_unwritten else 0),
+            chaser_checkpoint=self.disk.end,  # a real chaser reads all that is on the disk, committed or not
             epoch_position=self.disk.start_of(epoch) if epoch else -1,
             epoch_number=self.disk.term_at(epoch) if epoch else -1,
             epoch_id=self._epoch[1]["epochId"],
@@ -275,6 +278,9 @@ class Node:
                     if not written.done():
                         written.set_exception(NotReady())
                 return
+            if self.raft.disk_hangs:
+                self.raft.has_unwritten = True
+                return
             last = self.raft.propose(self._loop.time(), [payload for payload, _written in writes])
             for index, (_payload, written) in enumerate(writes, last - len(writes) + 1):
                 self._promised[index] = (self.raft.term, written)
@@ -317,6 +323,8 @@ class Node:
 
     def _drive(self, event: t.Callable[[], t.Any]) -> t.Any:
         """Let something happen to Raft, and carry out what follows. A disk that fails ends the process."""
+        self.raft.disk_hangs = self._disk_fault.exists()
+        self.raft.has_unwritten &= self.raft.disk_hangs
         try:
             result = event()
             self._apply()

@@ -24,7 +24,7 @@ import enum
 import json
 import random
 import typing as t
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 MAX_BATCH_BYTES = 512 * 1024
 # In the payload of a first entry: the database has the layout of the server, on each node that copies it.
@@ -203,6 +203,8 @@ class Raft:
         self.peers: frozenset[str] = frozenset()
         self.matched = False
         self.caught_up = False
+        self.disk_hangs = False
+        self.has_unwritten = False  # an entry has come while the disk hangs
         self._lists: list[tuple[int, tuple[str, ...]]] = []
         self._epochs: list[tuple[int, str]] = []
         self._cluster = ""
@@ -326,7 +328,7 @@ class Raft:
         """Ask whether an election would be won, before anybody's term is touched."""
         self._try_at = self.now + self.rng.uniform(*self.timing.next_try)
         self._candidacy = self._electorate()
-        if self.me not in self._candidacy or len(self._candidacy) < self.quorum:
+        if self.disk_hangs or self.me not in self._candidacy or len(self._candidacy) < self.quorum:
             return
         self.role = Role.ASKING
         self._call(pre=True)
@@ -429,6 +431,9 @@ class Raft:
         is_other_epoch = append.prev_epoch not in ("", self._find_epoch(append.prev_index))
         if self.log.term_at(append.prev_index) != append.prev_term or is_other_epoch:
             return Answer(self.term, False, last_index=self._before_term(append.prev_index))
+        if self.disk_hangs and append.entries:
+            self.has_unwritten = True
+            append = replace(append, entries=())
         self._store(append)
         match = append.prev_index + len(append.entries)
         self.commit = max(self.commit, min(append.commit, match))
@@ -522,6 +527,8 @@ class Raft:
             progress.next_index = progress.match + 1
             self._advance()
             self._admit()
+            if request.entries and answer.match == request.prev_index:
+                return  # its disk hangs: try again with the next heartbeat
         else:
             # The peer may have lost its disk: what it acknowledged before does not count any more.
             progress.match = min(progress.match, answer.last_index)

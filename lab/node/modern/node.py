@@ -83,6 +83,7 @@ _FOLLOWING = {
     "PreReadOnlyReplica": "PRE-READ ONLY REPLICA STATE, WAITING FOR CHASER TO CATCH UP... LEADER IS",
     "ReadOnlyReplica": "IS READ ONLY REPLICA... LEADER IS",
 }
+OLD_ENTRY = "LAB_OLD_ENTRY"
 
 
 def newest_names(options: Effective) -> dict[str, t.Any]:
@@ -121,6 +122,7 @@ class ModernNode(Node):
         self._yields_to: Member | None = None  # the leader of a cluster that this single node has heard of
         self._led_at = float("-inf")
         self._began = asyncio.get_running_loop().time()
+        self._exchanged: Member | None = None
         super().__init__(options, nameservers, log)
         self.users = Users(self)
         self.is_ready = False  # for /health/live
@@ -205,6 +207,19 @@ class ModernNode(Node):
             return info
         lost = self.master
         return replace(info, members=tuple(replace(m, is_alive=True) if m == lost else m for m in info.members))
+
+    def exchange_info(self) -> ClusterInfo:
+        """The gossip for another node. Only such an exchange refreshes the own entry of a real node."""
+        info = self.own_info()
+        self._exchanged = info.own
+        return info
+
+    def show_info(self) -> ClusterInfo:
+        """The gossip for a client."""
+        info, old = self.own_info(), self._exchanged
+        if not (old and os.environ.get(OLD_ENTRY)):
+            return info
+        return replace(info, members=tuple(old if member.key == old.key else member for member in info.members))
 
     @property
     def leads(self) -> bool:
@@ -498,7 +513,9 @@ class ModernNode(Node):
         target = self.membership.target()
         if target is None:
             return
-        body = json.dumps(gossip.render_between_nodes(super().own_info())).encode()
+        info = super().own_info()
+        self._exchanged = info.own
+        body = json.dumps(gossip.render_between_nodes(info)).encode()
         try:
             answer = await self._gossip_peer(target).post("/lab/gossip", body, self.named["GossipTimeoutMs"] / 1000)
             self.receive_gossip(members.parse(answer, where=f"gossip of {target}"))

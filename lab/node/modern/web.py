@@ -269,7 +269,7 @@ class ModernWeb:
     # -- gossip ------------------------------------------------------------------------------------------------------
 
     async def _gossip(self, _request: Request) -> Response:
-        return Response.of_json(render(self._node.own_info(), self._node.traits.gossip, self._series))
+        return Response.of_json(render(self._node.show_info(), self._node.traits.gossip, self._series))
 
     async def _gossip_of_node(self, request: Request) -> Response:
         try:
@@ -279,7 +279,7 @@ class ModernWeb:
             self._node.receive_gossip(info)
         except GossipError as error:
             return Response.of_text(str(error), 400)
-        return Response.of_json(render_between_nodes(self._node.own_info()))
+        return Response.of_json(render_between_nodes(self._node.exchange_info()))
 
     # -- administration ----------------------------------------------------------------------------------------------
 
