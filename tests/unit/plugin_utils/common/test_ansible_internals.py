@@ -141,3 +141,15 @@ def test_a_login_over_ssh_has_the_shell_of_its_host(shell: str | None, family: s
     connection = Login("es1", {"es1": variables}).connection()
     assert family == ansible_internals.find_shell(connection).SHELL_FAMILY
     assert ansible_internals.find_shell(connection).executable == "/bin/bash"
+
+
+def test_every_action_can_be_copied_for_another_host() -> None:
+    """The copy gets only the arguments that Ansible passes, so a subclass needs defaults for its own."""
+    package = Action.__module__.partition(".plugin_utils.")[0]
+    for path in sorted(Path(ansible_internals.__file__).parents[2].glob("action/es_*.py")):
+        for _name, kind in inspect.getmembers(
+            importlib.import_module(f"{package}.action.{path.stem}"), inspect.isclass
+        ):
+            if issubclass(kind, Action):
+                given = dict.fromkeys(("task", "connection", "play_context", "loader", "templar", "shared_loader_obj"))
+                inspect.signature(kind).bind(**given)
