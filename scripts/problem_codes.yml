@@ -811,6 +811,16 @@ codes:
     meaning: >-
       With discovery by DNS, all hosts are contacted at one port, but one host listens on another.
 
+  gossip-through-proxy:
+    severity: [warning]
+    meaning: >-
+      From 20.6 on, a node sends its gossip through the proxy in `https_proxy`, or without TLS in `http_proxy`. The
+      variable can come from `eventstore_environment`, from systemd's environment or from a drop-in. A node that starts
+      with it may not join the cluster.
+    remedy: >-
+      List each node's name or address in `no_proxy`, as the message shows, and run `site` and `rolling_restart`. The
+      server ignores subnets and wildcards there.
+
   has-dependants:
     severity: [refusal]
     meaning: >-
@@ -1355,6 +1365,14 @@ codes:
     severity: [inventory]
     meaning: >-
       The option `GossipSeed` is empty and discovery by DNS is off, so the server would find no other server.
+
+  no-seed-stays:
+    severity: [refusal]
+    meaning: >-
+      Playbook `scale` would replace all running voters. A new node looks for the cluster only on the voters that stay,
+      so it would never join.
+    remedy: >-
+      Keep one of the old voters in the first run, and replace it in a second run.
 
   no-service:
     severity: [preflight]

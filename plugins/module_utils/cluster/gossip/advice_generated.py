@@ -13,6 +13,7 @@ ADVICE = frozenset(
         "default-password",
         "disk-nearly-full",
         "drift",
+        "gossip-through-proxy",
         "history-not-recorded",
         "known-defect",
         "licence-ends-soon",
