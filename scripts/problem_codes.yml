@@ -257,12 +257,14 @@ codes:
       versions.
 
   cannot-start:
-    severity: [start]
+    severity: [warning, start]
     meaning: >-
-      A service would fail to start: its executable or account is missing, a port or the database is in use, or a
-      certificate cannot be loaded. A running service is left running.
+      A service would fail to start: its executable, account or a directory is missing, its file has an unknown option,
+      a port or the database is in use, or a certificate cannot be loaded. A running service is left running. Playbook
+      `status` warns of a missing directory or a wrong file, because the node would not survive a reboot.
     remedy: >-
-      Correct each cause that the message names, and run the playbook again.
+      Correct each cause that the message names, and run the playbook again. Playbook `site` creates the directories,
+      and writes the files from the inventory.
   certificate-common-name:
     severity: [certificate-warning]
     meaning: >-

@@ -90,6 +90,7 @@ class Traits:
     config: str = "/etc/eventstore/eventstore.conf"
     db: str = "/var/lib/eventstore"
     log: str = "/var/log/eventstore"
+    needs_home: bool = False  # it is known to exit without a writable home; 24.10.14 and 26.0.3 do not
     lock_in_home: bool = False  # newer packages keep the lock of a database in .dotnet below the account's home
     # -- the index
     long_event_numbers: bool = False  # 64 bits, so a hard delete has another number than in the tables of 3.x
@@ -157,11 +158,11 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ("23.6.0", {"encrypted_keys": True}),
     (
         "23.10.0",
-        {"shared_name": False, "lock_in_home": True, "unread_in_passwords": ""},
+        {"shared_name": False, "lock_in_home": True, "needs_home": True, "unread_in_passwords": ""},
     ),
     # With another ChunkSize, a scavenge of 24.10.4 looks at the first chunks only, frees nothing and reports success.
     # 23.10.6 ignores the option; ClusterVNode.cs of 25.0.0 gives it to the scavenge, and 26.1.0 scavenges rightly.
-    ("24.2.0", {"key_usages": True, "scavenges_any_chunk_size": False}),
+    ("24.2.0", {"needs_home": False, "key_usages": True, "scavenges_any_chunk_size": False}),
     ("24.6.0", {"reader": SECTIONS, "unreadable_file": CRASH, "truncations": 2, "stats_of_data_disk": False}),
     ("24.6.0", {"files_per_chunk": 1}),
     ("24.10.0", {"package": "eventstoredb-ee", "gossip": "internalHttpEndPointIp", "scavenge": BY_LAST}),

@@ -8,6 +8,7 @@ ADVICE = frozenset(
     {
         "auto-scavenge-off",
         "cannot-replicate",
+        "cannot-start",
         "certificate-ends-soon",
         "clock-skew",
         "default-password",
