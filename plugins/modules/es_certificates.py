@@ -159,7 +159,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config import l
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates import installed, sets, trial
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.certificates.sets import Certificates
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, get_tmpdir
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "state": {"choices": ["present", "checked", "tried", "authority", "secrets"], "default": "present"},
@@ -251,7 +251,7 @@ def _install(module: AnsibleModule, directory: str, files: dict[str, str], *, ke
     """
     parent, name = os.path.split(directory)
     if module.check_mode:
-        parent = module.tmpdir
+        parent = get_tmpdir(module)
     else:
         installed.require_replaceable(directory)
     installed.refuse_removal(directory, files)
@@ -275,7 +275,7 @@ def _install(module: AnsibleModule, directory: str, files: dict[str, str], *, ke
 
 def _try_on_peers(module: AnsibleModule, directory: str) -> dict[str, str]:
     params = module.params
-    return trial.find_peer_refusals(directory, module.tmpdir, params["peers"], params["key_password"])
+    return trial.find_peer_refusals(directory, get_tmpdir(module), params["peers"], params["key_password"])
 
 
 def _refuse_worse(before: dict[str, str], after: dict[str, str]) -> None:

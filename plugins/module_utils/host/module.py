@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import importlib.util
 import os
 import typing as t
@@ -54,6 +55,19 @@ class DiscreetModule(AnsibleModule):
     def _return_formatted(self, kwargs: dict[str, t.Any]) -> None:
         kwargs.setdefault("invocation", {"module_args": secret.mask_task_arguments(self.params)})
         super()._return_formatted(secret.redact_secrets(kwargs, self.no_log_values))
+
+
+def get_tmpdir(module: AnsibleModule) -> str:
+    """Return the module's temporary directory, without a warning on a new host.
+
+    With pipelining, nothing has created ~/.ansible/tmp yet. Ansible would create it, and warn that other accounts
+    cannot use it, which does not matter in an account's own home.
+    """
+    configured = getattr(module, "_remote_tmp", None)  # Ansible has no public name for it
+    if isinstance(configured, str) and configured.startswith("~/") and not getattr(module, "_tmpdir", None):
+        with contextlib.suppress(OSError):  # Ansible then falls back on the system's directory
+            os.makedirs(os.path.expanduser(os.path.expandvars(configured)), mode=0o700, exist_ok=True)
+    return str(module.tmpdir)
 
 
 def finish(module: AnsibleModule, work: t.Callable[[], dict[str, t.Any]], **progress: t.Any) -> None:

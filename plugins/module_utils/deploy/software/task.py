@@ -30,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.host.files.dire
     is_kept,
     keep,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import get_tmpdir
 
 ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "home": {"type": "path", "required": True},
@@ -221,7 +222,7 @@ def _install_version(module: AnsibleModule, home: Path) -> list[str]:
         return _install_archive(module, home, params["src"] or _download(module))
     module.run_command_environ_update = dict(programs.ENGLISH)  # or apt's lock is not recognized
     # Ansible removes module.tmpdir as the login user, who cannot empty a directory of root in it.
-    with tempfile.TemporaryDirectory(dir=module.tmpdir) as folder:
+    with tempfile.TemporaryDirectory(dir=get_tmpdir(module)) as folder:
         return _install_archive(module, home, repositories.fetch(params["package"], folder, module.run_command))
 
 
@@ -245,6 +246,7 @@ def _download(module: AnsibleModule) -> str:
     from ansible.module_utils.urls import fetch_url  # costs as much as all other imports, and few runs download
 
     url = module.params["url"]
+    path = os.path.join(get_tmpdir(module), "archive")  # first, because fetch_url uses that directory too
     # Some servers mark an archive as Content-Encoding: gzip, and its checksum is that of the file as it is.
     answer, info = fetch_url(module, url, timeout=30, decompress=False)
     if info["status"] != 200:
@@ -253,7 +255,6 @@ def _download(module: AnsibleModule) -> str:
             where=strip_credentials(url),
             hint="Nothing was unpacked. Fix the url, or copy the archive to the controller and use src",
         )
-    path = os.path.join(module.tmpdir, "archive")
     with answer, open(path, "wb") as file:
         for block in iter(lambda: answer.read(1024 * 1024), b""):
             file.write(block)

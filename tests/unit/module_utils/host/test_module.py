@@ -6,9 +6,19 @@ from __future__ import annotations
 from unittest.mock import MagicMock
 
 import pytest
+from ansible.module_utils.basic import AnsibleModule
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import MASK
-from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.module import finish, get_tmpdir
+
+
+@pytest.mark.parametrize(("configured", "warns"), [("~/.ansible/tmp", False), ("$HOME/shared", True)])
+def test_a_new_temporary_directory_in_the_home_causes_no_warning(configured, warns, tmp_path, monkeypatch):
+    monkeypatch.setenv("HOME", str(tmp_path))
+    module = AnsibleModule.__new__(AnsibleModule)
+    vars(module).update(_tmpdir=None, _remote_tmp=configured, _keep_remote_files=True, warn=MagicMock())
+    assert get_tmpdir(module).startswith(f"{tmp_path}/")
+    assert module.warn.called is warns
 
 
 def test_warnings_are_no_part_of_the_result_and_have_no_secrets():
