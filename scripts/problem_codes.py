@@ -24,8 +24,8 @@ PAGE = ROOT / "docs/docsite/rst/problems.rst"
 ADVICE_MODULE = ROOT / "plugins/module_utils/cluster/gossip/advice_generated.py"
 
 LINK = re.compile(r"\[([a-z-]+)\]")
-# These end a run before its first change, so the reader has just seen the message with its remedy.
-REMEDY_IS_OPTIONAL = {"inventory", "preflight"}
+# A run prints these before it acts, so the reader has just seen the message. The page need not repeat its remedy.
+REMEDY_IS_OPTIONAL = {"inventory", "preflight", "refusal", "upgrade-notice"}
 
 PAGE_HEAD = """\
 ..

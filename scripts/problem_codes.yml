@@ -5,7 +5,7 @@
 # severity: what follows from the problem; a list, because a code can be reported in several places. The code reads `unhealthy`, which decides
 #   whether a cluster is healthy, and `warning`, which decides how a problem is shown.
 # meaning, remedy: full sentences. Write `a name` in backticks, and [another-code] in brackets to link to it.
-#   A code with only the severities `inventory` and `preflight` needs no remedy if each of its messages gives one.
+#   A code with only the severities `inventory`, `preflight`, `refusal` and `upgrade-notice` needs no remedy if each of its messages gives one.
 severities:
   unhealthy:
     title: Unhealthy
@@ -64,9 +64,6 @@ codes:
     severity: [preflight]
     meaning: >-
       A server is configured to listen on an IP address that no interface of the host has.
-    remedy: >-
-      Correct `eventstore_int_ip` or `eventstore_ext_ip` of that host, or bring the interface up. The message lists the
-      addresses that the host has.
 
   address-moves:
     severity: [preflight]
@@ -82,8 +79,6 @@ codes:
     severity: [upgrade-notice]
     meaning: >-
       Some ACLs let clients use streams without logging in. From 23.6 on, such clients get 401.
-    remedy: >-
-      Give each client a user, or set `AllowAnonymousStreamAccess: true`.
 
   archive:
     severity: [preflight]
@@ -384,17 +379,12 @@ codes:
       An option changes that must be equal on all nodes, and servers are running. A node that restarted alone with the
       new value would not find the others. Playbook `site` stages such a change instead, if it runs on all hosts of a
       healthy cluster.
-    remedy: >-
-      Schedule an outage. Run playbook `stop` with `-e stop_cluster=<cluster name>`, and then playbook `site`.
-      If the change is a mistake, revert it in the inventory.
 
   checkpoint-beyond-stream:
     severity: [upgrade-notice]
     meaning: >-
       The checkpoint of a subscription group is beyond the last event of its stream, as a replay of parked messages can
       leave it before 5.0.1. Under a new leader, the group skips unacknowledged events.
-    remedy: >-
-      Delete the group, and create it again from the first event that its consumers have not handled.
 
   checksum-missing:
     severity: [inventory]
@@ -407,8 +397,6 @@ codes:
     meaning: >-
       The server option `ChunkSize` is not the size of the existing chunks. 23.10 ignores the option, but 24.10 and
       later would report a corrupt database.
-    remedy: >-
-      Remove the option from the inventory, or set it to the size in the message.
 
   claim-blocked:
     severity: [stop]
@@ -611,8 +599,6 @@ codes:
     meaning: >-
       Some streams are hard-deleted in the log, but the node serves them, because its index is from 3.x. It also accepts
       new events, which vanish when the index is rebuilt. Only a sample was asked for, so there can be more.
-    remedy: >-
-      Rebuild the index of each node, as the guide to upgrades shows under 'Rebuilding the indexes'.
 
   dev-mode:
     severity: [inventory]
@@ -710,16 +696,12 @@ codes:
     meaning: >-
       Some streams have events that are marked as JSON, but are no object or array. In current versions, a projection
       skips such an event if it is empty, and otherwise can fault when it reads the data.
-    remedy: >-
-      Try the projections that read these streams on a copy of the database, and rewrite those that fault.
 
   explicit-transactions:
     severity: [upgrade-notice]
     meaning: >-
       Some streams have events of explicit transactions, for which gRPC sends no position when a stream is read. The
       Python client 1.3.5 then raises an error. A reader of `$all` that stores only the commit position skips events.
-    remedy: >-
-      Test your new client library on these streams, and store both positions of `$all`.
 
   fence-closed:
     severity: [preflight]
@@ -762,9 +744,6 @@ codes:
     severity: [preflight]
     meaning: >-
       The firewall of a new Windows host is on in all profiles, and no rule opens some of the planned ports.
-    remedy: >-
-      Set `eventstore_firewall_clients`, or open the ports yourself. If group policy ignores local rules, open them
-      there.
   foreign-data:
     severity: [preflight]
     meaning: >-
@@ -828,17 +807,12 @@ codes:
     meaning: >-
       Playbook `take_over` would stop the node's old systemd unit, and systemd would stop other units that depend on it.
       They would stay stopped.
-    remedy: >-
-      In those units, replace `Requires=`, `BindsTo=` or `PartOf=` by `After=` with the new service that the message
-      names. Then run `systemctl daemon-reload`.
 
   has-manager:
     severity: [refusal]
     meaning: >-
       Playbook `take_over` needs each node to run as a service of its own, but the inventory gives this host a manager
       or no node.
-    remedy: >-
-      Set `eventstore_cluster_mode: nodes`.
 
   held:
     severity: [unhealthy, preflight, start]
@@ -913,8 +887,6 @@ codes:
     meaning: >-
       Other writes lie inside the transactions of some streams. In 26, subscriptions to the secondary indexes (`$idx-`)
       skip events there.
-    remedy: >-
-      Subscribe to `$all`, `$ce-` or `$et-` streams instead.
 
   job-failed:
     severity: [alert]
@@ -968,8 +940,6 @@ codes:
     meaning: >-
       Some streams have had appends of more than 1 MiB. These stay readable, but 20.6 to 25.0 refuse new ones by
       default.
-    remedy: >-
-      Raise MaxAppendSize in those versions, or let the applications write less at once.
 
   leader-corrupt:
     severity: [refusal]
@@ -1040,14 +1010,10 @@ codes:
     severity: [refusal]
     meaning: >-
       The node of a host that was declared lost is running, or could start at the next boot.
-    remedy: >-
-      Correct `lost`, switch the host off, or remove its node with `remove` and `--limit`.
   lost-unknown:
     severity: [refusal]
     meaning: >-
       `lost` names a host that the inventory does not have, or the playbook does not read `lost`.
-    remedy: >-
-      Use inventory host names, separated by commas. In other playbooks, leave hosts out with `--limit`.
   machine-unreachable:
     severity: [unhealthy, refusal]
     meaning: >-
@@ -1060,8 +1026,6 @@ codes:
     severity: [refusal]
     meaning: >-
       Without the lost hosts, too few voting nodes are left to elect a leader.
-    remedy: >-
-      Install new hosts under the names of lost ones, and run `recover`.
   master-silent:
     severity: [unhealthy]
     meaning: >-
@@ -1085,8 +1049,6 @@ codes:
     meaning: >-
       The `$maxCount` of some streams is above 2147483647, and 3.x cuts it to 32 bits. From 4.0 on, the whole number
       counts, so hidden events can come back.
-    remedy: >-
-      Write the intended metadata through the old server.
 
   may-return:
     severity: [preflight, refusal]
@@ -1108,8 +1070,6 @@ codes:
     meaning: >-
       Some streams have metadata in the log that are no JSON object, have a limit that is no integer, or begin with a
       byte order mark. A projection that replays them, as after a reset, skips other events without a fault.
-    remedy: >-
-      Stop the projections on the old server before the upgrade, and do not reset them afterwards.
 
   metadata-not-json:
     severity: [refusal, upgrade-notice]
@@ -1147,7 +1107,6 @@ codes:
     meaning: >-
       Playbook `migrate` cannot work with these two clusters, for the reason in the message: their inventory, their
       versions, their services, a password, or disk space.
-    remedy: Fix what the message names, and run the playbook again.
   migration-old-events:
     severity: [refusal]
     meaning: The old cluster of playbook `migrate` has run since the switch, and may have events that the new one lacks.
@@ -1339,9 +1298,6 @@ codes:
     meaning: >-
       Up to 5.x, playbook `move_leader` restarts the leader, and the node with the highest `NodePriority` wins the
       election. The node that you asked for does not have the highest one.
-    remedy: >-
-      Set `NodePriority: 1` in `eventstore_database_options` of that host only. Run playbooks `site` and
-      `rolling_restart`, and then `move_leader` again.
 
   no-quorum:
     severity: [unhealthy, refusal]
@@ -1391,8 +1347,6 @@ codes:
     severity: [inventory]
     meaning: >-
       A server would reject its options and environment, taken together, and would exit at the start.
-    remedy: >-
-      Correct the option or variable that the message names.
 
   no-systemd:
     severity: [preflight]
@@ -1454,9 +1408,6 @@ codes:
     meaning: >-
       Playbook `scale` changes `ClusterSize` on one node at a time, but one host runs several voting nodes, which
       would change together.
-    remedy: >-
-      Schedule an outage, and run playbook `stop`. Run playbook `site` with `-e quorum_until=quorum` and `--limit` for
-      the hosts that have data. Then run `site` for all hosts.
 
   not-a-directory:
     severity: [preflight]
@@ -1519,8 +1470,6 @@ codes:
     severity: [refusal]
     meaning: >-
       Playbooks `scale`, `replace` and `take_over` need the nodes to be in sync with one leader, and some are not.
-    remedy: >-
-      Run playbook `status`, and correct what it shows. Then run the refused playbook again.
 
   not-in-group:
     severity: [inventory]
@@ -1562,8 +1511,6 @@ codes:
     severity: [preflight]
     meaning: >-
       The services should run as `eventstore_user`, but Ansible's account is neither that user nor root.
-    remedy: >-
-      Run the playbook with `--become`, or set `eventstore_user` to Ansible's account.
 
   not-running:
     severity: [unhealthy, refusal]
@@ -1610,31 +1557,23 @@ codes:
     severity: [refusal]
     meaning: >-
       Playbook `scale` or `replace` found no running node, so there is no cluster to change.
-    remedy: >-
-      Deploy or start the cluster with playbook `site`.
 
   old-active-chunk:
     severity: [upgrade-notice]
     meaning: >-
       The active chunk is in the format of 3.x. From 4.0 on, the first start rewrites its header, after which 3.4.0
       refuses the data directory.
-    remedy: >-
-      Make a backup first. Try a later version only on a copy, never on hard links or a shared volume.
 
   old-hard-deletes:
     severity: [upgrade-notice]
     meaning: >-
       The log has hard deletes that 3.x wrote. The streams stay deleted, but current versions give the event
       `$streamDeleted` the number 9223372036854775807 in place of 2147483647.
-    remedy: >-
-      Let applications that test for this number accept both.
 
   old-index-tables:
     severity: [upgrade-notice]
     meaning: >-
       Some tables of the index are from 3.8 or older, and several later versions misread them or exit.
-    remedy: >-
-      The upgrade has the index rebuilt where that is needed. Allow for the time and space that its dry run shows.
 
   old-member:
     severity: [warning]
@@ -1658,8 +1597,6 @@ codes:
     meaning: >-
       Some streams were soft-deleted by 3.x, and stay deleted. But in current versions, a new or reset projection gets
       no `$deleted` for them.
-    remedy: >-
-      Do not reset projections that handle `$deleted`.
 
   old-tcp-clients:
     severity: [upgrade-notice]
@@ -1683,14 +1620,10 @@ codes:
     severity: [refusal]
     meaning: >-
       A playbook option has a value of the wrong type, has no value, or was cut at a space.
-    remedy: >-
-      Correct the value as the message shows. Pass a value that contains spaces as JSON.
   option-unknown:
     severity: [refusal]
     meaning: >-
       An extra variable looks like a misspelling or a synonym of an option of this playbook.
-    remedy: >-
-      Use the name that the message suggests. If the variable is your own, set it in the inventory instead.
   options-unknown:
     severity: [warning]
     meaning: >-
@@ -1703,8 +1636,6 @@ codes:
     severity: [refusal]
     meaning: >-
       Playbook `take_over` found that the node runs under an account other than `eventstore_user`.
-    remedy: >-
-      Set `eventstore_user` to the account in the message. On Windows, let the former service run as LocalSystem first.
 
   other-cluster:
     severity: [preflight]
@@ -1716,9 +1647,6 @@ codes:
     severity: [refusal]
     meaning: >-
       Playbook `take_over` found that the node has its data in another directory than the inventory says.
-    remedy: >-
-      Set `eventstore_data_dir` to the directory in the message. On Windows, the data must also be open in the running
-      node, and outside the directories of Chocolatey and of the planned software.
 
   other-directory:
     severity: [refusal]
@@ -1733,9 +1661,6 @@ codes:
     meaning: >-
       Playbook `take_over` found that an option of the running node differs from the inventory. In contrast,
       [other-options] is about JSON files on the host.
-    remedy: >-
-      Put the running value into the inventory, as the message shows. If the message offers it and you want the change,
-      add `-e take_over_changes=<cluster name>`.
 
   other-options:
     severity: [preflight, start]
@@ -1871,16 +1796,12 @@ codes:
     meaning: >-
       Some projections have read beyond their last checkpoint, so the new version will process those events again. If
       they include invalid stream metadata, a projection can write its links twice and then fault.
-    remedy: >-
-      Disable them on the old server just before the upgrade, which writes a checkpoint, and enable them afterwards.
 
   projection-uses-removed-function:
     severity: [upgrade-notice]
     meaning: >-
       Some projections fault in a later version: 4.0 has removed whenAny, and 20.6 fromStreamCatalog and
       fromStreamsMatching.
-    remedy: >-
-      Rewrite the queries before that hop. In place of whenAny(f), write `when({$any: f})`.
 
   projections-enabled:
     severity: [warning]
@@ -1937,41 +1858,27 @@ codes:
     meaning: >-
       The nodes have an archive, which both sites can use. At each start a node downloads the chunks that it is missing
       from the archive.
-    remedy: >-
-      Revoke the lost hosts' permission to read and write the archive, and add `-e archive_closed=<cluster name>`.
-      Such a failover cannot be abandoned.
   promote-better-log:
     severity: [refusal]
     meaning: >-
       A promotion would lose events. Either the node with the most events would become a read-only replica, and would
       discard those that the new voters lack, or the log of that node is corrupt.
-    remedy: >-
-      Make it a voter instead of another node, repair it, or discard its data with `start_empty`.
   promote-leader-alive:
     severity: [refusal]
     meaning: >-
       A leader is still running outside the nodes that would take over, or a voter that may return would be replaced.
-    remedy: >-
-      Do a planned switchover while all voters are reachable, which loses nothing. Or stop the remaining voters, and
-      name the others in `lost`.
   promote-limited:
     severity: [refusal]
     meaning: >-
       `--limit` keeps playbook `promote` from seeing a node, which may vote or have the best log.
-    remedy: >-
-      Run it without `--limit`, and name the hosts that do not answer in `lost`.
   promote-no-leader:
     severity: [refusal]
     meaning: >-
       The cluster has no leader, but its voters are still present, or the inventory promotes no replica.
-    remedy: >-
-      Start the voters. If they are lost, swap the roles in the inventory, and name their hosts in `lost`.
   promote-no-log:
     severity: [refusal]
     meaning: >-
       No node that answers has a log from which the cluster could continue.
-    remedy: >-
-      Mount the disks of the replicas. If the data is lost, deploy a new cluster and restore a backup.
   promote-old-site:
     severity: [refusal]
     meaning: >-
@@ -1982,15 +1889,11 @@ codes:
     severity: [refusal]
     meaning: >-
       A returning node cannot keep its log, and a full copy does not fit beside its old data. It was not started.
-    remedy: >-
-      Add space, or move `before-restore-TIME` to another disk. It may hold the only copy of some events.
   promote-unconfirmed:
     severity: [refusal]
     meaning: >-
       Playbook `promote` would stop nodes without checking their quorum, and was not confirmed with the correct cluster
       name.
-    remedy: >-
-      Read the logs and the steps that it has printed, and add `-e stop_cluster=<name>`.
   promote-unsupported:
     severity: [refusal]
     meaning: >-
@@ -2001,8 +1904,6 @@ codes:
     severity: [refusal]
     meaning: >-
       Some of the cluster's voters are missing from the inventory, so they would not be fenced.
-    remedy: >-
-      Put their hosts back with `eventstore_role: read_only`, and name them in `lost`.
   python-old:
     severity: [preflight]
     meaning: >-
@@ -2032,24 +1933,18 @@ codes:
     meaning: >-
       The end of a node's log is torn or corrupt, and no running node is known to have the events that truncating it
       would drop.
-    remedy: >-
-      Start the other nodes first. If there are none, accept the loss with `-e repair_discard=<cluster name>`.
 
   replay-interrupted:
     severity: [refusal]
     meaning: >-
       A replay of parked messages stopped early, for example at an election. The message says what happened to the
       current batch.
-    remedy: >-
-      Check the consumer, and run the command in the message.
 
   replay-refused:
     severity: [refusal]
     meaning: >-
       Nothing was replayed: the group does not exist, has no consumer or is already replaying, or `replay_from` is out
       of range.
-    remedy: >-
-      Correct the options, start the consumer, or wait for the other replay.
 
   replica-lagging:
     severity: [warning, refusal]
@@ -2084,8 +1979,6 @@ codes:
     severity: [refusal]
     meaning: >-
       The restored log has more chunks than the node may open. Up to 24.2, a node opens each chunk five times.
-    remedy: >-
-      Raise `LimitNOFILE` in a drop-in for the unit, and run `systemctl daemon-reload`.
   restore-running:
     severity: [refusal]
     meaning: >-
@@ -2114,8 +2007,6 @@ codes:
     meaning: >-
       Playbook `restore` was limited to some hosts, but the backup has a longer log than the running cluster. The
       leader would make the restored node truncate the difference.
-    remedy: >-
-      If the backup is right and the cluster is not, restore all hosts: run the playbook without `--limit`.
 
   restore-unfinished:
     severity: [unhealthy, start]
@@ -2129,17 +2020,12 @@ codes:
     meaning: >-
       Playbook `restore` has already restored this backup completely. Another restore would discard every event written
       since. The code also appears if `restore_again` is not the cluster's name.
-    remedy: >-
-      If you only meant to finish the earlier restore, do nothing. To discard the newer events and restore again, add
-      `-e restore_again=<cluster name>`.
 
   role-changes:
     severity: [preflight]
     meaning: >-
       A voter would become a read-only replica, or a replica a voter, without exactly one leader or with more possible
       voters than `ClusterSize`.
-    remedy: >-
-      Playbook `promote` changes roles in a safe order.
   role-differs:
     severity: [warning, refusal]
     meaning: >-
@@ -2170,8 +2056,6 @@ codes:
     meaning: >-
       Since the upgrade began, an event was appended with properties or to several streams at once, or the log could not
       be checked for that. Versions before 25.1 do not read such events correctly.
-    remedy: >-
-      Finish the upgrade. To go back regardless, pass the old version as `upgrade_accept`.
 
   scale-not-new:
     severity: [refusal]
@@ -2250,16 +2134,10 @@ codes:
     meaning: >-
       Playbook `take_over` would stop a systemd service and keep it from starting, but that service is not the node's
       own: it is cron, sshd, a supervisor or a boot script, or it runs other programs too.
-    remedy: >-
-      Give the node a systemd service of its own, as the guide to taking over a cluster shows. Then run `adopt` and
-      `take_over` again.
   single-node:
     severity: [refusal]
     meaning: >-
       Playbook `scale` converts only between a single node and three, from 20.6 on, on Linux, with one node on each host.
-    remedy: >-
-      Scale to three nodes first. Otherwise, make a backup, stop all nodes, and restore the backup on each host of the
-      new inventory.
 
   start-empty:
     severity: [preflight, start]
@@ -2383,9 +2261,6 @@ codes:
     meaning: >-
       `eventstore_tls` would switch TLS on or off while nodes run. Nodes with and without TLS cannot form one cluster,
       so they cannot change one at a time.
-    remedy: >-
-      Prepare the clients, schedule an outage, and run playbook `full_stop_upgrade`. If the change is a mistake, set
-      `eventstore_tls` back.
 
   tls-differs:
     severity: [inventory]
@@ -2414,8 +2289,6 @@ codes:
     meaning: >-
       Some streams have truncated or soft-deleted events of transactions. Current versions never scavenge these, so they
       stay in `$all`.
-    remedy: >-
-      Scavenge on the old server before the upgrade.
 
   transactions-skipped:
     severity: [upgrade-notice]
@@ -2447,24 +2320,18 @@ codes:
     severity: [refusal]
     meaning: >-
       Playbook `scale` would change the cluster size by more than two nodes in one run.
-    remedy: >-
-      Add or remove two nodes in the inventory, run the playbook, and repeat.
 
   two-masters:
     severity: [preflight]
     meaning: >-
       Nodes would start with another `ClusterSize` than the running nodes have, so that a network partition could cause
       a split brain. It has not happened yet; an actual split brain is [several-masters].
-    remedy: >-
-      To add nodes to a running cluster, use playbook `scale`.
 
   two-services:
     severity: [refusal]
     meaning: >-
       Playbook `take_over` found two running services that use the same database directory. With [second-service], the
       other service is enabled but stopped.
-    remedy: >-
-      Find out from `/gossip` which of the two the cluster knows. Stop and disable the other one.
 
   unexpected-member:
     severity: [unhealthy]
@@ -2572,9 +2439,6 @@ codes:
     severity: [refusal]
     meaning: >-
       Playbook `take_over` found that the node runs with environment variables that the inventory does not have.
-    remedy: >-
-      Add them to `eventstore_environment`, and encrypt secrets with `ansible-vault encrypt_string`. To drop them, add
-      `-e take_over_changes=<cluster name>`.
 
   versions-differ:
     severity: [warning, refusal]
@@ -2611,8 +2475,6 @@ codes:
     severity: [refusal]
     meaning: >-
       Playbook `take_over` must restart the only node, so the database would be unavailable for a few seconds.
-    remedy: >-
-      Choose a suitable time, and confirm with `-e stop_cluster=<cluster name>`.
 
   writes-at-risk:
     severity: [refusal]
@@ -2629,8 +2491,6 @@ codes:
     meaning: >-
       Playbook `scale` or `replace` needs steps during which the cluster can lose no other node, or writes stop. The
       message lists these steps.
-    remedy: >-
-      Choose a quiet time, and confirm with `-e stop_cluster=<cluster name>`.
 
   written-after-delete:
     severity: [refusal, upgrade-notice]
@@ -2644,8 +2504,6 @@ codes:
     severity: [refusal]
     meaning: >-
       The value of `take_over_changes` or `take_over_back` is not the name of this cluster.
-    remedy: >-
-      Check that you use the right inventory, and type the value of `eventstore_cluster_name`.
 
   wrong-option:
     severity: [inventory]
