@@ -103,6 +103,7 @@ class Traits:
     sighup_reloads: bool = False
     # -- administration over HTTP
     unread_in_passwords: str = ""  # a pattern: with such a character no one can log in
+    keeps_old_logins: bool = False  # a process that has been the leader can miss every later change of a user
     stats_of_data_disk: bool = True  # else, on Linux, /stats has the disk of / in its place
     scavenge: str = BY_LOG  # how it is seen whether one runs
     scavenges_any_chunk_size: bool = True
@@ -138,8 +139,8 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
         },
     ),
     ("20.6.1", {"sighup_reloads": True}),
-    ("20.10.5", {"checks_own_chain": True}),
-    ("21.2.0", {"checks_own_chain": False}),
+    ("20.10.5", {"checks_own_chain": True, "keeps_old_logins": True}),
+    ("21.2.0", {"checks_own_chain": False, "keeps_old_logins": False}),
     (
         "21.6.0",
         {
@@ -152,6 +153,8 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ),
     ("21.10.0", {"unread_in_passwords": r"[^\x00-\x7f]", "checks_own_chain": True}),
     ("21.10.0", {"reads_first_index_format": False, "exits_on_first_index_format": True}),
+    ("21.10.1", {"keeps_old_logins": True}),
+    ("21.10.2", {"keeps_old_logins": False}),
     ("21.10.3", {"cluster_dns_in_certificates": True}),
     ("22.10.0", {"scavenge": BY_CURRENT, "scavenge_points": True, "replicates_with_proto3": True}),
     ("23.0.0", {"shows_idle_progress": True, "exits_on_first_index_format": False}),

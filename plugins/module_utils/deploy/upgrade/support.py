@@ -50,6 +50,10 @@ SKIPS_TRANSACTIONS = Defect(
 )
 DEFECTS = (
     SKIPS_TRANSACTIONS,
+    Defect(
+        "a node can accept the old password and rights of a changed or removed user until it restarts",
+        (span("20.10.5", "21.2.0"), span("21.10.1", "21.10.2")),
+    ),
     Defect("its metrics do not show faulted projections", (span("24.10.0", "24.10.5"),)),
     Defect(
         "after appends to several streams at once, a stream can have a wrong last event number or appear not to exist",
