@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import dataclasses
 import json
 import os
@@ -25,7 +26,7 @@ from lab.node.membership import Membership
 from lab.node.modern import truncation
 from lab.node.peers import Connection, Peer
 from lab.node.raft import BallotBox, Kind, Raft, Request, Role, Timing, TruncationNeeded, Unsafe
-from lab.node.streams import Streams
+from lab.node.streams import Streams, to_payload
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import ClusterInfo
@@ -42,6 +43,8 @@ ELECTION = "LAB_ELECTION_S"
 VERIFYING = "LAB_VERIFYING_S"
 DISK_HANGS = "lab-disk-hangs"
 UNWRITTEN_BYTES = 116  # a real writer is one record ahead of its chaser while the disk hangs
+# Seconds between two events of statistics. Up to 5.0, a real node appends one of 16 to 18 kB every 30 s (measured).
+STATISTICS, STATISTICS_BYTES = "LAB_STATISTICS_S", 17_000
 
 
 class NotReady(Exception):
@@ -119,7 +122,21 @@ class Node:
             self._spawn(self._gossip())
         if not self.options.value("SkipDbVerify"):
             self._spawn(self._verify_chunks(self.disk.end // self.disk.chunk_size))
+        if STATISTICS in os.environ and ("WriteStatsToDb" not in self.options or self.options.value("WriteStatsToDb")):
+            self._spawn(self._write_statistics(float(os.environ[STATISTICS])))
         self._drive(lambda: None)
+
+    async def _write_statistics(self, period_s: float) -> None:
+        while True:
+            await asyncio.sleep(period_s)
+            event = {
+                "eventId": str(uuid.uuid4()),
+                "eventType": "$statsCollected",
+                "data": {"x": "0" * STATISTICS_BYTES},
+            }
+            payload = to_payload(f"$stats-{self.raft.me}", json.dumps([event]).encode(), self.disk.chunk_size)
+            with contextlib.suppress(NotReady, WriteTimeout):
+                await self.append(payload)
 
     async def _verify_chunks(self, complete: int) -> None:
         """Verify the chunks that were complete at the start, newest first, while the node already serves."""
