@@ -46,7 +46,7 @@ SERIES = (
     Series("23.10.8", date(2023, 10, 24), is_station=True),
     Series("24.2.0", date(2024, 2, 25)),
     Series("24.6.0", date(2024, 7, 1)),
-    Series("24.10.14", date(2024, 11, 13), is_station=True),
+    Series("24.10.16", date(2024, 11, 13), is_station=True),  # the release notes after 24.10.14 were not read
     Series("25.0.1", date(2025, 3, 24)),
     Series("25.1.4", date(2025, 10, 15)),
     Series("26.0.4", date(2026, 1, 16), is_station=True),

@@ -156,7 +156,8 @@ _CHANGES: tuple[tuple[str, dict[str, t.Any]], ...] = (
     ("21.10.1", {"keeps_old_logins": True}),
     ("21.10.2", {"keeps_old_logins": False}),
     ("21.10.3", {"cluster_dns_in_certificates": True}),
-    ("22.10.0", {"scavenge": BY_CURRENT, "scavenge_points": True, "replicates_with_proto3": True}),
+    ("22.6.0", {"replicates_with_proto3": True}),
+    ("22.10.0", {"scavenge": BY_CURRENT, "scavenge_points": True}),
     ("23.0.0", {"shows_idle_progress": True, "exits_on_first_index_format": False}),
     ("23.6.0", {"encrypted_keys": True}),
     (

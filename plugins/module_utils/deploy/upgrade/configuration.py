@@ -21,6 +21,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.translat
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, starts
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import list_planned_servers
 
+OBEYS_CHUNK_SIZE = "24.6.0"  # by the source; 23.10.8 ignores the option, and 24.10.14 obeys it (measured)
+
 
 def check_upgrade_configuration(
     hosts: t.Mapping[str, MachinePlan], start: Version, ends: t.Iterable[Version]
@@ -42,11 +44,11 @@ def check_upgrade_configuration(
 def check_chunk_sizes(
     version: str, host: str, nodes: t.Sequence[ServicePlan], sizes: t.Sequence[int]
 ) -> t.Iterator[Problem]:
-    """Refuse a ChunkSize that the data do not have: 23.10.8 ignores the option, and 24.10.14 obeys it (measured).
+    """Refuse a ChunkSize that the data do not have, if this version obeys the option.
 
     ``sizes``: those of the chunks of each node; 0 if unknown.
     """
-    for node, size in zip(nodes, sizes) if server_traits.has(version, "24.10.0") else ():
+    for node, size in zip(nodes, sizes) if server_traits.has(version, OBEYS_CHUNK_SIZE) else ():
         planned = starts.compute_effective_options(version, node).value("ChunkSize")
         if size and planned not in (size, space.CHUNK_BYTES):
             yield Problem(

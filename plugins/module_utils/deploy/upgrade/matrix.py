@@ -109,7 +109,7 @@ def _build_rolling_edges(
 ) -> tuple[Edge, ...]:
     """Return the rolling hops from each series of ``starts`` to the series ``to``, with the leader last.
 
-    From 20.x on every guide begins with a follower, and 22.10 and later cannot replicate to 21.10 and older.
+    From 20.x on every guide begins with a follower, and 22.6 and later cannot replicate to 21.10 and older.
     """
     sources = (_GUIDE.format(guide or to),)
     return tuple(
@@ -333,7 +333,10 @@ CROSSINGS: tuple[Crossing, ...] = (
         for limit in clients.list_library_limits("5.0.11", clients.PROTO3)
     ),
     Crossing(
-        span("22.10.0", _ANY), _GUIDE.format("22.10"), note="A leader of 22.10 or later cannot replicate to older nodes"
+        span(clients.PROTO3, _ANY),
+        _GUIDE.format("22.10"),
+        note="A leader of 22.6 or later cannot replicate to older nodes. So a rolling upgrade is final once it has "
+        "moved the leader for the last host: if that host then fails, only a restore goes back",
     ),
     Crossing(
         span("23.6.0", _ANY),

@@ -152,7 +152,8 @@ def _report_unknown_version(silent: t.Sequence[MemberFacts]) -> Problem:
     who = ", ".join(f"{member['name']} ({member['address']})" for member in silent) or "no database node"
     text = f"no upgrade path was planned because these nodes do not report their version: {who}"
     hint = (
-        "Start these nodes, then plan again. If none of their services runs, set the version that they last ran in "
+        "Start these nodes, then try again. If their services already run, wait, because they are probably still "
+        "starting. If none of their services runs, set the version that they last ran in "
         "the extra variable upgrade_from. It is the last part of the directory of their program. If an upgrade was "
         "interrupted, and a node's log shows that it rejects an option of the new version, copy its previous "
         "configuration back, such as database.yaml.4.0.3 to database.yaml"

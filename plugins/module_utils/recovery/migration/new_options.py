@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import CHUNK_BYTES
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.gate import list_names
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.configuration import OBEYS_CHUNK_SIZE
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import ACCEPT
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
     UNCHANGED,
@@ -30,7 +31,6 @@ if t.TYPE_CHECKING:
 PROJECTIONS = "migration-projections"
 # No restart is needed, because the migration stops the new nodes anyway.
 APPLY = Remedy("To apply that", Playbook("site"), Again())
-_OBEYS_CHUNK_SIZE = "24.2.0"  # 23.10.8 ignores the option (measured)
 
 
 def check_options(now: Situation, wish: Wish, projections: t.Sequence[str], log: Listing) -> list[Problem]:
@@ -42,7 +42,7 @@ def _check_chunk_size(new: Cluster, log: Listing) -> t.Iterator[Problem]:
     """A node with another size exits as soon as its log passes that size, which can be long after the switch."""
     size = min(chunk.end - chunk.start for chunk in log.chunks)  # a scavenge merges chunks
     cure = "Remove ChunkSize from the inventory" if size == CHUNK_BYTES else f"Set ChunkSize to {size}"
-    for node in new.nodes if server_traits.has(new.version, _OBEYS_CHUNK_SIZE) else ():
+    for node in new.nodes if server_traits.has(new.version, OBEYS_CHUNK_SIZE) else ():
         given = int(node.options.get("ChunkSize", size))
         if given != size:
             text = f"ChunkSize is {given}, but the old chunks have {size} bytes, so the node would call them corrupt"

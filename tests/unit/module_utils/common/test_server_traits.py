@@ -196,3 +196,8 @@ def test_no_other_module_compares_versions():
 )
 def test_the_search_for_comparisons_finds_them(line):
     assert compared(line)
+
+
+def test_replication_changed_in_22_6() -> None:
+    pairs = [("22.6.0", "21.10.11"), ("22.10.5", "22.6.0"), ("21.10.11", "22.6.0")]
+    assert [server_traits.can_replicate(*pair) for pair in pairs] == [False, True, True]

@@ -29,8 +29,10 @@ LOGS = {
     "2027-01-01/a-cluster-node.log": as_text("Normal", "10.9.0.9"),  # the eighth day
     "2027-01-08/a-cluster-node.log": as_text("Normal", "10.9.0.1") * 2 + as_text("Secure", "10.9.0.2"),
     "a-cluster-node/log20270108.json": as_json("Secure", "10.9.0.3"),
+    "a-cluster-node/log-err20270108.json": as_json("Secure", "10.9.0.9"),
+    "b-cluster-node/log.json": as_json("Secure", "10.9.0.6"),  # of 20.6 to 21.6
 }
-LOGGED = [("10.9.0.1", False), ("10.9.0.2", True), ("10.9.0.3", True)]
+LOGGED = [("10.9.0.1", False), ("10.9.0.2", True), ("10.9.0.3", True), ("10.9.0.6", True)]
 SOCKETS = "Established 10.0.0.1:1115 10.9.0.4:5|Established 10.0.0.1:2113 10.9.0.5:5|Established [::1]:7 [::1]:1113"
 
 
@@ -55,6 +57,6 @@ def test_a_log_that_cannot_be_read_is_reported_as_not_checked(monkeypatch: pytes
 
 def test_linux_reads_the_same_logs(tmp_path: Path) -> None:
     for name, content in LOGS.items():
-        (tmp_path / name).parent.mkdir()
+        (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).write_bytes(content)
     assert [(client["address"], client["has_tls"]) for client in clients.find_on_host(1, tmp_path)] == LOGGED

@@ -34,7 +34,8 @@ DISCOVERY = (
 LOG_DAYS = 7
 TAIL_BYTES = 64 * 1024 * 1024  # of each file
 # Wildcards for a directory and its files: up to 5.x there is a directory for each day, and later one for each node.
-LOG_FILES = {"????-??-??": ("*-node.log", "*-node.json"), "*-node": ("log2*.json",)}
+# 20.6 to 21.6 write only log.json, which sorts before the daily files that replace it, such as log20270108.json.
+LOG_FILES = {"????-??-??": ("*-node.log", "*-node.json"), "*-node": ("log[.2]*json",)}
 _REMOTE = rb"([0-9A-Fa-f.:\[\]]+):\d+"
 # As text, and as the JSON of 5.0 and later.
 _ACCEPTED = re.compile(

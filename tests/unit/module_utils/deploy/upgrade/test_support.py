@@ -93,7 +93,7 @@ def test_a_routine_check_names_a_vulnerability_that_no_release_fixes(monkeypatch
 
 def test_a_supported_series_is_not_left_for_a_defect_that_it_fixes() -> None:
     (problem,) = support.find_known_defects(Version.parse("24.10.13"), date(2026, 5, 1))
-    assert problem.hint == "Upgrade to 24.10.14"
+    assert problem.hint == "Upgrade to 24.10.16"
 
 
 def list_releases() -> t.Iterator[Version]:
