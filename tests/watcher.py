@@ -210,10 +210,16 @@ class Writer:
             return False
 
 
-def find_longest_pause(writers: t.Iterable[Writer]) -> float:
-    """Return the longest time in which none of these writers had an event acknowledged."""
+def locate_longest_pause(writers: t.Iterable[Writer]) -> tuple[float, float]:
+    """Return the start and the end of the longest time in which none of these writers had an event acknowledged."""
     times = sorted(moment for writer in writers for pause in writer.pauses for moment in pause)
-    return max((later - earlier for earlier, later in zip(times, times[1:])), default=0.0)
+    return max(zip(times, times[1:]), key=lambda pause: pause[1] - pause[0], default=(0.0, 0.0))
+
+
+def find_longest_pause(writers: t.Iterable[Writer]) -> float:
+    """Return the seconds of that time."""
+    began, ended = locate_longest_pause(writers)
+    return ended - began
 
 
 def trusting(folder: Path) -> ssl.SSLContext:

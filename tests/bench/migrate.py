@@ -8,6 +8,7 @@ nothing. ``--once`` only compares one outage with its estimate.
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import json
 import os
@@ -26,7 +27,7 @@ sys.path[:0] = [str(ROOT), str(ROOT / "collections")]
 
 from tests.doubles.hosts.company import DEPENDS, in_a_box, machine, on, run
 from tests.lab_site import wait_for
-from tests.watcher import Writer
+from tests.watcher import Writer, locate_longest_pause
 
 OLD = {f"old{number}": f"192.168.1.2{number}" for number in (1, 2, 3)}
 NEW = {f"new{number}": f"192.168.1.1{number}" for number in (1, 2, 3)}
@@ -187,7 +188,7 @@ def reset() -> None:
 
 
 def watch(title: str, switch: t.Callable[[], str | None], *, is_due: bool = True) -> Outage:
-    """Return the longest pause of a client's writes. ``is_due``: a preparation has to come first."""
+    """Return the longest pause of the clients' writes. ``is_due``: a preparation has to come first."""
     if is_due:
         play("migrate")
     on_each({**OLD, **NEW}, "true")  # the operator has logged in before
@@ -198,17 +199,21 @@ def watch(title: str, switch: t.Callable[[], str | None], *, is_due: bool = True
             samples.append((time.monotonic(), count_cpu_s()))
             return super()._append(address, event_id)
 
-    with Client([f"{ip}:2113" for ip in (*OLD.values(), *NEW.values())]) as writer:
-        wait_for(lambda: writer.acknowledged)
+    addresses = [f"{ip}:2113" for ip in (*OLD.values(), *NEW.values())]
+    with contextlib.ExitStack() as running:
+        # One for each node: 5.0.11 may never answer a request that arrives just before it becomes master.
+        writers = [running.enter_context(Client([address])) for address in addresses]
+        wait_for(lambda: any(writer.acknowledged for writer in writers))
         estimate = re.search(r"Expected outage: about (\d+) (s|min)", switch() or "")
-        before = len(writer.acknowledged)
-        wait_for(lambda: len(writer.acknowledged) > before + 20)
-    began, ended = max(writer.pauses, key=lambda pause: pause[1] - pause[0])
+        before = sum(len(writer.acknowledged) for writer in writers)
+        wait_for(lambda: sum(len(writer.acknowledged) for writer in writers) > before + 20)
+    began, ended = locate_longest_pause(writers)
+    lost = sum(len(writer.lost(f"{NEW['new1']}:2113")) for writer in writers)
     used = [cpu_s for at, cpu_s in samples if began <= at <= ended]
     starts = on_each(NEW, "systemctl show --value -p ExecMainStartTimestampMonotonic es-new-database")
     server_s = ended - statistics.median(map(int, starts)) / 10**6
     expected_s = int(estimate[1]) * (60 if estimate[2] == "min" else 1) if estimate else 0
-    outage = Outage(ended - began, used[-1] - used[0], len(writer.lost(f"{NEW['new1']}:2113")), server_s, expected_s)
+    outage = Outage(ended - began, used[-1] - used[0], lost, server_s, expected_s)
     parts = f"{server_s:4.1f} s of it for the server's start, {outage.cpu_s:5.1f} CPU s"
     print(f"{title:28}  outage {outage.seconds:5.1f} s, {parts}, {outage.lost} events lost", flush=True)
     if estimate:
