@@ -7,6 +7,7 @@ import typing as t
 from types import SimpleNamespace
 
 import pytest
+from ansible.errors import AnsibleError
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports import overview, summary
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import progress
@@ -133,3 +134,21 @@ def test_a_trial_cluster_is_not_taken_for_the_live_one() -> None:
 def test_both_clusters_run_until_the_first_preparation(group: str) -> None:
     text, is_healthy = show(group, old=RUNS, new=RUNS)
     assert (is_healthy, "igration" in text) == (True, False)
+
+
+def test_the_vault_of_the_other_cluster_is_not_needed() -> None:
+    class Locked(dict[str, object]):
+        def __missing__(self, _host: str) -> object:
+            raise AnsibleError("Attempting to decrypt but no vault secrets found")
+
+    variables = {
+        "eventstore_inventory_group": "new",
+        "groups": {"all": ["old", "new"], "old": ["old"], "new": ["new"]},
+        "hostvars": Locked(new={"eventstore_migrate_from": "old"}),
+        "ansible_play_hosts_all": ["new"],
+    }
+    plan = {"cluster_name": "orders26", "hosts": {"new": {}}}
+    action = SimpleNamespace(variables=variables, plan=plan, resolve=lambda value: value)
+    looks = {"new": {"nodes": [{"name": "database", **in_phase("finished", RUNS)}]}}
+    shown = add_migration(action, pages.healthy(), looks)
+    assert (shown["healthy"], shown["unchecked"][-1].endswith(" on old")) == (True, True)
