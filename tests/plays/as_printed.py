@@ -2,7 +2,7 @@
 """Follows the guides on hosts with systemd and OpenSSH, as an operator without root on the controller.
 
 Each command is read from its document, and runs in a shell on a terminal, so password prompts are real. The reader
-supplies only what a document cannot: the package, its checksum, the passwords, and the times of the incident.
+supplies only what a document cannot: the packages, checksums, passwords, and the times of the incident.
 A story that follows one of the six chapters of the manual takes them from a ``Chapter``, so that it can forget none.
 
 ``test_readme.py`` runs this in a box. Arguments: a story, and optionally a virtual environment with another Ansible.
@@ -34,12 +34,14 @@ from tests.doubles.hosts.company import (
     run,
     serve_storage,
 )
+from tests.doubles.hosts.signed_repository import add_repository, publish
 from tests.plays.migration_story import follow_migration_guide
 from tests.plays.reader import PASSWORDS, Chapter, Reader, read_blocks, read_commands
 
 DEPLOY = (ROOT / "docs/docsite/rst/guide_deploy.rst").read_text(encoding="utf-8")
 REPOSITORY = (ROOT / "docs/docsite/rst/guide_repository.rst").read_text(encoding="utf-8")
 UNDO = (ROOT / "docs/docsite/rst/guide_undo.rst").read_text(encoding="utf-8")
+UPGRADE = "26.1.2"  # of the chapter on daily operation
 VAULT_FILE = {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # in place of -J, as the chapter on deploying advises
 
 
@@ -110,16 +112,26 @@ def install_collection(reader: Reader, chapter: Chapter) -> None:
         assert "was installed successfully" in reader.enter(command)
 
 
-def deploy(reader: Reader, chapter: Chapter, *, with_dry_run: bool = False) -> str:
-    """Follow the chapter on deploying until the cluster runs, and return the command that runs site."""
-    reader.save_inventory("hosts.yml", chapter.take("# hosts.yml"))
+def deploy(reader: Reader, chapter: Chapter, *, is_careless: bool = False) -> str:
+    """Follow the chapter on deploying until the cluster runs, and return the command that runs site.
+
+    A careless reader forgets the vendor's repository at first, and then makes a dry run.
+    """
+    reader.write("hosts.yml", chapter.take("# hosts.yml"))
     reader.type_passwords(chapter.take("vault_admin_password:"))
     for words in ("mkdir", "ansible-vault create", "new_ca", "ansible-vault encrypt"):
         reader.enter(chapter.take(words))
-    dry_run, site = chapter.take("--check"), chapter.take(".site ")
-    if with_dry_run:
-        reader.enter(dry_run)
+    site = chapter.take(".site ")
+    if is_careless:
+        assert "Add the repository with this version" in " ".join(reader.enter(site, status=2).split())
+    chapter.skip("setup.deb.sh", "it needs the internet; a local signed repository takes the vendor's place")
+    publish(yaml.safe_load(read_inventory())["eventstore"]["vars"]["eventstore_version"], UPGRADE)
+    add_repository(ADDRESSES)
+    if is_careless:
+        reader.enter(f"{site} --check --diff")
     check_deployment(reader.enter(site))
+    for host in ADDRESSES:
+        assert "kurrentdb" not in on(host, "dpkg-query --show"), "the package is only unpacked"
     return site
 
 
@@ -136,9 +148,11 @@ def offer_update() -> None:
 
 
 def operate(reader: Reader, chapter: Chapter) -> None:
-    """Change an option, restart the nodes, move the leader and patch the hosts."""
-    assert "3 of 3 nodes in sync" in reader.enter(chapter.take(".status "))
-    reader.write("group_vars/all.yml", chapter.take("eventstore_database_options"))
+    """Change an option, restart and upgrade the nodes, move the leader and patch the hosts."""
+    status = reader.enter(chapter.take(".status "))
+    assert "3 of 3 nodes in sync" in status
+    assert "known-defect" not in status
+    reader.add_to_inventory(chapter.take("eventstore_database_options"))
     reader.enter(chapter.take(".site "))
     drift = chapter.take(".drift ")
     assert "StreamInfoCacheCapacity" in reader.enter(drift, status=2)
@@ -147,6 +161,13 @@ def operate(reader: Reader, chapter: Chapter) -> None:
         reader.enter(chapter.take(words))
         assert not before & read_node_pids()
     reader.enter(drift)
+
+    reader.enter("ansible-playbook eventstore.cluster.backup -i hosts.yml")
+    reader.edit("hosts.yml", "26.0.4", UPGRADE)
+    for words in ("--check", f"upgrade_accept={UPGRADE}"):
+        reader.enter(chapter.take(words))
+    for node in NODES:
+        assert json.loads(request(node, "/info")[1])["dbVersion"].startswith(UPGRADE)
 
     reader.enter(chapter.take("move_leader_to=es2"))
     assert json.loads(request(NODES[1], "/info")[1])["state"] == "leader"
@@ -165,13 +186,12 @@ def follow_first_chapters(venv: str) -> None:
     install_collection(reader, requirements)
     requirements.skip("eventstore_rclone_archive", "the story 'repository' uses it")
 
-    site = deploy(reader, deploying, with_dry_run=True)
+    site = deploy(reader, deploying, is_careless=True)
     assert re.findall(r"changed=(\d+)", reader.enter(site)) == ["0"] * 3
     reader.enter(deploying.take(".users "))
     reader.enter(deploying.take(".status "))
     assert "orders" in (HOME / "orders.html").read_text()
 
-    # Not before the deployment, because with pipelining there are no temporary files that it could leave behind.
     reader.write("ansible.cfg", requirements.take("[defaults]"))
     reader.environment |= {**VAULT_FILE, "ANSIBLE_BECOME_PASSWORD_FILE": "sudo-password"}
     operate(reader, operation)
@@ -194,6 +214,7 @@ def deploy_staging(reader: Reader) -> None:
         "eventstore_clone_of": "orders",
         "eventstore_admin_password": "secret-of-staging",
     }
+    add_repository(["jump"])
     reader.write("staging.yml", yaml.safe_dump(inventory))
     reader.write("orders.vault.yml", f"clone_password: {PASSWORDS['admin']}\n")
     reader.enter("ansible-vault encrypt orders.vault.yml && ansible-playbook eventstore.cluster.site -i staging.yml")
@@ -231,25 +252,17 @@ def supply_rclone() -> dict[str, str]:
     return variables | {"eventstore_rclone_archive_checksum": f"sha256:{run('sha256sum', path)[:64]}"}
 
 
-def follow_repository_guide(venv: str) -> None:
-    """Deploy, back up to a repository, and rehearse a restore. The box has no AWS, so the remote is WebDAV."""
-    reader, chapter = Reader(Company(), venv), Chapter("guide_repository")
-    # The test's client needs the HTTP API.
-    reader.write("group_vars/all/client.yml", "eventstore_database_options: {EnableAtomPubOverHttp: true}")
-    deploy(reader, Chapter("guide_deploy"))
+def back_up(reader: Reader, chapter: Chapter) -> None:
+    """Add a repository to the cluster of hosts.yml, and make the first backup. The box has no AWS, so it is WebDAV."""
     reader.environment |= VAULT_FILE
-    chapter.skip("s3:ListBucket", "only AWS can apply this policy")
-    chapter.skip("repository_as_of", "WebDAV keeps no versions; test_deleted_bucket.py uses the option on S3")
-
+    reader.add_to_inventory(chapter.take("eventstore_backup_repository"))
+    reader.add_to_inventory(chapter.take("eventstore_backup_drill_dir"))
     storage = {**serve_storage(HOME.with_name("storage")), "bearer_token": "secret-of-the-storage"}
     own = {"eventstore_backup_remotes": {"store": storage}, "vault_backup_passphrase": "secret-of-the-backups"}
-    variables = yaml.safe_load(chapter.take("eventstore_backup_repository")) | own | supply_rclone()
-    reader.write("group_vars/all/backup.yml", yaml.safe_dump(variables))
-    reader.write("group_vars/all/drill.yml", chapter.take("eventstore_backup_drill_dir"))
+    for host in (*ADDRESSES, "staging1"):  # these override the inventory's
+        reader.write(f"host_vars/{host}.yml", yaml.safe_dump(own))
+    reader.add_to_inventory(yaml.safe_dump(supply_rclone()))
     reader.enter(chapter.take(".site "))
-    check_leftovers("/etc/eventstore/repository.json")
-    found = run("grep", "-rl", "--devices=skip", "secret-of-", HOME).split()
-    assert sorted(found) == [str(HOME / name) for name in ("group_vars/all/backup.yml", "typed", "vault-password")]
 
     append("order-17", "OrderPlaced", {})
     reader.enter(chapter.take(".backup "))
@@ -257,10 +270,34 @@ def follow_repository_guide(venv: str) -> None:
     assert any(on(host, "find /srv -path '/srv/drill/*' -name 'chunk-*'") for host in ADDRESSES)
     assert "restore_until can be" in reader.enter(chapter.take(".backups "))
     assert "Last off-site copy" in reader.enter(chapter.take(".status "))
+
+
+def follow_repository_guide(venv: str) -> None:
+    """Deploy, back up to a repository, and rehearse a restore."""
+    reader, chapter = Reader(Company(), venv), Chapter("guide_repository")
+    # The test's client needs the HTTP API. Only without pipelining are there temporary files that could stay behind.
+    own = {"eventstore_database_options": {"EnableAtomPubOverHttp": True}, "ansible_pipelining": False}
+    reader.write("group_vars/all.yml", yaml.safe_dump(own))
+    deploy(reader, Chapter("guide_deploy"))
+    chapter.skip("s3:ListBucket", "only AWS can apply this policy")
+    chapter.skip("repository_as_of", "WebDAV keeps no versions; test_deleted_bucket.py uses the option on S3")
+
+    back_up(reader, chapter)
+    check_leftovers("/etc/eventstore/repository.json")
+    found = run("grep", "-rl", "--devices=skip", "--exclude-dir=host_vars", "secret-of-", HOME).split()
+    assert sorted(found) == [str(HOME / name) for name in ("typed", "vault-password")]
+
     deploy_staging(reader)
     reader.enter(chapter.take(".clone "))
     assert read_types(f"{JUMP}:2113", "secret-of-staging") == {"OrderPlaced"}
     chapter.check_finished()
+
+
+def migrate_and_back_up(venv: str) -> None:
+    """Follow the chapter on migrating, and then the one on the repository, to which it leads."""
+    reader = Reader(Company(), venv)
+    follow_migration_guide(reader)
+    back_up(reader, Chapter("guide_repository"))
 
 
 def follow_undo_guide(venv: str) -> None:
@@ -294,7 +331,7 @@ STORIES = {
     "undo": follow_undo_guide,
     "repository": follow_repository_guide,
     "deployment": follow_first_chapters,
-    "migration": follow_migration_guide,
+    "migration": migrate_and_back_up,
 }
 
 if __name__ == "__main__":

@@ -5,11 +5,13 @@ from __future__ import annotations
 
 import json
 import re
+import typing as t
 import uuid
 
 import yaml
 
 from tests.doubles.hosts.company import ADDRESSES, HERE, HOME, Company, machine, on, run
+from tests.doubles.hosts.signed_repository import add_repository, publish
 from tests.plays.reader import PASSWORDS, Chapter, Reader
 
 OLD_VERSION = "4.1.4"
@@ -61,11 +63,11 @@ def render_tcp_inventory(reader: Reader, inventory: str, variables: str) -> None
     assert (options["NodeTcpPort"], options["DisableExternalTcpTls"]) == (1113, True)
 
 
-def follow_migration_guide(venv: str) -> None:
-    chapter, reader = Chapter("guide_migrate"), Reader(Company(), venv)
+def follow_migration_guide(reader: Reader) -> None:
+    chapter = Chapter("guide_migrate")
 
-    def enter(words: str, status: int = 0) -> str:
-        return " ".join(reader.enter(chapter.take(words), status).split())
+    def enter(words: str, status: int = 0, *, warns: t.Sequence[str] = ()) -> str:
+        return " ".join(reader.enter(chapter.take(words), status, warns=warns).split())
 
     reader.write("hosts.yml", listed := chapter.take("# hosts.yml"))
     old_hosts = {name: host["ansible_host"] for name, host in yaml.safe_load(listed)["old"]["hosts"].items()}
@@ -75,7 +77,9 @@ def follow_migration_guide(venv: str) -> None:
     reader.type_passwords(chapter.take("eventstore_admin_password:").replace("…", PASSWORDS["admin"], 1))
     for words in ("mkdir", "ansible-vault create"):
         enter(words)
-    reader.save_inventory("new.yml", inventory := chapter.take("# new.yml"))
+    reader.write("new.yml", inventory := chapter.take("# new.yml"))
+    publish(yaml.safe_load(inventory)["new"]["vars"]["eventstore_version"])
+    add_repository(ADDRESSES)
     render_tcp_inventory(reader, inventory, chapter.take("EnableExternalTcp"))
     for words in (".adopt ", ".take_over ", ".certificates ", "ansible-vault encrypt", ".site "):
         enter(words)
@@ -105,6 +109,12 @@ def follow_migration_guide(venv: str) -> None:
     for name in old_hosts:
         assert on(name, "ss -Hltn sport = :2113") == ""
         assert on(name, "find /var/lib/eventstore -name writer.chk")
+
+    group, _vars, schedule = chapter.take("in place of new").splitlines()
+    reader.edit("new.yml", "\nnew:", f"\n{group}")
+    reader.edit("new.yml", "    eventstore_migrate_from: old", schedule)
+    enter("mv new.yml")
+    assert "Next backup" in enter(".site ")
     for playbook in ("upgrade_plan", "rolling_upgrade", "stop", "backup_import", "restore"):
         chapter.skip(f".{playbook} ", "it needs a cluster of 21.10, which integration/hosts/test_old_cluster.py has")
     chapter.check_finished()

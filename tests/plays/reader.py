@@ -9,6 +9,7 @@ import pty
 import re
 import subprocess
 import textwrap
+import typing as t
 
 from tests.doubles.callback_plugins.played import record_playbooks
 from tests.doubles.hosts.company import ADDRESSES, DOMAIN, HOME, JUMP, OPERATOR, ROOT, SUDO_PASSWORD, Company
@@ -27,6 +28,18 @@ def read_blocks(guide: str, language: str) -> list[str]:
 def read_commands(guide: str) -> list[str]:
     """Return the shell commands of a guide, with their continuation lines and without sample output."""
     return re.findall(r"^\$ (.*(?:\n +.*)*)", "\n".join(read_blocks(guide, "console")), re.MULTILINE)
+
+
+def add_variables(inventory: str, variables: str) -> str:
+    """Paste variables below those of an inventory's group, as a reader would: a repeated key stays repeated."""
+    assert inventory.count("\n  hosts:") == 1
+    return inventory.replace("\n  hosts:", f"\n{textwrap.indent(variables.strip(), '    ')}\n  hosts:")
+
+
+def list_warnings(output: str) -> list[str]:
+    """Return each warning in Ansible's output as one line. Ansible wraps a long one on a terminal."""
+    found = re.findall(r"^\[[A-Z ]*WARNING\]:.*(?:\n[^\n[].*)*", output, re.MULTILINE)
+    return [" ".join(warning.split()) for warning in found]
 
 
 class Chapter:
@@ -83,12 +96,23 @@ class Reader:
         _path, checksum = self.company.package(version, "files")
         self.write(name, text.replace("sha256:…", checksum))
 
+    def edit(self, name: str, old: str, new: str) -> None:
+        text = (HOME / name).read_text()
+        assert text.count(old) == 1, old
+        self.write(name, text.replace(old, new))
+
+    def add_to_inventory(self, variables: str) -> None:
+        self.write("hosts.yml", add_variables((HOME / "hosts.yml").read_text(), variables))
+
     def type_passwords(self, text: str) -> None:
         """Fill in the passwords of a printed vault, as what the reader types into the next editor."""
         self.write("typed", re.sub(r'(vault_(\w+)_password: ")…', lambda found: found[1] + PASSWORDS[found[2]], text))
 
-    def enter(self, command: str, status: int = 0) -> str:
-        """Run a command, answer its prompts, check its exit status, and return its output, which has no password."""
+    def enter(self, command: str, status: int = 0, *, warns: t.Sequence[str] = ()) -> str:
+        """Run a command, answer its prompts, check its exit status, and return its output, which has no password.
+
+        Any warning of Ansible is a failure, unless it has the words of an entry of ``warns``.
+        """
         print(f"$ {command}", flush=True)
         record_playbooks(command)
         keyboard, terminal = pty.openpty()
@@ -115,5 +139,7 @@ class Reader:
         text = output.decode().replace("\r", "")
         print(text, flush=True)
         assert shell.returncode == status, command
-        assert re.findall(r"secret-of-|REDACTED|DEPRECATION|reserved name", text) == [], command
+        assert re.findall(r"secret-of-|REDACTED", text) == [], command
+        unexpected = [warning for warning in list_warnings(text) if not any(words in warning for words in warns)]
+        assert unexpected == [], command
         return text

@@ -20,6 +20,7 @@ import yaml
 
 from tests.doubles.hosts.company import ROOT, in_a_box
 from tests.plays.as_printed import STORIES
+from tests.plays.reader import list_warnings
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")
 
@@ -66,7 +67,7 @@ def test_the_collection_installs_and_its_playbooks_work_from_another_directory(t
 
     # README's machines do not exist, so its playbooks are only loaded. render connects to no machine.
     playbooks = {command[1]: command for command in find_commands("ansible-playbook") if ".cluster." in command[1]}
-    assert {name.rpartition(".")[2] for name in playbooks} == {"site", "adopt", "upgrade_plan"}
+    assert {name.rpartition(".")[2] for name in playbooks} == {"site", "adopt", "upgrade_plan", "rolling_upgrade"}
     for command in playbooks.values():
         succeed([*command, "--syntax-check"], tmp_path)
     succeed(render, tmp_path)
@@ -76,10 +77,15 @@ def test_the_collection_installs_and_its_playbooks_work_from_another_directory(t
     assert manager["ClusterDns"] == "orders.example.net"
 
 
+def test_a_story_finds_each_kind_of_warning() -> None:
+    output = "ok: [es1]\n[WARNING]: Found duplicate\nmapping key\n[DEPRECATION WARNING]: old\n\nTASK [Check]\n"
+    assert list_warnings(output) == ["[WARNING]: Found duplicate mapping key", "[DEPRECATION WARNING]: old"]
+
+
 @pytest.mark.slow  # minutes each; the first test and test_first_deployment.py are the fast ones
 @pytest.mark.parametrize("story", STORIES)
 def test_the_commands_work_as_printed(story: str) -> None:
-    if story == "repository" and not shutil.which("rclone"):
+    if story in ("repository", "migration") and not shutil.which("rclone"):
         pytest.skip("needs rclone")
     status = in_a_box("-m", "tests.plays.as_printed", story)
     if status == 77:

@@ -21,6 +21,7 @@ OTHER_PAGES = [
         "docs/docsite/index.rst",
         "docs/server_advice.rst",
         "changelogs/older_porting_guide.rst",
+        "changelogs/releases.rst",
         "tests/bench/README.rst",
     )
 ]
@@ -132,7 +133,7 @@ def test_the_command_for_an_incident_is_on_the_first_screen_of_a_linked_section(
 
 
 def test_the_table_of_releases_has_the_commits_that_the_tests_use() -> None:
-    section = "\n".join(read_sections("docs/docsite/rst/guide_requirements.rst")["pinning-a-release"])
+    section = (ROOT / "changelogs/releases.rst").read_text(encoding="utf-8")
     listed = dict(re.findall(r"^(\d+\.\d+\.\d+) +``(\w+)``$", section, re.MULTILINE))
     releases = {version: commit for version, commit in COMMITS.items() if not version.endswith("-dev")}
     assert {version: listed.get(version, "")[: len(commit)] for version, commit in releases.items()} == releases

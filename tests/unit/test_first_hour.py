@@ -9,6 +9,7 @@ import subprocess
 import sys
 import textwrap
 import typing as t
+from collections import Counter
 from pathlib import Path
 
 import pytest
@@ -76,6 +77,15 @@ def test_the_guide_leads_from_the_installation_to_a_changed_password() -> None:
     commands = re.findall(r"^ +\$ (ansible-galaxy|ansible-playbook (?!\S+remove)\S+)", text, re.MULTILINE)
     steps = list(dict.fromkeys(command.rpartition(".")[2] for command in commands))
     assert steps[:4] == ["ansible-galaxy", "certificates", "site", "users"]
+
+
+def test_the_variables_of_the_chapters_add_up_to_one_inventory() -> None:
+    names = []
+    for chapter in ("requirements", "deploy", "options", "repository"):
+        text = (ROOT / f"docs/docsite/rst/guide_{chapter}.rst").read_text("utf-8")
+        names += re.findall(r"^ +((?:eventstore|ansible)_\w+):", text, re.MULTILINE)
+    assert {"eventstore_version", "eventstore_backup_drill_dir", "ansible_pipelining"} <= set(names)
+    assert [name for name, count in Counter(names).items() if count > 1] == []
 
 
 def test_the_dashboard_has_the_words_of_the_guides() -> None:

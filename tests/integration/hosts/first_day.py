@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""An operator deploys the quick start's inventory from the installed tarball, and follows the printed remedies."""
+"""An operator deploys the manual's inventory from the installed tarball, and follows the printed remedies."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ RUNTIME = '#!/bin/sh\n/sbin/ldconfig -p | grep -q libicuuc || exit 134\nexec /us
 
 
 class Operator:
-    """Has saved the quick start's inventory for the first ``count`` hosts, and has created the certificates."""
+    """Has saved the manual's inventory, with a file as the server, for ``count`` hosts, and has made certificates."""
 
     def __init__(self, count: int, **variables: object) -> None:
         self.company, self.hosts = Company(), list(ADDRESSES)[:count]
@@ -38,8 +38,8 @@ class Operator:
         package = run(*build, "--version", self.group["vars"]["eventstore_version"], "--output", HOME / "files")
         self.company.write(".ssh/config", "User deploy\nStrictHostKeyChecking accept-new\n")
         secrets = {name: f"a-long-{name}" for name in re.findall(r"{{ (vault_\w+) }}", DEPLOY + REPOSITORY)}
-        self.set(eventstore_archive_checksum=checksum(package.strip()), ansible_become_password=SUDO_PASSWORD)
-        self.set(**secrets, **variables)
+        self.set(eventstore_archive=package.strip(), eventstore_archive_checksum=checksum(package.strip()))
+        self.set(ansible_become_password=SUDO_PASSWORD, **secrets, **variables)
         self.play("certificates", "-e", "new_ca=true")
 
     def set(self, **variables: object) -> None:

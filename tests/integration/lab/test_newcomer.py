@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import shutil
@@ -72,9 +73,31 @@ def test_the_tour_keeps_every_order_and_its_client_would_notice_a_loss(sources: 
     run("sed -i 1s/./x/ .lab/tour/acknowledged.txt && lab/client count", sources, exit_code=1)
 
 
-@pytest.mark.slow  # tests/plays/test_site.py deploys the same cluster
-def test_plain_molecule_test_passes(sources: Path) -> None:
-    assert "Read the event from each node" in run("molecule test", sources)
+@pytest.mark.slow  # tests/plays deploys and upgrades the same cluster
+def test_the_four_uses_at_the_top_of_the_readme_work_as_printed(sources: Path) -> None:
+    top = (ROOT / "README.md").read_text("utf-8").partition("\n## ")[0]
+    commands = re.findall(r"(?:^    (?=\w)|`(?=ansible-playbook ))([^`\n]+)", top, re.MULTILINE)
+    install, site, condition, build, upgrade, molecule, _these_tests = commands
+
+    def enter(command: str) -> str:
+        return run(f"{install}\n{command}", sources)
+
+    assert "has quorum, 3 of 3 nodes in sync" in enter(site)
+    assert set(re.findall(r"changed=(\d+)", enter(site))) == {"0"}
+
+    followers = []
+    for number in (1, 2, 3):
+        info = json.loads(run(f"curl -sS --noproxy '*' http://127.0.0.1{number}:2113/info", sources))
+        if info["state"] == "slave":
+            followers.append(f"node{number}")
+    assert len(followers) == 2
+    assert sorted(re.findall(r"(node\d) is a follower", enter(condition))) == followers
+
+    enter(build)
+    enter(upgrade)
+    assert run("curl -sS --noproxy '*' 'http://127.0.0.1[1-3]:2113/info'", sources).count('"3.9.4.0"') == 3
+
+    assert "Read the event from each node" in enter(molecule)
     assert not (sources / ".lab/molecule").exists()
 
 
