@@ -31,10 +31,9 @@ if t.TYPE_CHECKING:
     import ssl
 
 SWEEP_S = 2.0
-# Measured: on 23.10.6 to 26.1.0 while nothing else kept the machine busy, on 3.4.0 and 4.1.4 under writes.
-COST = "writes pause for one election: {} in measurements. Clients without retries notice it"
-RESIGN_COST = COST.format("0.3 to 2.2 s, but up to 95 s on overloaded hosts,")
-RESTART_COST = COST.format("0.4 to 5.5 s")
+# docs/docsite/rst/testing.rst has the measurements.
+RESIGN_COST = "writes pause for one election: a few seconds, or longer on overloaded hosts. Clients must retry"
+RESTART_COST = "writes pause for one election: several seconds. Clients must retry"
 
 
 def list_database_nodes(endpoints: t.Sequence[t.Any]) -> list[view.Target]:
