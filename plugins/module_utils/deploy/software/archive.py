@@ -27,7 +27,7 @@ from urllib.parse import urlsplit
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import has_credentials
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import parse_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_newer, parse_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import executables
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.software import package as deb
 
@@ -41,6 +41,7 @@ REFUSED = (
 MAX_LINK_HOPS = 40  # as Linux
 _REPACK = "Unpack it, and pack its files as tar.gz or zip"
 _USE_TAR = ". Up to 5.0, use the vendor's tar file, because its packages keep the program in /usr/bin"
+_FIRST_IN_NUGET = "26.0.0"
 _NUGET = "https://packages.kurrent.io/public/kurrent-latest/nuget/kurrentdb"
 # The server's directory in the vendor's Chocolatey packages: eventstoredb-24.10.6-ee-windows.x64. Its tar archives
 # for Linux are assumed to follow that pattern.
@@ -235,7 +236,7 @@ def open_archive(path: str, package: str = "") -> t.Iterator[Archive]:
 def _advise_zip(version: str) -> str:
     """Say where the zip file for Windows is. From 26.0 on, the vendor publishes it only inside a NuGet package."""
     release = parse_release(version)
-    if not release or release.major < 26:
+    if not release or is_newer(_FIRST_IN_NUGET, version):
         return "Use the vendor's zip file for Windows"
     package = f"kurrentdb.{release}.nupkg"
     download, extract = f"curl -fLO {_NUGET}/{release}/{package}", f"unzip -p {package} '*.zip'"
