@@ -205,6 +205,17 @@ ca_files:
   elements: str
   sample: [/etc/eventstore/certs/ca/ca.crt]
   version_added: 2.3.0
+lost_home:
+  description: Internal. The home directory of the services' account if it has to be created again, otherwise empty.
+  returned: on Linux
+  type: str
+  version_added: 2.12.0
+start_faults:
+  description: Internal. The problems that would keep a running server from starting again.
+  returned: on Linux
+  type: list
+  elements: dict
+  version_added: 2.12.0
 has_other_node:
   description: Whether a database node that is not one of the planned services listens on a planned port.
   returned: on Linux

@@ -226,6 +226,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
         find_full_disks,
         inspect_nodes,
     )
+    from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.checks.restarts import find_start_faults
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.reading import read_record
     from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import follow_configs
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import lost_log
@@ -249,10 +250,11 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
             node["replicated_until"] = date_replicas(voters[node["name"]], params["replicas"])
     # A node that runs reports its own disk.
     down = [node for node, seen in zip(nodes, inspected) if not seen["running"] or seen.get("reason")]
+    problems = [*find_second_services(nodes), *find_full_disks(down), *(find_start_faults(record) if record else ())]
     return {
         **({"deployed": record} if record else {}),
         "changed": False,
-        "problems": [problem.facts() for problem in (*find_second_services(nodes), *find_full_disks(down))],
+        "problems": [problem.facts() for problem in problems],
         "lost_logs": [lost._asdict() for node in nodes for lost in lost_log.find_of_node(node["config"])],
         "nodes": inspected,
         "noted": read_notes(nodes) if inspected else {},

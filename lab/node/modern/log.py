@@ -30,9 +30,12 @@ class Log:
     def __init__(self, series: Series) -> None:
         self._series = series
         self._folder: Path | None = None
+        self._hidden: t.Container[str] = ()
 
     def open(self, options: t.Mapping[str, t.Any]) -> None:
         """Write files too. A folder that cannot be written is no error: then there are none (measured)."""
+        levels, least = list(_SHORT), str(options.get("LogLevel")).capitalize()
+        self._hidden = levels[: levels.index(least)] if least in levels else ()
         folder = Path(options["Log"]) / f"{options['NodeIp']}-{options['NodePort']}-cluster-node"
         if not options.get("DisableLogFile"):
             try:
@@ -43,6 +46,8 @@ class Log:
                 return
 
     def __call__(self, text: str, level: str = INFO, *, source: str = _SOURCE, exception: str = "") -> None:
+        if level in self._hidden:
+            return
         now = datetime.now(timezone.utc)
         if level != DEBUG:
             named = "" if self._series.names_in_quotes else f"{source:<30} "

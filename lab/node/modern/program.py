@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import pwd
 import resource
 import signal
 import sys
@@ -201,6 +202,8 @@ async def _serve(
     effective: Effective, named: dict[str, t.Any], log: Log, reread: t.Callable[[], dict[str, t.Any]]
 ) -> int:
     identity = None if named["Insecure"] else tls.load(named, log, TRAITS)
+    if TRAITS.needs_home and not os.path.isdir(pwd.getpwuid(os.geteuid()).pw_dir):  # where the lock of Db would be
+        raise OSError("The system cannot open the device or file specified. : 'Global\\ESDB-HASHED'")
     refusing = Path(named["Db"]) / REFUSING
     if refusing.is_file() and VERSION in refusing.read_text(encoding="utf-8").split():
         log(

@@ -1,15 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Detects a truncate.chk with which a node would delete its log.
+"""Reads truncate.chk: whether a node is about to truncate its log, or would delete all of it.
 
 The server pads a short file with zeros, and truncates the log to that position (measured on 3.4.0 to 26.1.0).
 """
 
 from __future__ import annotations
 
+import contextlib
 import os
+from pathlib import Path
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import CHECKPOINT_BYTES
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
+from ansible_collections.eventstore.cluster.plugins.module_utils.database.checkpoints import (
+    CHECKPOINT_BYTES,
+    read_checkpoint,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import CHUNK, TRUNCATE
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.findings import Finding, Kind
 
@@ -22,3 +28,11 @@ def is_incomplete(db: str) -> bool:
     return (
         os.path.isfile(path) and os.path.getsize(path) < CHECKPOINT_BYTES and any(map(CHUNK.fullmatch, os.listdir(db)))
     )
+
+
+def read_pending(db: str) -> int | None:
+    """Return the position to which a node truncates its log at its next start; None if there is none to read."""
+    with contextlib.suppress(OSError, EventStoreError):
+        position = read_checkpoint(Path(db), TRUNCATE)
+        return position if position is not None and position >= 0 else None
+    return None

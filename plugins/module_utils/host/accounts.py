@@ -72,6 +72,12 @@ def _fails_test(flag: str, path: str, user: str, group: str | None) -> bool:
     return False
 
 
+def may_be_service_home(path: str) -> bool:
+    """Tell whether a home is one that a sandboxed service can use, and not a placeholder that must stay as it is."""
+    placeholders = ("/nonexistent", "/var/empty", "/dev/null")
+    return os.path.isabs(path) and not path.startswith((*_PROTECTED, *placeholders))
+
+
 def open_home(user: str | None) -> str:
     """Return the account's home if the account owns it and a sandboxed service can write there; else ""."""
     with contextlib.suppress(KeyError, OSError):

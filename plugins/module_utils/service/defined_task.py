@@ -36,7 +36,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
     Definition,
     Provider,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import process_tree
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import next_start, process_tree
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import (
     ServiceProcesses,
     make_start,
@@ -80,6 +80,8 @@ def run(request: ServiceOptions, output: Output, result: Outcome) -> ServiceProc
         is_other = keep_installed.is_other_version(request, systemd.read_installed_command(request.name))
         changes_version = is_other and keep_installed.VERSION in (request.redefine or ())
         obstacles.refuse_unwritable(control.running, keeps_config=not changes_version)
+    if _starts_with_same_files(request) and control.running.provider.pid():
+        _refuse_changed_files(control.running)
     control.bring_to(state, result)
     return control.running
 
@@ -87,6 +89,28 @@ def run(request: ServiceOptions, output: Output, result: Outcome) -> ServiceProc
 def _stops_until_same_start(request: ServiceOptions) -> bool:
     """Tell whether an operation stops the service, and will start it with the directories that it has now."""
     return request.state == "stopped" and request.cluster.hold in ("restore", "repair", "patch")
+
+
+def _starts_with_same_files(request: ServiceOptions) -> bool:
+    """Tell whether the task stops the service, and no configuration is written before its next start."""
+    if request.state == "restarted":
+        return not request.upgrade
+    if keep_installed.VERSION in (request.redefine or ()):  # a restore into another version
+        return False
+    is_users_maintenance = request.state == "stopped" and request.cluster.maintenance and not request.cluster.hold
+    return _stops_until_same_start(request) or is_users_maintenance
+
+
+def _refuse_changed_files(running: ServiceProcesses) -> None:
+    """Raise ServiceError if the service or a node of its manager would refuse its file, as after an edit by hand."""
+    problems = (
+        [next_start.check_config(running.options, running.config, lambda: running.start)] if running.config else []
+    )
+    if running.definition.kind == "manager":
+        options = option_set("database", running.options.version)
+        problems += [next_start.check_config(options, node.config) for node in running.places()]
+    for problem in filter(None, problems):
+        raise ServiceError.of(replace(problem, text=f"not stopped: {problem.text}", where=running.definition.name))
 
 
 def _replace(request: ServiceOptions, output: Output, result: Outcome, **given: t.Any) -> ServiceProcesses:

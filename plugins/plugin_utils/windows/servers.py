@@ -20,7 +20,10 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import DEPLOY
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import addresses, document, layers, watchdog
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.options import VERSIONS, option_set
-from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import extend_for_file
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.renamed_options import (
+    extend_for_file,
+    suggest_option,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import (
     command,
     foreign,
@@ -170,6 +173,24 @@ class Server:
                     options = self._read_options("database", current(path), VERSIONS[-1], written, entry.arguments)
                     nodes[path] = _make_node(options, entry.config or "")
         return Files(effective, written, nodes)
+
+    def check_files(self) -> None:
+        """Raise ConfigError if the server, or a node of its manager, would refuse its file.
+
+        The controller cannot ask a node for its options, so a name that resembles none may be one of a patch release.
+        """
+        options, text = option_set(self.kind, self._version), self._read_text(self._config, {}) or ""
+        names = [item.key for item in document.read(text, where=self._config).items if not options.find(item.key)]
+        accepted = [] if options.traits.managers else [name for name in names if not suggest_option(options, name)]
+        effective = layers.effective(
+            options.extended(accepted),
+            file=text,
+            file_name=self._config,
+            environment=self._variables,
+            arguments=["--config", self._config],
+        )
+        if not self.is_node:
+            self.read_nodes(effective)
 
     def read_nodes(self, manager: layers.Effective) -> list[layers.Effective]:
         """Return the options of each node, with its arguments in the watchdog file; raise ConfigError for a bad one."""

@@ -19,6 +19,7 @@ from pathlib import PureWindowsPath
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint, is_any
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    ConfigError,
     GossipError,
     HostError,
     Playbook,
@@ -43,7 +44,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.definin
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.defining.secondary_indexes import (
     SecondaryIndexes,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import readiness
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import next_start, readiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import StartReason
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.joining import NodeExited
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.place import make_place
@@ -185,6 +186,7 @@ class WindowsService:
             readiness.make_contact(files.effective)  # which refuses a port of 0
         if occasion is StartReason.START:  # before a stop, the service itself holds the ports
             return list(filter(None, [self._explain_taken(files)]))
+        self._refuse_wrong_files(occasion)
         problems: list[str] = []
         if occasion is StartReason.RESTART:
             self._node_files.next_folder = self._find_next_folder()
@@ -238,6 +240,20 @@ class WindowsService:
             self._node_files.forget()
 
     # -- its parts -----------------------------------------------------------------------------------------------------
+
+    def _refuse_wrong_files(self, occasion: StartReason) -> None:
+        """Raise ServiceError if the running server, or a node of its manager, would refuse its changed file."""
+        is_maintenance = occasion is StartReason.HOLD and self._peers and self._peers.hold == "patch"
+        if self._staged or not self._server.found.runs or not (occasion is StartReason.RESTART or is_maintenance):
+            return
+        written = self._files.planned.written
+        if all(time <= self._server.found.started for time in written.values()):  # it has started with them
+            return
+        try:
+            self._server.check_files()
+        except ConfigError as error:
+            problem = next_start.report_config(error, self._config)
+            raise ServiceError.of(replace(problem, text=f"not stopped: {problem.text}", where=self._name)) from error
 
     def _find_next_folder(self) -> str:
         """Return the directory of the program if the next start changes it; else empty."""

@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.secret import mask_command
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
-from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker, truncation
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.data_directory import INDEX_MAP, OLD_INDEX
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.files import notes
@@ -31,10 +31,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service import 
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling import obstacles, order, reload
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.clients import Clients
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.controlling.node_files import LinuxNodeFiles
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons, systemd
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
     lost_log,
+    next_start,
     process_tree,
     readiness,
     restart_check,
@@ -96,6 +97,7 @@ class Control:
         self._size: int | None = None  # the ClusterSize of the nodes that are stopped
         self.before: restart_check.NodeAtStop | None = None  # until the started node has been compared with it
         self._ran: restart_check.Opened | None = None  # at the stop, if ``before`` is from an earlier run
+        self._truncations: list[int] = []  # that the nodes had to make when they were last started
         self._starts: dict[tuple[str, ...], set[tuple[int, int | None]]] = {}
         known = readiness.get_tls_identity(running.effective) if cluster and running.effective else None
         if cluster and known:
@@ -161,6 +163,7 @@ class Control:
         return bool(cluster.override) and self._restarts and not (cluster.targets or stop.cluster_size)
 
     def find_obstacles(self, occasion: StartReason) -> list[str]:
+        self._refuse_lost_directories(occasion)
         # In check mode an earlier task may bring the certificates, but not before the stop for an operation.
         has_files = not self._may_lack_files or occasion is StartReason.HOLD
         stops = occasion is not StartReason.START
@@ -169,6 +172,22 @@ class Control:
             self.running, stops=stops, check_mode=self._may_lack_files, has_files=has_files, prepares=prepares
         )
         return [*problems, *self._find_missing()]
+
+    def _refuse_lost_directories(self, occasion: StartReason) -> None:
+        """Raise ServiceError if a directory is gone without which one of our units would not start again."""
+        own, cluster = self._definition, self._cluster
+        is_for_good = occasion is StartReason.HOLD and cluster and cluster.hold == holds.MIGRATE
+        if self._main is None or own.is_foreign or not self._provider.unit or is_for_good:
+            return
+        needed = systemd.read_installed_writable(self.name)
+        if not self._may_lack_files and occasion is not StartReason.HOLD:  # else another task may create new ones
+            needed += own.writable
+        missing = unit_needs.list_missing_directories(self.running.start, needed)
+        problem = next_start.report_directories(missing) or next_start.check_home(
+            own.user, self.running.options.version
+        )
+        if problem:
+            raise ServiceError.of(replace(problem, text=f"not stopped: {problem.text}", where=self.name))
 
     def _find_missing(self) -> list[str]:
         """Report what the unit names and the host lacks. For a stopped node, a unit that it requires may make that."""
@@ -270,14 +289,28 @@ class Control:
         active = self._provider.is_active()
         if self._provider.pid() is not None:
             return ""
-        end = exit_reasons.read(self._provider.output())
+        end = self._read_end()
         if end.final:
             self._provider.stop()  # it would be started again and again
         elif active or end.again:
             if not active:
-                self._provider.start()
+                self._start_process()
             return ""
         return f"it exited: {end.reason or 'it printed no reason'}{end.hint and f'. {end.hint}'}"
+
+    def _read_end(self) -> exit_reasons.End:
+        """Find why the node has exited. Its LogLevel can hide a truncation, but not the change of truncate.chk."""
+        end = exit_reasons.read(self._provider.output())
+        return end._replace(again=True) if not end.final and self._read_truncations() != self._truncations else end
+
+    def _read_truncations(self) -> list[int]:
+        nodes = self.running.list_planned_nodes() if self._definition.kind == "database" else []
+        positions = [truncation.read_pending(node.db) for node in nodes if not node.in_memory]
+        return [position for position in positions if position is not None]
+
+    def _start_process(self) -> None:
+        self._truncations = self._read_truncations()
+        self._provider.start()
 
     # -- steps -----------------------------------------------------------------------------------------------------
 
@@ -311,7 +344,7 @@ class Control:
                 return
             if not self._start_empty:
                 self.before = self.before or self._recall()
-            self._provider.start()
+            self._start_process()
             self._wait_until_ready(result, self._provider.pid(), fresh=True)
             self._compare_opened(result)
             self._accept_start(result)
@@ -376,8 +409,9 @@ class Control:
             if pid is not None and not ended():
                 _send_signal(pid, signal.SIGKILL)  # it has said that it exits, and would only be in the way
                 wait_until(ended, bool, timeout_s=KILL_TIMEOUT_S)
-            if fresh and exit_reasons.read(self._provider.output()).again and not self.check_crash_loop():
-                provider = self._provider
+            pending = self._read_truncations()
+            if fresh and self._read_end().again and not self.check_crash_loop():
+                self._truncations, provider = pending, self._provider
                 again = wait_until(lambda: provider.pid() if provider.is_active() else None, bool, timeout_s=timeout_s)
                 self._wait_until_ready(result, again.last, fresh=True)
                 return

@@ -20,6 +20,7 @@ from pathlib import Path
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
+from ansible_collections.eventstore.cluster.plugins.module_utils.database import history_marker
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import accounts, procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.programs import Program
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import (
@@ -194,6 +195,7 @@ class ProcessProvider(Provider):
             "output_start": self._output_start,
             "record": record.__dict__,
             "pattern": exit_reasons.WANTS_RESTART,
+            "directory_note": str(history_marker.locate_directory_note(self._definition.config)),
             "check": boot.make_check(self._definition.config),
             "launch": _choose_launch(self._definition),
         }

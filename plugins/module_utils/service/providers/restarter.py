@@ -34,8 +34,8 @@ OPEN_FILES = 32768
 class Order(t.TypedDict):
     """The node to watch. ``record``: the content of its pid file. ``output_start``: where its lines begin.
 
-    ``pattern``: what a node prints that wants to be started again. ``check``: a command that has to succeed before a
-    start. ``launch``: the arguments of Popen for both.
+    ``pattern``: what a node prints that wants to be started again. ``directory_note``: the file that names its data
+    directory. ``check``: a command that has to succeed before a start. ``launch``: the arguments of Popen for both.
     """
 
     pid_file: str
@@ -44,6 +44,7 @@ class Order(t.TypedDict):
     output_start: int
     record: dict[str, t.Any]
     pattern: str
+    directory_note: str
     check: list[str]
     launch: dict[str, t.Any]
 
@@ -54,14 +55,25 @@ class _Child(subprocess.Popen[bytes]):
 
 def watch(order: Order) -> None:
     """Wait for the node to exit, and start it again for as long as it asks for that."""
-    restarts = 0
+    restarts, at_start = 0, _read_truncation(order)
     while True:
         began = time.monotonic()
         while _is_current(order) and _read_start_time(order["record"]["pid"]) == order["record"]["start_time"]:
             time.sleep(POLL_S)
         restarts = restarts + 1 if time.monotonic() - began < QUICK_S else 1
-        if restarts > MOST_RESTARTS or not _asks_for_restart(order) or not _restart_when_unlocked(order):
+        at_exit = _read_truncation(order)
+        is_wanted = at_exit != at_start or _asks_for_restart(order)  # LogLevel can hide the line about a truncation
+        if restarts > MOST_RESTARTS or not is_wanted or not _restart_when_unlocked(order):
             return
+        at_start = at_exit
+
+
+def _read_truncation(order: Order) -> int:
+    """Return the position in truncate.chk; -1, as the server writes it, if there is none."""
+    with contextlib.suppress(OSError, ValueError):
+        directory = Path(order["directory_note"]).read_text("utf-8").rstrip("\n")
+        return int.from_bytes(Path(directory, "truncate.chk").read_bytes(), "little", signed=True)
+    return -1
 
 
 def _is_current(order: Order) -> bool:

@@ -81,6 +81,11 @@ def read_installed_account(name: str) -> tuple[str | None, str | None]:
     return directives.get("User"), directives.get("Group")
 
 
+def read_installed_writable(name: str) -> list[str]:
+    """Return all directories that a unit or a drop-in of ours makes writable, the account's home among them."""
+    return _split(_read_own_directives(name).get("ReadWritePaths", ""))
+
+
 def read_installed(name: str) -> keep_installed.Installed | None:
     """Return what a unit or a drop-in of ours defines; None if there is none."""
     command = read_installed_command(name)

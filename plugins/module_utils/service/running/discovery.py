@@ -116,7 +116,7 @@ def discover(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Discov
 
     ``configured``: its options according to its files, first those of the next start. It may be empty.
     """
-    answers = _ask_node(pids, configured)
+    answers = ask_node(pids, configured)
     options = configured[0] if configured else None
     gossip = answers.gossip if answers else None
     listed = _list_nodes(gossip)
@@ -161,7 +161,8 @@ def _seems_single(pids: t.Sequence[int], options: Effective | None) -> bool:
     return len(held) <= 1 or held <= {listener.endpoint.port for listener in readiness.list_listeners(options)}
 
 
-def _ask_node(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Answers | None:
+def ask_node(pids: t.Sequence[int], configured: t.Sequence[Effective]) -> Answers | None:
+    """Return what the node with these processes says of itself; None if it does not answer."""
     answers = _find_http_port(pids, configured, prefers_tls=bool(configured) and readiness.uses_tls(configured[0]))
     if not answers:
         return None

@@ -33,20 +33,30 @@ def find_missing(start: Start, provided: t.Container[str | None] = ()) -> t.Iter
             yield f"its unit needs {pattern} (EnvironmentFile), which does not exist"
     if start.directives.keys() & unit_start.OWN_PATHS:
         return
-    made = []
-    for directive, parent in _MADE_BELOW.items():
-        made += [f"{parent}/{name}/" for name in _list_words(start, directive)]
     for directive, path in _list_paths(start):
         if not _is_required(path) or path in provided:
             continue
         if os.path.exists(path):
             if directive.startswith("Exec") and not shutil.which(path):
                 yield f"its unit runs {path} ({directive}), which is not executable"
-        else:
-            real = os.path.realpath(path)
-            if not any(each.startswith(f"{real}/") or real.startswith(each) for each in made):
-                yield f"its unit needs {path} ({directive}), which does not exist"
+        elif not _is_made_by_systemd(start, path):
+            yield f"its unit needs {path} ({directive}), which does not exist"
     yield from _find_missing_accounts(start, provided)
+
+
+def list_missing_directories(start: Start, among: t.Container[str]) -> list[str]:
+    """List those of these directories that the unit makes writable, and without which systemd does not start it."""
+    if start.directives.keys() & unit_start.OWN_PATHS:
+        return []
+    named = [path for path in _list_words(start, "ReadWritePaths") if path in among]
+    return [path for path in named if not os.path.exists(path) and not _is_made_by_systemd(start, path)]
+
+
+def _is_made_by_systemd(start: Start, path: str) -> bool:
+    made, real = [], os.path.realpath(path)
+    for directive, parent in _MADE_BELOW.items():
+        made += [f"{parent}/{name}/" for name in _list_words(start, directive)]
+    return any(each.startswith(f"{real}/") or real.startswith(each) for each in made)
 
 
 def _find_missing_accounts(start: Start, provided: t.Container[str | None]) -> t.Iterator[str]:

@@ -161,7 +161,7 @@ class Host:
         self._install_unit(change, version)
         running = change.running_version or version
         told = {option.name.lower(): "" for option in option_set("database", running)} | {"clustersize": "1"}
-        self._patch(discovery, "_ask_node", lambda *_given: discovery.Answers(self._address, True, running, told))
+        self._patch(discovery, "ask_node", lambda *_given: discovery.Answers(self._address, True, running, told))
         request = ServiceOptions("node", state="restarted", version=version, step=states.REHEARSE, check_mode=True)
         task = installed_task.Task(request, SimpleNamespace(hide=list, warn=print))
         return task.make_control().bring_to("restarted")

@@ -967,3 +967,19 @@ def test_a_manager_that_cannot_be_removed_is_not_stopped(
     with pytest.raises(ServiceError, match=told):
         service.WindowsService(there, task).bring_to("absent", None)
     assert there.events == []
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize(("line", "is_refused"), [(b"StatsPeriodSecs: 60", True), (b"Xyzzy: 1", False)])
+def test_a_misspelt_option_in_a_changed_file_prevents_a_restart(
+    host: ServiceHost, monkeypatch: pytest.MonkeyPatch, line: bytes, is_refused: bool, check_mode: bool
+) -> None:
+    host.files[FILE], host.check_mode = OPTIONS + line, check_mode
+    monkeypatch.setattr(ServiceHost, "_es_process", lambda *_filter: "PROCESS:800 2000-01-01T00:00:00")
+    restart = service.WindowsService(host, {**TASK, "state": "restarted"})
+    if is_refused:
+        with pytest.raises(ServiceError, match=r"not stopped.*StatsPeriodSec\?.*cluster\.site.*\[cannot-start]"):
+            restart.bring_to("restarted", None)
+        assert host.events == []
+    else:
+        assert restart.bring_to("restarted", None)["changed"]

@@ -117,6 +117,7 @@ class Host:
             "output": lambda: self.printed,
             "inspect": lambda: self.seen,
             "places": lambda: self.nodes,
+            "list_planned_nodes": lambda: self.nodes,
             "nodes_listen": lambda: self.listens,
             "find_contradictions": lambda _pids: self.contradictions,
             "find_restart_reasons": lambda _pid: self.reasons,
@@ -433,6 +434,35 @@ def test_the_process_that_systemd_starts_after_a_truncation_is_found(host: Host)
     host.at(2, alive={CHILD: 1})
     host.make({**DOWN, "exits": [TRUNCATES], "is_active": refresh}).start(host.result)
     assert (host.done, host.clock.now) == (["start", "record db"], 2)
+
+
+@pytest.mark.parametrize(
+    ("positions", "starts", "said"),
+    [
+        pytest.param([7, -1], 2, "", id="it has truncated"),
+        pytest.param([-1, 7, -1], 3, "", id="it has to truncate, and then does"),
+        pytest.param([7, 7], 1, "it exited within", id="it cannot truncate"),
+        pytest.param([7, -1, -1], 2, "it exited within", id="it crashes afterwards"),
+    ],
+)
+def test_a_truncation_is_known_without_a_line_about_it(
+    host: Host, tmp_path: Path, positions: list[int], starts: int, said: str
+) -> None:
+    """``positions``: in truncate.chk before the first start, and after each one that exits."""
+    rest = iter(positions)
+
+    def write() -> None:
+        (tmp_path / "truncate.chk").write_bytes(next(rest, -1).to_bytes(8, "little", signed=True))
+
+    def start() -> None:
+        Host.start(host)
+        write()
+
+    write()
+    nodes = [data.Place("a.yaml", str(tmp_path), "index", False, "Db")]
+    with expect(said):
+        host.make({**DOWN, "exits": [""] * len(positions[1:]), "nodes": nodes, "start": start}).start(host.result)
+    assert host.done.count("start") == starts
 
 
 def test_a_node_that_truncates_at_each_start_is_given_up(host: Host) -> None:

@@ -21,6 +21,8 @@ class Node:
 
     def __init__(self, directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.pid_file, self.lock, self.output = (directory / name for name in ("pid", "lock", "output"))
+        self.directory_note = directory / "node.yaml.data"
+        self.directory_note.write_text(f"{directory}\n")
         self.record = {"pid": 100, "start_time": 5, "argv": ["node"]}
         self.pid_file.write_text(json.dumps(self.record) + "\n")
         self.output.write_text("truncates")
@@ -36,7 +38,7 @@ class Node:
         return SimpleNamespace(pid=100 + len(self.started_at), wait=lambda: self.is_held)
 
     def watch(self) -> list[float]:
-        files = {name: str(getattr(self, name)) for name in ("pid_file", "lock", "output")}
+        files = {name: str(getattr(self, name)) for name in ("pid_file", "lock", "output", "directory_note")}
         more = {"output_start": 0, "pattern": "truncates", "check": ["check"], "launch": {}}
         restarter.watch({**files, **more, "record": self.record})
         return self.started_at
@@ -59,6 +61,17 @@ def test_a_node_is_started_after_its_exit_and_not_again_for_the_same_words(node:
 def test_a_node_is_left_down_after_four_quick_restarts(node: Node, runs_s: int, starts: int) -> None:
     node.prints, node.alive[101], node.clock.events[runs_s] = ["truncates"] * 9, 7, node.alive.clear
     assert len(node.watch()) == starts
+
+
+def test_a_truncation_is_known_without_a_line_about_it(node: Node, tmp_path: Path) -> None:
+    def exit_with(position: int) -> None:
+        (tmp_path / "truncate.chk").write_bytes(position.to_bytes(8, "little", signed=True))
+        node.alive.pop(min(node.alive))
+
+    node.output.write_text("")
+    node.alive.update({100: 5, 101: 6, 102: 7})
+    node.clock.events = {1: lambda: exit_with(9), 2: lambda: exit_with(-1), 3: lambda: exit_with(-1)}
+    assert node.watch() == [1, 2]
 
 
 def test_a_held_node_stays_down(node: Node) -> None:
