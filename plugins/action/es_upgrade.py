@@ -155,7 +155,9 @@ class ActionModule(HostAction):
         if note and self._hop:
             warnings += self._review_indexes()
             if self._goes_back:
-                result["position"] = self._make_rollback(note).review(self._search_log)
+                rollback = self._make_rollback(note)
+                result["position"] = rollback.review(self._search_log)
+                warnings += rollback.warnings
             else:
                 note = self._review_hop(note, warnings)
         disabled = self._review_projections(note, warnings)
@@ -351,6 +353,10 @@ class ActionModule(HostAction):
             return self._disable_projections()
         old_hosts = self._list_old_hosts()
         is_last = old_hosts and set(old_hosts) <= set(self._params["hosts"])
+        if not is_last and not server_traits.can_replicate(note.new, note.old):
+            upgrade = self._make_upgrade(note)
+            upgrade.keep_old_leader(self._params["hosts"])
+            return {"changed": upgrade.changed, "warnings": upgrade.warnings}
         if not is_last or way_back.explain_no_pause(self.plan, note.old, note.new):
             return {}
         upgrade = self._make_upgrade(note)
@@ -474,7 +480,14 @@ class ActionModule(HostAction):
 
     def _make_rollback(self, note: Note) -> Rollback:
         is_accepted = self._read_option("upgrade_accept") == note.old
-        return Rollback(self.plan, self._connect(), note, is_accepted=is_accepted, is_dry_run=self._task.check_mode)
+        return Rollback(
+            self.plan,
+            self._connect(),
+            note,
+            is_accepted=is_accepted,
+            is_dry_run=self._task.check_mode,
+            accepts_outage=self._read_option("stop_cluster") == self.plan["cluster_name"],
+        )
 
     def _connect(self) -> Nodes:
         cluster, operator = self._params["cluster"] or self.plan["cluster"], Operator(self.variables, self._templar)

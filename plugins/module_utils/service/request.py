@@ -100,4 +100,6 @@ class ServiceOptions:
         completed = replace(
             cluster, name=cluster.name or self.name, owner=owner, stall=max(cluster.stall, self.timeout)
         )
-        return ClusterClient(completed, *more, as_node=self.as_node, is_handler=self.is_handler)
+        return ClusterClient(
+            completed, *more, as_node=self.as_node, is_handler=self.is_handler, is_rehearsal=self.is_rehearsal
+        )

@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     UpgradeError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version, is_release
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade import (
     projection_check,
     routes,
@@ -82,6 +82,28 @@ class Upgrade(_Checks):
             hint = ". Check eventstore_admin_password" if leader and self.plan["tls"] else ""
             self.warnings.append(f"No leader has listed the projections, so the upgrade cannot check them{hint}")
         return note
+
+    def keep_old_leader(self, hosts: t.Sequence[str]) -> None:
+        """Before the stop of ``hosts``, let an old node lead if the quorum needs old nodes, and a new one cannot.
+
+        es_service refuses the stop if this fails.
+        """
+        old, new = self.note.old, self.note.new
+        if server_traits.can_replicate(new, old) or server_traits.describe_rollback_loss(old, new):
+            return
+        leader = None if all(host in self.stopped for host in hosts) else self.nodes.find_leader()
+        if not leader or (_runs(leader, old) and leader.name.partition("/")[0] not in hosts):
+            return
+        upgraded = [host for host in self.nodes.locate_in_sync(new) if host not in hosts]
+        if len(upgraded) >= self.plan["quorum_size"] or self.nodes.lack_leaders_log(old):
+            return
+        try:
+            self.warnings += self.nodes.move_leader(old, hosts)
+            self.changed = True
+        except EventStoreError as error:
+            if backlogs.CODE in error.codes:
+                raise
+            self.warnings.append(f"No node of {old} was made the leader first: {error}")
 
     def check_before_last(self, host: str) -> None:
         """Let a new node lead, and raise UpgradeError if that breaks a projection. ``host``: the last old one."""
@@ -157,16 +179,19 @@ SearchLog = t.Callable[[str, int], Search]  # reads the log of the node with thi
 
 @dataclass
 class Rollback(_Checks):
-    """The checks on the way back. ``is_accepted``: the operator has confirmed its risks."""
+    """The checks on the way back. The operator has confirmed its risks if it ``is_accepted``, and perhaps an outage."""
 
     is_accepted: bool = False
     is_dry_run: bool = False
+    accepts_outage: bool = False
 
     def review(self, search: SearchLog) -> int | None:
         """Judge the log before any change. Return where the next search begins; None if none is needed.
 
         Only an old leader keeps further appends out, so ``check_turn`` reads the rest after the switchover.
         """
+        if obstacle := self._explain_no_old_leader():
+            self._refuse_outage(obstacle)
         show(f"{way_back.NOT_CORRECTED}.")
         if effect := secondary_indexes.describe_going_back(self.note.new, self.note.old):
             show(f"{effect}.")
@@ -188,11 +213,16 @@ class Rollback(_Checks):
         """Let an old node lead before a host goes back, and judge the log from the result of ``review`` on."""
         if server_traits.traits(self.note.old).managers:
             return
+        if obstacle := self._explain_no_old_leader():
+            self._refuse_outage(obstacle)
+            return
         try:
             leader = self._require_leader(self.note.old)
         except EventStoreError as error:
             if backlogs.CODE in error.codes:
                 raise
+            if self._count_new_voters_in_need() > 1:
+                self._refuse_outage(f"none of them was elected: {error.problem}")
             self.warnings.append(f"No node of {self.note.old} was made the leader first: {error}")
             if position is not None:
                 self._judge(Search(unknown=_explain_new_leader(error.problem)), old_leads=False)
@@ -200,6 +230,40 @@ class Rollback(_Checks):
         found = Search() if position is None else search(leader.name, position)
         if found.has_found or found.unknown:
             self._judge(found, old_leads=not self.changed)
+
+    def _count_new_voters_in_need(self) -> int:
+        """Count the new voters if they can spare none, and their leader cannot replicate to old nodes; else 0."""
+        old, new = self.note.old, self.note.new
+        if server_traits.can_replicate(new, old) or not _runs(self.nodes.find_leader(), new):
+            return 0
+        count = len(self.nodes.locate_in_sync(new))
+        return count if count <= self.plan["quorum_size"] else 0
+
+    def _explain_no_old_leader(self) -> str:
+        """Say why no old node can lead, if one has to; else return "". The last new node needs no switchover."""
+        count = self._count_new_voters_in_need()
+        if count and self.nodes.lack_leaders_log(self.note.old):
+            return "none of them can be elected, because none has the leader's log"
+        obstacle = self.nodes.explain_no_switchover() if count > 1 else ""
+        return obstacle and f"no switchover is possible: {obstacle}"
+
+    def _refuse_outage(self, reason: str) -> None:
+        """Raise UpgradeError, or only warn if the operator has accepted the outage."""
+        old, new = self.note.old, self.note.new
+        text = f"a leader of {new} cannot replicate to the nodes of {old}, and {reason}"
+        if self.accepts_outage:
+            self.warnings.append(f"Writes stop while a node goes back: {text}")
+            return
+        finish = routes.advise_to_finish(Version.parse(new), **routes.list_ending_options(self.plan))
+        accept = Remedy(
+            "To go back anyway, without writes while a node restarts",
+            Again({"stop_cluster": self.plan["cluster_name"]}),
+        )
+        raise UpgradeError(
+            f"No node was stopped, because going back would stop all writes: {text}",
+            codes=["cannot-replicate"],
+            remedies=[finish, accept],
+        )
 
     def _judge(self, found: Search, *, old_leads: bool) -> None:
         text, refusal = way_back.judge_log(self.plan, self.note, found, old_leads=old_leads)

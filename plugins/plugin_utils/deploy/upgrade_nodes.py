@@ -10,9 +10,10 @@ import typing as t
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import nodes
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.projections import Projections
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, replication
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, GossipError
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import is_release
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.terminal import show
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.service.switchover import note_switchover
@@ -60,6 +61,26 @@ class Nodes:
         """Tell whether the nodes that answer run several versions."""
         return len({_get_version(node) for node in self._look().nodes} - {""}) > 1
 
+    def locate_in_sync(self, version: str) -> list[str]:
+        """Return the host of each voter of this version that is in sync."""
+        cluster = election.await_election_end(self._look)
+        return [node.place for node in cluster.in_sync if is_release(_get_version(node), version)]
+
+    def lack_leaders_log(self, version: str) -> bool:
+        """Tell whether voters of this version answer, and none gets what the leader has now: none can be elected."""
+        leader = election.await_election_end(self._look).master
+        if not (leader and leader.own) or is_release(_get_version(leader), version):
+            return False
+        end = leader.own.writer_checkpoint
+
+        def list_positions() -> list[int]:
+            owns = [node.own for node in self._look().nodes if is_release(_get_version(node), version)]
+            return [own.writer_checkpoint for own in owns if own and own.is_voting]
+
+        return not wait_until(
+            list_positions, lambda seen: max(seen, default=end) >= end, timeout_s=replication.LONGEST_S
+        ).ok
+
     def is_deposed(self, leader: Leader) -> bool:
         """Tell whether there has been an election. A busy leader that misses a request is still the leader."""
         node = self._look().master
@@ -73,10 +94,14 @@ class Nodes:
             return str(error)
         return ""
 
-    def move_leader(self, version: str) -> list[str]:
-        """Make a node of this version the leader, and return warnings. Raise EventStoreError if that fails."""
+    def move_leader(self, version: str, leaving: t.Container[str] = ()) -> list[str]:
+        """Make a node of this version the leader, and return warnings. Raise EventStoreError if that fails.
+
+        ``leaving``: the hosts that must not get the leader.
+        """
         cluster = election.await_election_end(self._look)
-        wanted = [node for node in cluster.in_sync if is_release(_get_version(node), version)]
+        staying = [node for node in cluster.in_sync if node.place not in leaving]
+        wanted = [node for node in staying if is_release(_get_version(node), version)]
         if not wanted:
             raise GossipError(f"no node of {version} is in sync", remedies=[SEE_STATUS])
         post = self._log_in(cluster)

@@ -95,7 +95,7 @@ class Claimed(permission.ClusterPermission):
         if self._has_lease and not self._exclusion.secure(()):
             return claim.Attempt(claim.LATE)
         cluster = self._sweep(self._size)
-        if self._peers.refusals([self._cluster, cluster], self._stop):
+        if self._find_refusals([self._cluster, cluster]):
             return claim.Attempt(claim.LATE)
         away = conditions.find_stopped_nodes(cluster, self._stop)
         others = self._list_others(cluster)

@@ -13,18 +13,25 @@ import typing as t
 from dataclasses import dataclass
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication, Verdict
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import (
     ALLOWED_LAG_BYTES,
     ClusterView,
     ServerView,
 )
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import SEE_STATUS, Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    SEE_STATUS,
+    Playbook,
+    Problem,
+    Remedy,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import quorum
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.server_traits import can_replicate
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 
-NOT_SETTLED = "not-settled"
+NOT_SETTLED, BEHIND, OTHERS_AWAY = "not-settled", "behind", "others-away"
 ByNode = t.Mapping["Endpoint", int]  # the key is that of gossip
 # Not Initializing: such a node may have been verifying its chunks or rebuilding its index for hours.
 _OUTSIDE = frozenset({"DiscoverLeader", "Unknown", "PreReplica"})
@@ -52,25 +59,31 @@ class Stop:
 class StopContext:
     """A stop and what is known of the cluster; ``sweeps``: those of the settle window, the latest last.
 
-    ``sizes``: the ClusterSize with which nodes run, of those that say it.
+    ``sizes``: the ClusterSize with which nodes run, of those that say it. ``logs``: how their logs have moved.
+    ``left``: the nodes in sync that stay, without those that are ``too_old`` to acknowledge a write.
     """
 
-    def __init__(self, sweeps: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN) -> None:
-        self.stop = stop
+    def __init__(
+        self, sweeps: t.Sequence[ClusterView], stop: Stop, sizes: ByNode = _UNKNOWN, logs: Replication | None = None
+    ) -> None:
+        self.stop, self.logs = stop, logs or Replication()
         # A node that goes and does not count has no say: a stuck one could not be restarted otherwise.
         self.sweeps = [_ignore_views_of(cluster, find_stopped_nodes(cluster, stop)) for cluster in sweeps]
         self.cluster = self.sweeps[-1]
         self.stopped = find_stopped_nodes(sweeps[-1], stop)
         gone = {node.key for node in self.stopped}
-        self.left = [node for node in self.cluster.in_sync if node.key not in gone]
-        self.needed = self._count_needed(sizes)
+        staying = [node for node in self.cluster.in_sync if node.key not in gone]
+        # The leader after the stop: the present one, or else any of the others.
+        leaders = [node for node in staying if node is self.cluster.master] or staying
+        self.too_old = [node for node in filter(self.cluster.is_too_old, staying) if not _follows_all(node, leaders)]
+        self.left = [node for node in staying if node not in self.too_old]
+        own = [quorum(sizes.get(node.key, self.cluster.cluster_size)) for node in leaders]
+        self.needed = max(own, default=self.cluster.quorum_size)
 
-    def _count_needed(self, sizes: ByNode) -> int:
-        """Count the nodes that must remain: by the leader's ClusterSize, or without it by that of any successor."""
-        leader = self.cluster.master
-        counting = [leader] if leader in self.left else self.left
-        own = [quorum(sizes.get(node.key, self.cluster.cluster_size)) for node in counting if node]
-        return max(own, default=self.cluster.quorum_size)
+    def keeps_up(self, node: ServerView) -> bool:
+        """Tell whether a node is known to store what the leader writes. Of a single sweep, only its lag is known."""
+        verdict = self.logs.judge(node.key)
+        return verdict is Verdict.CURRENT if verdict else _is_caught_up(self.cluster, node)
 
 
 def find_refusals(
@@ -80,19 +93,25 @@ def find_refusals(
     *,
     whole: bool = False,
     maintenance: bool = False,
+    logs: Replication | None = None,
 ) -> list[Problem]:
     """Return the reasons against the stop; empty if the cluster keeps a majority without the service's nodes.
 
     With ``maintenance``, a majority is not enough: the host will be away for long, so no other voter may be away.
     With ``whole``, no read-only replica may be away either.
     """
-    case = StopContext(sweeps, stop, sizes)
+    case = StopContext(sweeps, stop, sizes, logs)
     stops_voter = any(votes(node) for node in case.stopped) or not case.stopped
     asked = CONDITIONS if stops_voter else REPLICA_CONDITIONS
     found = [problem for condition in asked for problem in condition(case)]
     if found or not (whole or maintenance):
         return found
     return list(_no_other_is_away(case, counts_replicas=whole))
+
+
+def awaits_logs(problems: t.Sequence[Problem], logs: Replication) -> bool:
+    """Tell whether these refusals may end within seconds, once it is known which logs move."""
+    return bool(problems) and logs.is_open() and all(problem.code in (BEHIND, OTHERS_AWAY) for problem in problems)
 
 
 def is_outside(cluster: ClusterView, stop: Stop) -> bool:
@@ -143,6 +162,10 @@ def make_fingerprint(cluster: ClusterView) -> str:
 def _ignore_views_of(cluster: ClusterView, gone: t.Sequence[ServerView]) -> ClusterView:
     unheard = {node.target for node in gone if node.target and node not in cluster.in_sync}
     return ClusterView([view for view in cluster.views if view.target not in unheard], cluster.cluster_size)
+
+
+def _follows_all(node: ServerView, leaders: t.Iterable[ServerView]) -> bool:
+    return all(can_replicate(leader.version, node.version) for leader in leaders)
 
 
 def _is_caught_up(cluster: ClusterView, node: ServerView) -> bool:
@@ -246,10 +269,16 @@ def _a_majority_is_left(case: StopContext) -> t.Iterator[Problem]:
 
 def _those_left_are_caught_up(case: StopContext) -> t.Iterator[Problem]:
     cluster = case.cluster
-    late = [node for node in case.left if not _is_caught_up(cluster, node)]
-    if late and len(case.left) - len(late) < case.needed <= len(case.left):
+    late = [node for node in case.left if not case.keeps_up(node)]
+    if cluster.master and cluster.master in late and case.logs.is_leader_stuck:
+        text = f"the log of the leader {cluster.master.name} stands still, so no write is acknowledged"
+        move = Remedy("To let another node lead", Playbook("move_leader"))
+        yield Problem(BEHIND, text, "Check its disk", remedies=[move])
+    elif late and len(case.left) - len(late) < case.needed <= len(case.left):
         names = "; ".join(f"{node.name}{_describe_lag(cluster, node)}" for node in late)
-        yield Problem("behind", f"remaining nodes have not caught up: {names}", _WAIT, remedies=[SEE_STATUS])
+        is_certain = any(case.logs.is_behind(node.key) for node in late)
+        hint = "A node whose log does not keep up acknowledges no write: check its disk" if is_certain else _WAIT
+        yield Problem(BEHIND, f"remaining nodes have not caught up: {names}", hint, remedies=[SEE_STATUS])
 
 
 def _nothing_has_just_changed(case: StopContext) -> t.Iterator[Problem]:
@@ -262,7 +291,8 @@ def _nothing_has_just_changed(case: StopContext) -> t.Iterator[Problem]:
 def _no_other_is_away(case: StopContext, *, counts_replicas: bool) -> t.Iterator[Problem]:
     """Refuse while another node is away. Only some stops ask for this, so it is not in CONDITIONS."""
     cluster = case.cluster
-    voters = {node.key for node in (*case.left, *filter(votes, case.stopped))}
+    working = case.left if counts_replicas else filter(case.keeps_up, case.left)
+    voters = {node.key for node in (*working, *filter(votes, case.stopped))}
     # Gossip forgets a node that is down for long, and then only the count tells that it had no vote.
     if not counts_replicas and len(voters) >= cluster.cluster_size:
         return
@@ -270,7 +300,7 @@ def _no_other_is_away(case: StopContext, *, counts_replicas: bool) -> t.Iterator
     away = [node.name for node in cluster.asked if node.key not in there and (counts_replicas or votes(node))]
     if away:
         yield Problem(
-            "others-away",
+            OTHERS_AWAY,
             f"{', '.join(away)} {'is' if len(away) == 1 else 'are'} not in sync, and only one host may be away",
             "Wait until all nodes are in sync",
             remedies=[SEE_STATUS],
@@ -303,6 +333,9 @@ def _advise_on_absent(case: StopContext) -> str:
     silent = ", ".join(node.label for node in absent if not node.answers)
     running = ", ".join(node.label for node in absent if node.answers)
     advice = []
+    if case.too_old:
+        names = ", ".join(f"{node.name} ({node.version})" for node in case.too_old)
+        advice.append(f"The leader's version cannot replicate to {names}. Finish the upgrade, or let an old node lead")
     if silent:
         advice.append(f"Start these nodes first: {silent}")
     if running:

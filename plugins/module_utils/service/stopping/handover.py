@@ -14,7 +14,12 @@ import time
 import typing as t
 from dataclasses import dataclass, field
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, members, timeline
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import (
+    election,
+    members,
+    replication,
+    timeline,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     SEE_STATUS,
     Again,
@@ -93,8 +98,12 @@ def await_switchover(
     ``leaving``: where the quorum may be lost, the machines that are stopped. Their nodes do not take the lead.
     """
 
+    logs = replication.Replication() if wait_s >= replication.LONGEST_S else None  # else no time for a verdict
+
     def now() -> tuple[Switchover, bool]:
         cluster = look()
+        if logs:
+            logs.add(cluster, time.monotonic())
         own = [node for node in cluster.nodes if node.target and node.target.host == host]
         stop = conditions.Stop(host, tuple(node.addresses for node in own))
         if not own or not cluster.is_modern:
@@ -106,7 +115,7 @@ def await_switchover(
         successors = [node.key for node in staying if node in cluster.in_sync]
         if len(successors if leaving else staying) < cluster.quorum_size:  # no one will write, whoever leads
             return Switchover(cluster), True
-        problems = conditions.find_refusals([cluster], stop, whole=whole, maintenance=maintenance)
+        problems = conditions.find_refusals([cluster], stop, whole=whole, maintenance=maintenance, logs=logs)
         return Switchover(cluster, successors, "; ".join(problem.text for problem in problems)), not problems
 
     return wait_until(now, lambda found: found[1], timeout_s=wait_s).last[0]

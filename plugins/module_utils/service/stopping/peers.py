@@ -8,6 +8,7 @@ import contextlib
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import query, view
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replication import Replication
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     ConfigError,
     FormatError,
@@ -38,6 +39,7 @@ class ClusterClient:
     to 0. ``data``: what the play has seen of each node's data. ``starting``: the hosts that it starts now.
     ``as_node``: the option of that name. ``node_tls``: trusts the CAs like ``tls``, and shows the node's certificate.
     ``is_handler``: messages are for an operator's own task, and name no variable of the playbooks.
+    ``is_rehearsal``: the real run follows at once, so it is left to that to watch the logs.
     """
 
     def __init__(
@@ -47,6 +49,7 @@ class ClusterClient:
         *,
         as_node: t.Mapping[str, t.Any] | None = None,
         is_handler: bool = False,
+        is_rehearsal: bool = False,
     ) -> None:
         options = given if isinstance(given, ClusterOptions) else ClusterOptions.parse(given)
         self.name, self.size, self.whole = options.name, options.cluster_size or 0, options.whole
@@ -58,7 +61,7 @@ class ClusterClient:
         self.owner, self.hold, self.release_hold = options.owner, options.hold, options.release_hold
         self.hold_arguments = _select_given(options.hold_arguments)
         self.hold_limit, self.hold_owner = options.hold_limit, options.hold_owner
-        self.maintenance = options.maintenance
+        self.maintenance, self.is_rehearsal = options.maintenance, is_rehearsal
         self._sweeper = query.build_sweeper(options.tls)
         self.tls = self._sweeper.tls
         self.node_tls = query.build_sweeper(options.tls).tls
@@ -106,10 +109,12 @@ class ClusterClient:
         found = {node.key: self._sizes.get(instance) for node, instance, _target in nodes}
         return {key: size for key, size in found.items() if size}
 
-    def refusals(self, sweeps: t.Sequence[view.ClusterView], stop: conditions.Stop) -> list[Problem]:
+    def refusals(
+        self, sweeps: t.Sequence[view.ClusterView], stop: conditions.Stop, logs: Replication | None = None
+    ) -> list[Problem]:
         """Call ``conditions.find_refusals`` with the ClusterSize of each node."""
         sizes = self.sizes(sweeps[-1])
-        return conditions.find_refusals(sweeps, stop, sizes, whole=self.whole, maintenance=self.maintenance)
+        return conditions.find_refusals(sweeps, stop, sizes, whole=self.whole, maintenance=self.maintenance, logs=logs)
 
     def advise_override(self) -> str:
         """Say how to stop without the checks, as the end of a sentence."""

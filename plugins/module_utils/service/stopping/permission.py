@@ -12,8 +12,9 @@ from __future__ import annotations
 import contextlib
 import time
 import typing as t
+from dataclasses import replace
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip import election, replication
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem, ServiceError
@@ -150,7 +151,7 @@ class ClusterPermission(Permission):
         self._wait_s = peers.wait_s if waits else 0.0
         self._seconds = min(MAX_S, hold_s + self._rest_s + self._wait_s + LEASE_S)
         own = [address for addresses in stop.nodes for address in addresses]
-        self._watch = Watch(own)
+        self._watch, self._logs = Watch(own), replication.Replication()
         lease = peers.make_lease_client()
         self._exclusion: Exclusion = (
             ByLease(lease, seconds=self._seconds, wait_s=self._wait_s, breaks=peers.break_lease)
@@ -189,7 +190,7 @@ class ClusterPermission(Permission):
             nonlocal rests_since, asked_at
             asked_at = now()  # the answers are from then or later
             sweeps.append(self._sweep(self._size))
-            problems = self._peers.refusals(sweeps, self._stop)
+            problems = self._find_refusals(sweeps)
             if len(sweeps) == 1 or any(problem.code == conditions.NOT_SETTLED for problem in problems):
                 rests_since = time.monotonic()
                 del sweeps[:-1]  # what was before the change counts no longer
@@ -201,10 +202,19 @@ class ClusterPermission(Permission):
 
         # The usual wait is for the end of the rest, which a long pause would miss.
         waited = wait_until(look, may_stop, timeout_s=self._rest_s + self._wait_s, longest_pause_s=0.04)
+        if conditions.awaits_logs(waited.last, self._logs):  # as in a dry run on a busy cluster
+            last = wait_until(look, self._has_verdict, timeout_s=replication.LONGEST_S).last
+            waited = replace(waited, ok=may_stop(last), last=last)
         is_repair = not waited.ok and self._stays_outside(look)
         if not (waited.ok or is_repair):
             raise self._explain_refusal(sweeps[-1], waited.last or [_UNSTABLE])
         self._cluster, self._asked_at, self._is_repair = sweeps[-1], asked_at, is_repair
+
+    def _find_refusals(self, sweeps: t.Sequence[ClusterView]) -> list[Problem]:
+        return self._peers.refusals(sweeps, self._stop, self._logs)
+
+    def _has_verdict(self, problems: t.Sequence[Problem]) -> bool:
+        return not conditions.awaits_logs(problems, self._logs)
 
     def _stays_outside(self, look: t.Callable[[], object]) -> bool:
         """Tell whether the nodes are outside the cluster for longer than an election, so that no write needs them."""
@@ -216,7 +226,7 @@ class ClusterPermission(Permission):
     def _is_still_permitted(self, cluster: ClusterView) -> bool:
         if self._is_repair:
             return conditions.is_outside(cluster, self._stop)
-        return not self._peers.refusals([self._cluster, cluster], self._stop)
+        return not self._find_refusals([self._cluster, cluster])
 
     def confirm(self) -> None:
         """Return when the decision is fresh and no one else can stop. Nothing that takes time may follow it."""
@@ -330,6 +340,8 @@ class ClusterPermission(Permission):
     def _sweep(self, size: int) -> ClusterView:
         cluster = self._peers.sweep(size)
         self._watch.add(cluster, time.monotonic())
+        if not self._peers.is_rehearsal:
+            self._logs.add(cluster, time.monotonic())
         if not (self._stop.may_repair and conditions.is_outside(cluster, self._stop)):
             self._outside_since = None
         elif self._outside_since is None:

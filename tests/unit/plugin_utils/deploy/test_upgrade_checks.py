@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import typing as t
 from unittest.mock import Mock
 
@@ -187,3 +188,60 @@ def test_versions_with_the_same_appends_go_back_under_any_leader(
     rollback, search = Rollback(PLAN, nodes, Note(old, new)), Mock()
     rollback.check_turn(search, rollback.review(search))
     assert (search.called, len(rollback.warnings)) == (False, warnings)
+
+
+# -- a hop whose new leader cannot replicate to the old version --------------------------------------------------------
+
+EARLY = Note("21.10.11", "23.10.8")
+THREE: t.Any = {**PLAN, "quorum_size": 2, "hosts": {}}
+
+
+def mix(nodes: t.Any, upgraded: int, *, is_stalled: bool) -> None:
+    nodes.version = EARLY.new
+    nodes.locate_in_sync = lambda _version: [f"es{number}" for number in range(upgraded)]
+    nodes.lack_leaders_log = lambda _version: is_stalled
+
+
+@pytest.mark.parametrize("is_dry_run", [False, True])
+@pytest.mark.parametrize("trouble", ["stalled", "no password"])
+def test_going_back_is_refused_if_no_old_node_can_lead(nodes: t.Any, trouble: str, is_dry_run: bool) -> None:
+    mix(nodes, 2, is_stalled=trouble == "stalled")
+    nodes.explain_no_switchover.return_value = "no password" if trouble == "no password" else ""
+    rollback = Rollback(THREE, nodes, EARLY, is_accepted=True, is_dry_run=is_dry_run)
+    for step in (lambda: rollback.review(Mock()), lambda: rollback.check_turn(Mock(), None)):
+        with pytest.raises(UpgradeError, match=r"stop all writes.*upgrade_accept=23\.10\.8.*stop_cluster=orders"):
+            step()
+    nodes.move_leader.assert_not_called()
+
+
+def test_a_confirmed_outage_goes_back_without_a_hopeless_election(nodes: t.Any) -> None:
+    mix(nodes, 2, is_stalled=True)
+    rollback = Rollback(THREE, nodes, EARLY, accepts_outage=True)
+    rollback.check_turn(Mock(), None)
+    assert "Writes stop" in rollback.warnings[0]
+    nodes.move_leader.assert_not_called()
+
+
+@pytest.mark.parametrize(("upgraded", "is_refused"), [(1, False), (2, True), (3, False)])
+def test_a_failed_switchover_ends_the_way_back_if_the_next_stop_needs_it(
+    nodes: t.Any, upgraded: int, is_refused: bool
+) -> None:
+    mix(nodes, upgraded, is_stalled=False)
+    nodes.move_leader.side_effect = ServiceError("it stays")
+    with pytest.raises(UpgradeError, match="none of them was elected") if is_refused else contextlib.nullcontext():
+        Rollback(THREE, nodes, EARLY).check_turn(Mock(), None)
+
+
+@pytest.mark.parametrize(
+    ("upgraded", "is_stalled", "stopped", "moves"),
+    [(1, False, [], True), (2, False, [], False), (1, True, [], False), (1, False, ["es2"], False)],
+)
+def test_an_upgrade_gives_the_lead_back_while_the_quorum_needs_old_nodes(
+    nodes: t.Any, upgraded: int, is_stalled: bool, stopped: list[str], moves: bool
+) -> None:
+    mix(nodes, upgraded, is_stalled=is_stalled)
+    nodes.move_leader = Mock(return_value=[])
+    upgrade = Upgrade(THREE, nodes, EARLY, stopped=stopped)
+    upgrade.keep_old_leader(["es2"])
+    assert [call.args for call in nodes.move_leader.mock_calls] == [(EARLY.old, ["es2"])] * moves
+    assert upgrade.changed is moves

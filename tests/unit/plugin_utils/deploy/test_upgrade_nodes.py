@@ -129,3 +129,25 @@ def test_the_priority_that_a_killed_switchover_has_left_is_raised_first(cluster:
     cluster.view = see(("Leader", "Follower priority=-1", "Follower"))
     cluster.connect().move_leader(NEW)
     assert cluster.posted[0] == "node2 priority/0"
+
+
+@pytest.mark.parametrize(
+    ("states", "lacks"),
+    [
+        (("Follower at=90", "Leader at=100", "CatchingUp at=99"), True),
+        (("Follower at=90", "Leader at=100", "Follower at=100"), False),
+        (("Leader at=100", "Follower at=100", "Follower at=90"), False),
+        (("Follower dead", "Leader at=100", "Follower dead"), False),
+        (NO_LEADER, False),
+    ],
+)
+def test_whether_the_old_nodes_lack_the_leaders_log(cluster: Cluster, states: tuple[str, ...], lacks: bool) -> None:
+    cluster.view = see(states)
+    assert cluster.connect().lack_leaders_log(OLD) is lacks
+
+
+def test_a_host_that_is_about_to_stop_does_not_get_the_leader(cluster: Cluster) -> None:
+    cluster.view, cluster.results = see(SECOND), [see(FIRST, 2)]
+    assert cluster.connect().locate_in_sync(OLD) == ["host1", "host3"]
+    cluster.connect().move_leader(OLD, ["host3"])
+    assert "node3 priority/-1" in cluster.posted

@@ -15,7 +15,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.conditions import check_surplus
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
 from tests.doubles.gossip import picture
-from tests.doubles.gossip.answers import AWAY, FROZEN, HEALTHY, REFUSED, cluster_of, manager, node, ok
+from tests.doubles.gossip.answers import AWAY, FROZEN, HEALTHY, REFUSED, cluster_of, info, manager, node, ok
 
 FIVE = cluster_of("Master", "Slave", "Slave", "Slave", "Slave")
 REPLICA = {**cluster_of("Leader", "Follower", "Follower"), "10.0.0.4": "ReadOnlyReplica"}
@@ -304,6 +304,26 @@ FORGOTTEN = cluster_of("Leader", "Follower", "Follower")
 def test_maintenance_needs_all_other_voters_and_no_replica(seen, going, away):
     found = conditions.find_refusals([seen], stop(going), maintenance=True)
     assert [problem.text.partition(" not in sync")[0] for problem in found] == away
+
+
+@pytest.mark.parametrize(
+    ("versions", "going", "is_refused"),
+    [
+        pytest.param("new new old", 2, True, id="the last follower that replicates"),
+        pytest.param("new old old", 2, True, id="one of two old followers"),
+        pytest.param("new new old", 1, True, id="the leader, whose successor may be new"),
+        pytest.param("new new old", 3, False, id="the last turn of an upgrade"),
+        pytest.param("old new old", 3, False, id="under an old leader"),
+        pytest.param("new old old", 1, False, id="the only new node"),
+    ],
+)
+def test_an_old_node_does_not_count_under_a_leader_that_cannot_replicate_to_it(versions, going, is_refused):
+    told = [{"old": "21.10.11", "new": "23.10.8"}[word] for word in versions.split()]
+    states = ("Master", "Slave", "Slave")
+    seen = cluster(*(node(n, HEALTHY, info(states[n - 1], told[n - 1])) for n in (1, 2, 3)))
+    found = conditions.find_refusals([seen], stop(going))
+    assert [problem.code for problem in found] == ["no-majority"] * is_refused
+    assert all("cannot replicate to" in problem.hint for problem in found)
 
 
 def test_the_text_says_what_would_have_happened():

@@ -802,3 +802,45 @@ def test_other_nodes_that_are_down_need_nobody(sweeps, given):
     sweeps[0][:] = [ONLY_FIRST]
     unstopped(**given).keep_down()
     assert sweeps[1] == []
+
+
+# -- nodes that are in sync, and acknowledge no write ------------------------------------------------------------------
+
+
+def write_steadily(monkeypatch: pytest.MonkeyPatch, describe: t.Callable[[int], t.Sequence[str]]) -> WaitedTime:
+    """Let each sweep show the states that ``describe`` returns for the position of a log that grows each second."""
+    clock = WaitedTime(monkeypatch)
+    monkeypatch.setattr(peers.query, "ask", lambda *_asked: agree_on(*describe(1000 + 100 * int(clock.now))))
+    return clock
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+def test_a_follower_whose_log_stands_still_does_not_count(monkeypatch: pytest.MonkeyPatch, check_mode: bool) -> None:
+    write_steadily(monkeypatch, lambda end: (f"Master at={end}", f"Slave at={end}", "Slave at=999"))
+    with pytest.raises(ServiceError, match=r"not caught up: n3.*check its disk.*\[behind]"):
+        permit(cluster(), check_mode=check_mode)
+    permit(cluster(), NODE3, check_mode=check_mode)
+
+
+@pytest.mark.parametrize("check_mode", [False, True])
+@pytest.mark.parametrize(("lag", "seconds"), [(0, 0), (100, 1)], ids=["idle", "busy"])
+def test_followers_that_keep_up_cost_no_more_than_the_settle_time(
+    monkeypatch: pytest.MonkeyPatch, lag: int, seconds: int, check_mode: bool
+) -> None:
+    clock = write_steadily(monkeypatch, lambda end: (f"Master at={end}", *[f"Slave at={end - lag}"] * 2))
+    permit(cluster(settle=2.0), check_mode=check_mode)
+    assert clock.now == (seconds if check_mode else 2)
+
+
+def test_only_a_stuck_leader_itself_may_be_stopped(monkeypatch: pytest.MonkeyPatch) -> None:
+    write_steadily(monkeypatch, lambda _end: ("Master at=1000 chaser=900", "Slave at=900", "Slave at=900"))
+    with pytest.raises(ServiceError, match=r"leader n1 stands still.*move_leader"):
+        permit(cluster())
+    permit(cluster(), stop(1))
+
+
+def test_a_follower_that_stands_still_is_away_for_maintenance(monkeypatch: pytest.MonkeyPatch) -> None:
+    write_steadily(monkeypatch, lambda end: (f"Master at={end}", *[f"Slave at={end}"] * 3, "Slave at=999"))
+    permit(cluster(cluster_size=5))
+    with pytest.raises(ServiceError, match=r"n5 is not in sync.*others-away"):
+        permit(cluster(cluster_size=5, maintenance=True))
