@@ -449,7 +449,7 @@ def _cannot_outvote_the_others(case: StartContext, sweep: Sweep) -> Problems:
     problem = _check_new_nodes(case)
     if problem and not (case.is_check and expects_quorum(case)):
         others = stopping.StopContext([sweep.view], _name_stop(case, list_new_voters(case)), sweep.sizes)
-        if others.cluster.master not in others.left or len(others.left) < others.needed:
+        if others.cluster.master not in others.staying or len(others.staying) < others.needed:
             yield replace(problem, hint=f"{problem.hint} (es_service: cluster.new)")
 
 

@@ -60,7 +60,7 @@ class StopContext:
     """A stop and what is known of the cluster; ``sweeps``: those of the settle window, the latest last.
 
     ``sizes``: the ClusterSize with which nodes run, of those that say it. ``logs``: how their logs have moved.
-    ``left``: the nodes in sync that stay, without those that are ``too_old`` to acknowledge a write.
+    ``staying``: the other nodes in sync. ``left``: these without those that are ``too_old`` to acknowledge a write.
     """
 
     def __init__(
@@ -72,7 +72,7 @@ class StopContext:
         self.cluster = self.sweeps[-1]
         self.stopped = find_stopped_nodes(sweeps[-1], stop)
         gone = {node.key for node in self.stopped}
-        staying = [node for node in self.cluster.in_sync if node.key not in gone]
+        self.staying = staying = [node for node in self.cluster.in_sync if node.key not in gone]
         # The leader after the stop: the present one, or else any of the others.
         leaders = [node for node in staying if node is self.cluster.master] or staying
         self.too_old = [node for node in filter(self.cluster.is_too_old, staying) if not _follows_all(node, leaders)]
