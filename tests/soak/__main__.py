@@ -43,6 +43,7 @@ def read_options() -> argparse.Namespace:
         for name, kind in steps.KINDS.items()
     ]
     epilog = ["steps, each with on=MACHINE or on=leader:", *kinds, "", f"at=TASK troubles={','.join(steps.TROUBLES)}"]
+    epilog.append(f"at=TASK troubles={steps.SECOND_LOSS}, in {', '.join(steps.ROLLS)}")
     parser = argparse.ArgumentParser(
         "python -m tests.soak",
         description=__doc__,

@@ -59,6 +59,11 @@ class Host(Machine):
         lines = self.shell(f"systemctl show -p LoadState,ActiveState,SubState,Result,ExecMainStatus,NRestarts {unit}")
         return dict(line.split("=", 1) for line in lines.splitlines())
 
+    def was_stopped(self, unit: str, since: float) -> bool:
+        """Tell whether systemd has been asked to stop a unit since then. A node can also exit by itself."""
+        lines = self.shell(f"journalctl -q -o cat --since=@{since:.3f} _PID=1 UNIT={unit}.service").splitlines()
+        return any(line.startswith("Stopping ") for line in lines)
+
     def read_journal(self, unit: str, lines: int) -> str:
         return self.enter("journalctl", "-q", "-o", "cat", "-n", str(lines), "-u", unit).stdout.strip()
 

@@ -73,6 +73,18 @@ def check_bystanders(placed: t.Mapping[str, bytes], found: t.Mapping[str, list[b
         yield Finding("bystander", f"{len(lost)} foreign files were deleted or changed: {', '.join(lost[:6])}")
 
 
+def check_second_loss(
+    stopped: t.Sequence[str], rebooted: t.Sequence[str], *, takes_writes: bool
+) -> t.Iterator[Finding]:
+    """Once a second host is lost, the other two are the quorum: both must run in the end, and neither be stopped."""
+    if stopped:
+        yield Finding("second-loss", f"the node of {', '.join(stopped)} was stopped, although the quorum needs it")
+    if rebooted:
+        yield Finding("second-loss", f"{', '.join(rebooted)} was rebooted, although the quorum needs its node")
+    if not takes_writes:
+        yield Finding("second-loss", "the two hosts that are left take no writes after the run")
+
+
 def check_no_change(code: int, output: str) -> t.Iterator[Finding]:
     changed = re.findall(r"^(\S+) +: ok=\d+ +changed=[1-9]", output, re.MULTILINE)
     if code:

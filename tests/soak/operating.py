@@ -12,7 +12,7 @@ from tests.soak.cluster import Cluster
 from tests.soak.following import choose_advice, run_command
 from tests.soak.invariants import Broken, Finding, Undecided
 from tests.soak.runs import Gate, Run, watch
-from tests.soak.steps import MACHINES, Step
+from tests.soak.steps import MACHINES, SECOND_LOSS, Step
 
 ATTEMPTS = 3
 TROUBLE_S = 25  # how long a cut, a full disk or the stop of a second operator lasts
@@ -91,6 +91,8 @@ def _disturb(cluster: Cluster, work: Work, step: Step) -> int:
             check = invariants.check_remaining_steps if work.lists_steps else invariants.check_summary
             cluster.note(check(run.output, done, task.machine))
         return code
+    if SECOND_LOSS in step.troubles:
+        return troubles.lose_second_host(cluster, run)
     ends = troubles.cause(cluster, run, work.playbook, task.machine, step.troubles)
     run.resume()
     watch(run.has_ended, TROUBLE_S if ends else 0)

@@ -11,6 +11,8 @@ MACHINES = ("node1", "node2", "node3")
 SETUPS = ("tls", "managers", "tls", "nodes")
 # These happen while a playbook is paused before a task. The last five are a second operator and the timers.
 TROUBLES = ("kill", "fail", "power-cut", "reboot", "cut", "full-disk", "site", "start", "stop", "restart", "night")
+# In these steps, another host can lose its power when the next node goes down.
+SECOND_LOSS, ROLLS = "second-loss", ("rolling_restart", "patch", "move_data", "upgrade")
 
 
 class Step(t.NamedTuple):
@@ -94,7 +96,8 @@ def _draw_step(place: str) -> Step:
     troubles: tuple[str, ...] = (dice.choice(TROUBLES),)
     if troubles[0] not in ("kill", "fail") and dice.random() < 0.4:
         troubles = ("kill", *troubles)
-    return step._replace(at=str(dice.randint(1, kind.tasks)), troubles=troubles)
+    at = str(dice.randint(1, kind.tasks))
+    return step._replace(at=at, troubles=(SECOND_LOSS,) if name in ROLLS and dice.random() < 0.25 else troubles)
 
 
 def show(steps: t.Iterable[Step]) -> str:
@@ -124,7 +127,7 @@ def _parse_step(name: str, words: t.Sequence[str]) -> Step:
     step = Step(name, values.get("how", ""), values.get("on", ""), values.get("at", ""), troubles)
     _expect(f"how of {name}", step.how, (*KINDS[name].hows, *KINDS[name].slips))
     _expect("machine", step.on, ("", *MACHINES, "leader"))
-    for trouble in troubles:
+    for trouble in () if troubles == (SECOND_LOSS,) and name in ROLLS else troubles:
         _expect("trouble", trouble, TROUBLES if KINDS[name].tasks else ())
     if bool(step.at) != bool(troubles):
         raise ValueError(f"{name}: expected both at= and troubles=, or neither")

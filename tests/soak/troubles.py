@@ -4,13 +4,15 @@
 from __future__ import annotations
 
 import functools
+import time
 import typing as t
 
 from tests.soak.checks import name_job
+from tests.soak.clients import DOWN
 from tests.soak.cluster import NAME, Cluster
 from tests.soak.hosts import Host
-from tests.soak.invariants import Finding
-from tests.soak.runs import Run, watch
+from tests.soak.invariants import Finding, check_second_loss
+from tests.soak.runs import PATIENCE_WITH_A_RUN_S, Run, wait, watch
 
 # No one else may start a node that one of these has stopped.
 HOLDING = ("patch", "move_data", "restore", "clone")
@@ -41,6 +43,36 @@ def cause(cluster: Cluster, run: Run, playbook: str, machine: str, troubles: t.S
     if is_held and watch(lambda: cluster.clients.is_in_sync(machine), 5):
         cluster.note([Finding("hold", f"{playbook} has stopped the node of {machine}; it runs after {troubles[-1]}")])
     return ends
+
+
+def lose_second_host(cluster: Cluster, run: Run) -> int:
+    """When the next node goes down, cut the power of another host until the run ends. Return its exit code."""
+    up = [name for name in cluster.hosts if cluster.clients.is_in_sync(name)]
+    down: list[str] = []
+
+    def look() -> bool:
+        down.extend(name for name in up if cluster.clients.ask_state(name) == DOWN)
+        return bool(down) or run.has_ended()
+
+    run.resume()
+    wait("a node goes down", look, PATIENCE_WITH_A_RUN_S)
+    if not down or len(up) < len(cluster.hosts):  # at the gate, the moment had passed
+        return cluster.finish(run)
+    lost = next(host for name, host in reversed(cluster.hosts.items()) if name not in down)
+    left = [host for host in cluster.hosts.values() if host is not lost]
+    cluster.clients.excused.add(lost.name)
+    boots = {host.name: host.read_boot_id() for host in left}
+    lost.kill()
+    since = time.time()
+    cluster.say(f"  {down[0]} is down, and {lost.name} has lost its power")
+    code = cluster.finish(run)
+    acks = len(cluster.clients.acks)
+    takes_writes = watch(lambda: len(cluster.clients.acks) > acks, 120)
+    rebooted = [host.name for host in left if host.read_boot_id() != boots[host.name]]
+    stopped = [host.name for host in left if host.was_stopped(cluster.unit, since)]
+    cluster.note(check_second_loss(stopped, rebooted, takes_writes=takes_writes))
+    lost.boot()
+    return code
 
 
 def restart_machines(cluster: Cluster, hosts: t.Collection[Host], *, orderly: bool) -> None:

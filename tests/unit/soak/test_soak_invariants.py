@@ -123,3 +123,11 @@ def test_the_paths_of_an_advice_are_found() -> None:
         "The former data are still there. Remove them when you no longer need them:\n/var/db\n/var/index\n\nTASK /x"
     )
     assert find_advised_paths(output) == {"/var/db", "/var/index"}
+
+
+def test_after_a_second_loss_the_other_two_nodes_are_left_alone() -> None:
+    assert list(invariants.check_second_loss([], [], takes_writes=True)) == []
+    stopped, rebooted, silent = invariants.check_second_loss(["node1"], ["node2"], takes_writes=False)
+    assert "node1 was stopped" in stopped.text
+    assert "node2 was rebooted" in rebooted.text
+    assert "no writes" in silent.text

@@ -26,7 +26,7 @@ def test_the_seeds_reach_every_step_trouble_and_setup() -> None:
     drawn = [step for seed in range(200) for step in steps.draw(seed, 12)]
     offered = {(name, how) for name, kind in steps.KINDS.items() for how in kind.hows + kind.slips}
     assert {(step.name, step.how) for step in drawn} == offered
-    assert {trouble for step in drawn for trouble in step.troubles} == set(steps.TROUBLES)
+    assert {trouble for step in drawn for trouble in step.troubles} == {*steps.TROUBLES, steps.SECOND_LOSS}
     assert {steps.choose_setup(seed) for seed in range(1, 6)} == {"managers", "nodes", "tls"}
     assert [steps.choose_setup(seed) for seed in range(100)].count("tls") == 50
 
