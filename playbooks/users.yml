@@ -19,8 +19,10 @@
 
     - name: Show the result
       eventstore.cluster.es_report:
-        outcome: "{{ [users_shown or 'The users are as they should be', users_advice if users_rotated and users_scheduled else []] | flatten }}"
+        outcome: "{{ [users_shown or 'The users are as they should be', users_advice if users_rotated and users_scheduled else [],
+          users_pending if users_set.restart_required else []] | flatten }}"
       vars:
+        users_pending: "Restart required for the changes to {{ users_set.restart_required | join(', ') }}. See the warning above."
         users_advice: >-
           The scheduled scavenge has its own copy of the password. Set eventstore_admin_password to the new one, and run
           `ansible-playbook eventstore.cluster.site`.

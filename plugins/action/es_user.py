@@ -33,9 +33,11 @@ class ActionModule(ControllerAction):
         context = self.load_trust(params["tls"])
         living = nodes.find_living_nodes(params["endpoints"], context)
         own = users.Wanted(params["user"], params["password"])
-        users.require_readable([own, *wanted], fetch_versions(living, context))
-        there = users.Users(living, context, params["user"], params["password"])
+        versions, name = fetch_versions(living, context), (params["cluster"] or {}).get("name") or ""
+        users.require_readable([own, *wanted], versions)
+        there = users.Users(living, context, params["user"], params["password"], versions, name)
         if not there.log_in(wanted):
             wanted.insert(0, own)
         done = there.bring(wanted, check=self._task.check_mode)
-        return {**done, "warnings": [] if context else [PLAIN]}
+        warnings = there.warn_of_old_logins(done.get("restart_required", ()))
+        return {**done, "warnings": warnings if context else [PLAIN, *warnings]}

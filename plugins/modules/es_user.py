@@ -12,6 +12,8 @@ version_added: 2.0.0
 description:
   - Creates, changes and removes database users. Connects to the leader over HTTP from the controller, and changes only
     what differs. After a change, waits until every reachable node has applied it.
+  - Nodes of 20.10.5, 20.10.6 and 21.10.1 can keep a user's old password and rights until they restart. There, the task
+    stores all changes, and then warns. It fails if a node refuses a new password.
   - Works with 3.x to 26.2. Nodes from 20.6 on that run with C(Insecure) have no users.
   - If O(user) still has the default password, V(changeit), replaces it with O(password) first.
   - Passwords are never returned or logged. Up to 5.x they are sent over plain HTTP, because these nodes have no TLS for
@@ -58,4 +60,11 @@ default_passwords:
   returned: success
   type: list
   elements: str
+restart_required:
+  description: Users whose old password or rights may stay in force until the nodes restart. Always empty, except on
+    20.10.5, 20.10.6 and 21.10.1.
+  returned: success
+  type: list
+  elements: str
+  version_added: 2.12.0
 """

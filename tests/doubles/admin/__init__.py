@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Nodes as an administrator meets them: users with passwords that each node knows a moment later than the master.
 
-Answers as measured on 3.4.0, 4.1.4, 23.10.6 and 24.10.4. They hold no data, elect no master and forward nothing.
+Answers as measured on 3.4.0, 4.1.4, 23.10.6 and 24.10.4. They hold no data, and elect no master.
 """
 
 from __future__ import annotations
@@ -58,7 +58,8 @@ class Nodes:
     """``with Nodes({"127.0.116.1": "Master", …}) as nodes``; they listen on port 2113.
 
     ``is_modern``: as from 20.6 on, over TLS with ``ca``, or without it as with Insecure. ``lag_s``: how much later than
-    the master a node knows a change.
+    the master a node knows a change. ``remembered``: the nodes that keep each user as it was at its first login, as a
+    leader or a former leader of 20.10.6 does, and these users. A restart forgets them.
     """
 
     states: dict[str, str]
@@ -68,6 +69,8 @@ class Nodes:
     asked: list[Asked] = field(default_factory=list)
     acknowledges: bool = True
     version: str = "3.4.0.0"  # unless is_modern
+    modern_version: str = "24.10.4"
+    remembered: dict[str, dict[str, User]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         self.users = {"admin": User("changeit", ["$admins"]), "ops": User("changeit", ["$ops"])}
@@ -113,10 +116,12 @@ class Nodes:
     def answer(self, asked: Asked, password: str, body: t.Any) -> Answer:
         """What a node answers: a status, and an object or None for an empty body."""
         known = self.known_at(asked.ip)
-        user = known.get(asked.user)
-        is_right = bool(user and not user.is_disabled and user.password == password and password)
+        user = self._check_login(asked.ip, asked.user, password)
+        if user and self.remembered and asked.path.startswith("/users/"):  # forwarded, and checked again
+            leader = next(ip for ip, state in self.states.items() if state == "Leader")
+            user = self._check_login(leader, asked.user, password)
         has_users = not self.is_modern or self.has_tls
-        if asked.user and has_users and not is_right:
+        if asked.user and has_users and not user:
             return UNAUTHORIZED  # also where everyone may ask
         open_to_all = {"/gossip": self._gossip, "/info": self._info}
         if asked.path in open_to_all:
@@ -129,8 +134,16 @@ class Nodes:
             return self._streams(asked, body)
         if not asked.path.startswith("/users/") or not has_users:
             return 404, None
-        is_admin = is_right and "$admins" in known[asked.user].groups
-        return self._users(asked, known, is_admin, body)
+        if user and asked.path == "/users/$current":
+            known = {**known, asked.user: user}
+        return self._users(asked, known, bool(user and "$admins" in user.groups), body)
+
+    def _check_login(self, ip: str, name: str, password: str) -> User | None:
+        remembered = self.remembered.get(ip, {})
+        user = remembered.get(name) or self.known_at(ip).get(name)
+        if not user or user.is_disabled or user.password != password or not password:
+            return None
+        return remembered.setdefault(name, user)
 
     def _gossip(self, ip: str) -> t.Any:
         if self.is_modern:
@@ -138,7 +151,7 @@ class Nodes:
         return json.loads(picture.body(picture.picture(f"{ip}:2112", self.states)))
 
     def _info(self, ip: str) -> t.Any:
-        version = "24.10.4" if self.is_modern else self.version
+        version = self.modern_version if self.is_modern else self.version
         return {"esVersion": version, "state": self.states[ip].split()[0].lower(), "features": self.features}
 
     def _streams(self, asked: Asked, body: t.Any) -> Answer:

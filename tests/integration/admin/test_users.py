@@ -189,3 +189,97 @@ def test_a_play_changes_once_and_shows_no_password(cluster: Cluster, tmp_path: P
     assert [line for text in told for line in text.splitlines() if SECRET in line or OTHER in line] == []
     assert ["go over plain HTTP" in text for text in told] == [not cluster.ca] * 4
     assert cluster.nodes.changes() == [f"POST /users/{name}/command/reset-password" for name in ("admin", "ops")]
+
+
+RESTART = "`ansible-playbook eventstore.cluster.rolling_restart -e rolling_all=orders`"
+LEADER, FORMER_LEADER = "127.0.116.2", "127.0.116.3"
+
+
+@dataclass
+class OldLogins(Cluster):
+    """Nodes of 20.10.6. ``warnings``: of the last run."""
+
+    warnings: t.Sequence[str] = ()
+
+    def bring(self, *wanted: Wanted, password: str = SECRET, check: bool = False) -> dict[str, t.Any]:
+        context = tls.build_context_from_path(self.ca)
+        living = admin_nodes.find_living_nodes(self.nodes.endpoints, context)
+        there = Users(living, context, "admin", password, [self.nodes.modern_version], "orders")
+        first = [] if there.log_in(wanted) else [Wanted("admin", password)]
+        done = there.bring([*first, *wanted], check=check)
+        self.warnings = there.warn_of_old_logins(done["restart_required"])
+        return done
+
+    def restart(self) -> None:
+        self.nodes.remembered = {LEADER: {}}
+
+    def count_logins(self, name: str, password: str) -> int:
+        return sum(self.status(ip, name, password) == 200 for ip in MODERN)
+
+
+@pytest.fixture
+def old(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> t.Iterator[OldLogins]:
+    monkeypatch.setattr(f"{Users.__module__}.OLD_LOGINS_S", 0.2)
+    (tmp_path / "ca.crt").write_bytes(certificates.authority().certificate_pem)
+    with Nodes(dict(MODERN), is_modern=True, has_tls=True, modern_version="20.10.6") as nodes:
+        nodes.users = {"admin": User(SECRET, ["$admins"]), "ops": User("changeit", []), "ann": User(OTHER, ["$admins"])}
+        nodes.forget_history()
+        made = OldLogins(nodes, str(tmp_path / "ca.crt"))
+        made.restart()
+        yield made
+
+
+def test_one_restart_brings_all_first_passwords_into_force(old: OldLogins) -> None:
+    old.nodes.users["admin"] = User("changeit", ["$admins"])
+    old.nodes.forget_history()
+    assert old.count_logins("ops", "changeit") == 3
+    wanted = Wanted("ops", OTHER), Wanted("orders", OTHER)
+    for _run in range(2):
+        with pytest.raises(EventStoreError, match="new password of admin, ops") as caught:
+            old.bring(*wanted)
+        assert RESTART in str(caught.value)
+    old.restart()
+    assert [old.count_logins(*each) for each in (("admin", SECRET), ("ops", OTHER), ("orders", OTHER))] == [3] * 3
+    assert (old.bring(*wanted)["changed"], old.warnings) == (False, [])
+
+
+@pytest.mark.parametrize("change", [{"state": "absent"}, {"state": "disabled"}, {"groups": []}])
+def test_rights_that_a_node_may_remember_come_with_the_restart(old: OldLogins, change: dict[str, t.Any]) -> None:
+    assert old.count_logins("ann", OTHER) == 3
+    for check in (True, False):
+        assert old.bring(Wanted("ann", **change), check=check)["restart_required"] == ["ann"]
+        assert RESTART in old.warnings[0]
+    assert old.status(LEADER, "ann", OTHER) == 200
+
+
+def test_a_new_user_a_new_name_and_a_password_that_works_need_no_restart(old: OldLogins) -> None:
+    done = old.bring(Wanted("orders", OTHER), Wanted("ann", full_name="Ann"), Wanted("ops", OTHER))
+    assert (len(done["changes"]), old.warnings) == (3, [])
+
+
+@pytest.mark.parametrize("version", ["20.10.4", "21.10.0", "21.10.2"])
+def test_other_versions_need_no_restart(old: OldLogins, version: str) -> None:
+    old.nodes.modern_version, old.nodes.remembered = version, {}
+    assert (old.bring(Wanted("ann", state="absent"))["changed"], old.warnings) == (True, [])
+
+
+def test_a_removed_user_with_the_default_password_needs_a_restart_and_no_other_password(old: OldLogins) -> None:
+    assert old.count_logins("ops", "changeit") == 3
+    for _run in range(2):
+        done = old.bring(Wanted("ops", state="absent"))
+        assert (done["default_passwords"], done["restart_required"]) == ([], ["ops"])
+
+
+def test_a_former_leader_that_refuses_a_password_is_noticed(old: OldLogins) -> None:
+    old.nodes.remembered[FORMER_LEADER] = {"ann": User("older", [])}
+    with pytest.raises(EventStoreError, match="new password of ann"):
+        old.bring(Wanted("ann", OTHER))
+
+
+def test_a_password_that_only_the_leader_remembers_is_stored_again(old: OldLogins) -> None:
+    assert old.count_logins("ann", OTHER) == 3
+    with pytest.raises(EventStoreError, match="new password of ann"):
+        old.bring(Wanted("ann", "a mistake"))
+    assert old.bring(Wanted("ann", OTHER))["changes"] == ["ann: password"]
+    old.restart()
+    assert old.count_logins("ann", OTHER) == 3

@@ -28,14 +28,16 @@ def apply_users_and_definitions(
     wanted: t.Sequence[definitions.Definition],
     *,
     check: bool,
+    cluster: str = "",
 ) -> dict[str, t.Any]:
     """Change what differs; the result of es_definitions. ``nodes``: those that answer, the leader first."""
     admin = Admin.of(nodes, tls, login.name, login.password or "")
     warnings = [PLAIN] if admin.user and not tls else []
-    accounts = users.Users(nodes, tls, login.name, login.password or "")
+    versions = fetch_versions(nodes, tls) if wanted_users else []
+    accounts = users.Users(nodes, tls, login.name, login.password or "", versions, cluster)
     version, of_users = admin.version, {}
     if wanted_users:
-        users.require_readable([login, *wanted_users], fetch_versions(nodes, tls))
+        users.require_readable([login, *wanted_users], versions)
         if not accounts.log_in(wanted_users):
             wanted_users = [login, *wanted_users]
         of_users = accounts.bring(wanted_users, check=True)
@@ -45,9 +47,10 @@ def apply_users_and_definitions(
     steps = definitions.prepare(definitions.Leader(nodes[0], admin, version, new_names), wanted)
     if not check:
         if of_users.get("changed"):
-            accounts.bring(wanted_users, check=False)
+            of_users = accounts.bring(wanted_users, check=False)
             admin = accounts.admin  # with the new password
         definitions.carry_out(definitions.Leader(nodes[0], admin, version), steps)
+    warnings += accounts.warn_of_old_logins(of_users.get("restart_required", ()))
     done = definitions.build_result(wanted, steps)
     changes = [*(f"user {line}" for line in of_users.get("changes", ())), *done["changes"]]
     return {

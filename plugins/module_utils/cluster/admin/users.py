@@ -20,6 +20,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     SEE_STATUS,
     ConfigError,
     GossipError,
+    Playbook,
+    Remedy,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 
@@ -30,8 +32,9 @@ if t.TYPE_CHECKING:
 
 PRESENT, DISABLED, ABSENT = "present", "disabled", "absent"
 ADMINS = "$admins"
-# Ten times of what was measured.
-AGREE_S = 15.0
+# A node whose read of the changes has timed out reads again only 20 s later (seen on 21.10.11).
+AGREE_S = 45.0
+OLD_LOGINS_S = 15.0  # a node that keeps old logins never reads again, so a longer wait would not help
 
 SPEC: dict[str, dict[str, t.Any]] = {
     "name": {"type": "str", "required": True},
@@ -44,6 +47,7 @@ SPEC: dict[str, dict[str, t.Any]] = {
 
 State = dict[str, t.Any]
 GONE: State = {"state": ABSENT}
+_OLD_LOGINS = "A node of this version can go on accepting the old password and rights of a user until it restarts"
 
 
 @dataclass(frozen=True)
@@ -153,13 +157,34 @@ def plan_user_changes(wanted: Wanted, found: State) -> list[Change]:
     return made
 
 
+def _list_changed_access(before: t.Mapping[str, State], after: t.Mapping[str, State], *, check: bool) -> list[str]:
+    """List the users of whom a node may remember too much. A real run has verified the new passwords."""
+    keys = ("state", "groups", "password") if check else ("state", "groups")
+    names = []
+    for name, old in before.items():
+        if old != GONE and any(old.get(key) != after[name].get(key) for key in keys):
+            names.append(name)
+    return names
+
+
 class Users:
     """The users on the nodes of one cluster, as one administrator sees and changes them.
 
-    ``targets``: the nodes that answer, the leader first: it is the first to know a change.
+    ``targets``: the nodes that answer, the leader first: it is the first to know a change. ``versions``: theirs.
+    ``cluster``: its name, for advice.
     """
 
-    def __init__(self, targets: t.Sequence[Target], tls: ssl.SSLContext | None, user: str, password: str) -> None:
+    def __init__(
+        self,
+        targets: t.Sequence[Target],
+        tls: ssl.SSLContext | None,
+        user: str,
+        password: str,
+        versions: t.Iterable[str] = (),
+        cluster: str = "",
+    ) -> None:
+        self._keeps_old_logins = any(server_traits.traits(version).keeps_old_logins for version in versions)
+        self._cluster = cluster
         self._targets = targets
         self._tls = tls
         self._admin = Admin(tls, user, password)
@@ -202,20 +227,76 @@ class Users:
                 before[user.name], after[user.name] = found, user.after(found)
                 steps.append((user, made))
         if not check:
-            for user, made in steps:
-                self._change(user, made)
-        safe = {name for name, user in after.items() if check and (user["state"] != PRESENT or "password" in user)}
+            self._apply(steps, lines)
+        defaults = self._find_default_passwords(after if check else {})
+        remembered = []
+        if self._keeps_old_logins:
+            remembered = _list_changed_access(before, after, check=check)
+            remembered += [user.name for user in wanted if user.state != PRESENT and user.name in defaults]
         return {
             "changed": bool(lines),
             "changes": lines,
-            "default_passwords": [
-                name
-                for name in default_password.USERS
-                if name not in safe
-                and default_password.accepts_default_password(self._targets[0], self._tls, name, TIMEOUT_S)
-            ],
+            "default_passwords": [name for name in defaults if name not in remembered],
+            "restart_required": list(dict.fromkeys(remembered)),
             "diff": {"before": before, "after": after},
         }
+
+    def _find_default_passwords(self, coming: t.Mapping[str, State]) -> list[str]:
+        """List the users that have the default password, unless the states ``coming`` from a dry run would end that."""
+        safe = {name for name, user in coming.items() if user["state"] != PRESENT or "password" in user}
+        return [
+            name
+            for name in default_password.USERS
+            if name not in safe
+            and default_password.accepts_default_password(self._targets[0], self._tls, name, TIMEOUT_S)
+        ]
+
+    def _apply(self, steps: t.Sequence[tuple[Wanted, list[Change]]], lines: t.Sequence[str]) -> None:
+        if not self._keeps_old_logins:
+            for user, made in steps:
+                self._change(user, made)
+                self._await_all_nodes(user)
+            return
+        # Store everything first, so that one restart is enough. The administrator comes last, because after a change
+        # of its password the nodes may not agree on any.
+        for user, made in sorted(steps, key=lambda step: step[0].name == self._admin.user):
+            self._change(user, made)
+        self._require_new_passwords([user for user, _made in steps], lines)
+
+    def warn_of_old_logins(self, names: t.Sequence[str]) -> list[str]:
+        """Return the warning for the users that ``bring`` has listed in ``restart_required``, if there are any."""
+        if not names:
+            return []
+        text = f"Restart required: the changes to {', '.join(names)} may not be in force before the nodes restart"
+        return [". ".join([text, _OLD_LOGINS, *map(str, self._advise_restart())])]
+
+    def _advise_restart(self) -> list[Remedy]:
+        """Return the command that restarts all nodes; none for a cluster without a name, which is not ours."""
+        variables = {"rolling_all": self._cluster}
+        if len(self._targets) == 1:
+            variables["stop_cluster"] = self._cluster
+        return [Remedy("To restart them", Playbook("rolling_restart", variables))] if self._cluster else []
+
+    def _require_new_passwords(self, changed: t.Sequence[Wanted], lines: t.Sequence[str]) -> None:
+        """Raise GossipError unless all nodes come to accept the passwords of these users."""
+        logins = [user for user in changed if user.password and user.state == PRESENT]
+        refused = wait_until(
+            lambda: [user.name for user in logins if self._is_refused(user)],
+            lambda refused: not refused,
+            timeout_s=OLD_LOGINS_S,
+        ).last
+        if refused:
+            raise GossipError(
+                f"all changes are stored ({'; '.join(lines)}), but they are not in force until the nodes restart: not "
+                f"every node accepts the new password of {', '.join(refused)}",
+                hint=_OLD_LOGINS,
+                remedies=self._advise_restart(),
+            )
+
+    def _is_refused(self, user: Wanted) -> bool:
+        """Tell whether any node refuses the password of a user."""
+        answers = Admin(self._tls, user.name, str(user.password)).get(self._targets, default_password.CURRENT)
+        return any(answer.status == 401 for answer in answers)
 
     def _read_user(self, wanted: Wanted, target: Target) -> State:
         """The user as a node has it; ``password`` is there if it does not accept the wanted one."""
@@ -230,14 +311,20 @@ class Users:
         }
         # The password of a disabled user cannot be tried.
         tried = Admin(self._tls, wanted.name, wanted.password) if wanted.password and wanted.state == PRESENT else None
-        return found if tried is None or tried.knows_password(target) else {**found, "password": "another one"}
+        if tried is None:
+            return found
+        # The leader may remember a password that the log no longer has, and a former leader the other way round.
+        is_accepted = tried.knows_password(target) and not (self._keeps_old_logins and self._is_refused(wanted))
+        return found if is_accepted else {**found, "password": "another one"}
 
     def _change(self, wanted: Wanted, made: t.Sequence[Change]) -> None:
-        """Make the changes, and return when every node has them; GossipError names those that have not."""
         for change in made:
             self._admin.change(self._targets[0], change)
             if wanted.name == self._admin.user and change.text == "password":
                 self._admin = Admin(self._tls, wanted.name, str(wanted.password))
+
+    def _await_all_nodes(self, wanted: Wanted) -> None:
+        """Return when every node has the user as wanted; GossipError names those that have not."""
         late = wait_until(
             lambda: [target.label for target in self._targets if self._is_late(wanted, target)],
             lambda late: not late,

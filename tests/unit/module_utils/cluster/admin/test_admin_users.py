@@ -264,6 +264,13 @@ def test_a_node_that_misses_a_change_is_named(cluster: Cluster, wanted: Wanted) 
         cluster.bring(wanted)
 
 
+def test_a_node_may_take_until_its_next_read_of_the_changes(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    """After a read that has timed out, the server tries again 20 s later."""
+    clock = WaitedTime(monkeypatch)
+    monkeypatch.setattr(users.Users, "_is_late", lambda *_given: clock.now < 30)
+    assert cluster.bring(Wanted("ops", "new"))["changed"]
+
+
 def test_the_administrator_does_not_become_the_user_whose_password_it_has_set(cluster: Cluster) -> None:
     cluster.bring(Wanted("ops", "other"), Wanted("admin", "new"))
     assert cluster.users == {"admin": {"password": "new"}, "ops": {"password": "other"}}
