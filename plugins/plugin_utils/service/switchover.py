@@ -8,6 +8,7 @@ accept, the host makes the switchover (``service/stopping/as_node.py``).
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import typing as t
 
@@ -22,6 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
     read_problem,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import handover, preparation
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.peers import OPTIONS
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.preparation import HandedOver
@@ -71,13 +73,17 @@ class Operator(preparation.Caller):
         return self.is_known_to(targets, trust)
 
     def is_known_to(self, targets: t.Sequence[Target], trust: ssl.SSLContext | None) -> bool:
-        """Tell whether these nodes show their gossip to everyone, and accept the password. Silence counts as yes."""
+        """Tell whether these nodes show their gossip to everyone, and accept the password. Silence counts as yes.
+
+        The leader alone can refuse a new password (Traits.keeps_old_logins), and it is the node that has to resign.
+        """
         if not self.password:
             return False
         admin = Admin(trust, self.user, self.password)
         for path, as_user in ((OPTIONS, True), ("/gossip", False)):
-            statuses = {answer.status for answer in admin.get(targets, path, as_user=as_user, timeout_s=nodes.SWEEP_S)}
-            if 401 in statuses and 200 not in statuses:
+            statuses = [answer.status for answer in admin.get(targets, path, as_user=as_user, timeout_s=nodes.SWEEP_S)]
+            refusing = [target for target, status in zip(targets, statuses) if status == 401]
+            if 401 in statuses and (200 not in statuses or _has_leader(admin, refusing)):
                 return False
         return True
 
@@ -86,6 +92,15 @@ class Operator(preparation.Caller):
         if notes.read("subscriptions at risk") != line:
             notes.write("subscriptions at risk", line)
             show(line)
+
+
+def _has_leader(admin: Admin, targets: t.Sequence[Target]) -> bool:
+    """Tell whether one of these nodes says that it is the leader."""
+    for answer in admin.get(targets, "/info", as_user=False, timeout_s=nodes.SWEEP_S):
+        with contextlib.suppress(EventStoreError, KeyError, TypeError):
+            if str(parse_json(answer.body)["state"]).lower() == "leader":
+                return True
+    return False
 
 
 def _list_groups(given: object) -> list[str]:
