@@ -208,6 +208,21 @@ def test_a_password_is_usable_unless_the_nodes_refuse_it_or_close_their_gossip(
     assert operator.is_accepted({"endpoints": ["10.0.0.1:2113"]}), "without TLS, the nodes have no users"
 
 
+@pytest.mark.parametrize(("refusing", "is_known"), [("leader", False), ("catchingup", True), ("", True)])
+def test_a_password_is_not_usable_if_the_leader_alone_refuses_it(
+    monkeypatch: pytest.MonkeyPatch, refusing: str, is_known: bool
+) -> None:
+    def get(_admin: object, states: list[str], _path: str, *, as_user: bool, **_how: object) -> list[SimpleNamespace]:
+        bodies = {state: f'{{"state": "{state}"}}'.encode() if state else b"" for state in states}
+        return [
+            SimpleNamespace(status=401 if as_user and each == refusing else 200, body=bodies[each]) for each in states
+        ]
+
+    monkeypatch.setattr(switchover.Admin, "get", get)
+    states: t.Any = ["follower", "leader", "catchingup", ""]
+    assert make_operator(eventstore_admin_password="word").is_known_to(states, None) == is_known  # noqa: S106
+
+
 def make_operator(**variables: object) -> Operator:
     return Operator(variables, SimpleNamespace(template=lambda value: value))
 
