@@ -64,7 +64,7 @@
         name: eventstore.cluster.quorum
         tasks_from: end
       vars:
-        quorum_until: steady
+        quorum_until: ready
         quorum_settle: 5
         quorum_version: true
         quorum_done: "{{ 'upgraded to ' ~ preflight_plan.version if upgrade_hop | length > 0 else 'checked, with nothing to upgrade,' }}"

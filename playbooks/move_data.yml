@@ -4,7 +4,7 @@
 # in eventstore_nodes, or the option Index, and run this instead of site. Most data are copied while the nodes run, and the old copy stays. After an
 # interruption, run it again. With --check, it shows what would move.
 #   -e break_lease=<owner>   releases the lease of a killed run; the error message shows the owner
-# A machine is stopped only if all other nodes are in sync; es_service checks that.
+# A machine is stopped only if all other voters are in sync; es_service checks that. Nodes that are down, as on a full disk, move first and without hooks.
 - name: Check the plan
   ansible.builtin.import_playbook: check_group.yml
   vars:
@@ -19,6 +19,10 @@
     services_hold: move_data
     preflight_playbook: move_data
     preflight_sets_up: [timers]
+    preflight_reports_unreachable: true
+    __move_data_is_down: "{{ preflight_together.absent[inventory_hostname] | default('') in ['down', 'hung'] }}"
+    quorum_stopping: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('move_found.moves') | selectattr('services_patched', 'undefined')
+      | map(attribute='inventory_hostname') }}"
   tasks:
     - name: Check that a start does not change the version of a node
       ansible.builtin.import_role:
@@ -30,7 +34,20 @@
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
         files: "{{ preflight_plan.hosts[inventory_hostname] | eventstore.cluster.es_files }}"
         version: "{{ preflight_plan.version }}"
+      check_mode: "{{ ansible_check_mode or __move_data_is_down }}" # a node that keeps exiting has to be stopped first
       register: move_found
+
+    # They may be unable to start where they are, and the quorum may need more than one of them.
+    - name: Move the data of the nodes that are down, and start them there
+      ansible.builtin.include_role:
+        name: eventstore.cluster.services
+        tasks_from: patch.yml
+      vars:
+        services_work: move.yml
+        services_redefine: [directories]
+        services_moves: "{{ move_found.moves }}"
+        services_is_down: true
+      when: __move_data_is_down and move_found.moves | length > 0 and not ansible_check_mode
 
     # An interrupted run has left a machine stopped: without it no other one can be stopped.
     - name: Start stopped services
@@ -39,20 +56,21 @@
         tasks_from: service
       vars:
         services_unmoved: "{{ move_found.moves }}"
+      when: not (__move_data_is_down and move_found.moves | length > 0)
 
     - name: Check the hooks before the first stop
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: check_hooks.yml
       vars:
-        services_has_turn: "{{ move_found.moves | length > 0 }}"
+        services_has_turn: "{{ inventory_hostname in quorum_stopping }}"
 
-    - name: Wait until the cluster is healthy
+    - name: Wait until the nodes are in sync
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: end
       vars:
-        quorum_until: healthy
+        quorum_until: ready
         quorum_done: "{{ 'moved to the planned directories, where that is needed,' if ansible_check_mode else 'checked' }}"
         quorum_show: "{{ ansible_check_mode }}"
 
@@ -66,11 +84,9 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: backlogs
-      vars:
-        quorum_stopping: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('move_found.moves') | map(attribute='inventory_hostname') }}"
 
 - name: Move the data on all hosts except the leader
-  hosts: "{{ eventstore_inventory_group | default('eventstore') }}"
+  hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({})) }}"
   strategy: ansible.builtin.linear
   gather_facts: false
   serial: 1
@@ -143,5 +159,5 @@
         name: eventstore.cluster.quorum
         tasks_from: end
       vars:
-        quorum_until: steady
+        quorum_until: ready
         quorum_done: checked, with its data in the planned directories,

@@ -38,8 +38,6 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: end
-      vars:
-        quorum_until: healthy
 
     - name: Check that the requested node is the leader
       ansible.builtin.fail:

@@ -18,6 +18,10 @@
   vars:
     preflight_playbook: patch
     services_hold: patch
+    quorum_stopping: "{{ ansible_play_hosts if eventstore_turn.patch | default([]) else
+      (patch_machines | selectattr('patch_found.updates') | list + patch_machines | selectattr('patch_found.reboot') | list)
+      | map(attribute='inventory_hostname') }}"
+    patch_machines: "{{ ansible_play_hosts | map('extract', hostvars) }}"
   tasks:
     - name: Check the hosts
       ansible.builtin.import_role:
@@ -29,6 +33,7 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.services
         tasks_from: service
+      when: preflight_together.absent[inventory_hostname] | default('') != 'hung' # it would never answer
 
     - name: Check for pending updates and reboots
       eventstore.cluster.es_patch:
@@ -49,12 +54,12 @@
         services_has_turn: "{{ patch_needed }}"
         services_hook_kinds: [before, patch, after]
 
-    - name: Wait until the cluster is healthy
+    - name: Wait until the nodes are in sync
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: end
       vars:
-        quorum_until: healthy
+        quorum_until: ready
         quorum_done: patched
         quorum_show: "{{ ansible_check_mode }}"
 
@@ -68,11 +73,6 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: backlogs
-      vars:
-        quorum_stopping: "{{ ansible_play_hosts if eventstore_turn.patch | default([]) else
-          (patch_machines | selectattr('patch_found.updates') | list + patch_machines | selectattr('patch_found.reboot') | list)
-          | map(attribute='inventory_hostname') }}"
-        patch_machines: "{{ ansible_play_hosts | map('extract', hostvars) }}"
 
 - name: Update each host that needs it, the leader's last
   hosts: "{{ eventstore_inventory_group | default('eventstore') | eventstore.cluster.es_leader_last(groups, hostvars | default({})) }}"
@@ -124,6 +124,6 @@
         name: eventstore.cluster.quorum
         tasks_from: end
       vars:
-        quorum_until: steady
+        quorum_until: ready
         quorum_done: patched, where that was needed,
       when: not ansible_check_mode

@@ -21,6 +21,21 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: others
+      vars:
+        preflight_reports_unreachable: true
+
+    - name: Check that every host of the play is reachable
+      eventstore.cluster.es_refuse:
+        msg: "{{ __renew_unreached | join(', ') }} cannot be reached. Nothing was changed."
+        remedies: "{{ [__renew_without] if __renew_without.commands[0].limit else [] }}"
+      vars:
+        __renew_unreached: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('preflight_look', 'unreachable')
+          | map(attribute='inventory_hostname') }}"
+        __renew_without:
+          purpose: To renew the certificates of the other hosts
+          commands: [{again: true, limit: "{{ ansible_play_hosts | reject('in', __renew_unreached) }}"}]
+      when: __renew_unreached | length > 0
+      run_once: true
 
     - name: Check the certificates of all hosts
       ansible.builtin.import_role:
@@ -98,12 +113,12 @@
         name: eventstore.cluster.services
         tasks_from: reload
 
-    - name: Wait until the cluster is healthy
+    - name: Wait until the nodes are in sync
       ansible.builtin.import_role:
         name: eventstore.cluster.quorum
         tasks_from: end
       vars:
-        quorum_until: "{{ 'healthy' if ansible_play_hosts_all | length == preflight_plan.hosts | length else 'quorum' }}" # the rest may be lost
+        quorum_until: ready
         quorum_timeout: 180 # nodes that had lost each other elect a leader first
 
     - name: Check that each node serves its certificate

@@ -32,6 +32,7 @@
       vars:
         preflight_other_version: true
         preflight_certificates: true
+        preflight_reports_unreachable: true
 
     - name: Plan the upgrade, install the new version, and start stopped hosts
       ansible.builtin.import_role:
@@ -81,7 +82,7 @@
         name: eventstore.cluster.quorum
         tasks_from: end
       vars:
-        quorum_until: steady
+        quorum_until: ready
         quorum_settle: 5
         upgrade_is_paused: "{{ upgrade_hop | length > 0 and lookup('eventstore.cluster.es_option', 'upgrade_pause') }}"
         quorum_version: "{{ not upgrade_is_paused }}"

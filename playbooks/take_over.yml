@@ -145,6 +145,6 @@
         name: eventstore.cluster.quorum
         tasks_from: end.yml
       vars:
-        quorum_until: steady
+        quorum_until: ready
         quorum_settle: 5
         quorum_done: "{{ 'given back to the package' if take_over_back is defined else 'taken over' }}"

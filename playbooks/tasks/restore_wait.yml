@@ -7,7 +7,7 @@
         name: eventstore.cluster.quorum
         tasks_from: end
       vars:
-        quorum_until: healthy # with quorum alone, the last node can still copy data
+        quorum_until: ready # with quorum alone, the last node can still copy data
         quorum_done: "{{ 'restored' if __restore_plan.replaces else 'restored by the interrupted run, and started with all events written since,' }}"
         quorum_outcome: "{{ services_results.outcome.to_do }}"
         __report_outcome: "{{ services_results.outcome }}"

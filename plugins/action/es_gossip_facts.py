@@ -34,6 +34,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
     list_voting_nodes,
     map_node_roles,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import waits
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.cluster import endpoint_hosts
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result, TaskFailure
@@ -116,6 +117,12 @@ class ActionModule(HostAction):
             return self._ask()
         return _warn_of_unknown_quorum(self._ask_for_operator())
 
+    def _choose_condition(self, until: str) -> waits.Readiness | None:
+        """Return a condition in place of ``until``: a cluster with lost hosts never becomes healthy."""
+        if until in ("healthy", "steady") and list_lost(self.plan or {}):
+            return waits.Readiness(waits.list_present_hosts(self.plan))
+        return None
+
     def _ask(self) -> Result:
         params = query.expand_cluster_option(self.validate_argument_spec(ARGUMENT_SPEC, **query.RULES)[1])
         if params["from"] != "controller":
@@ -127,7 +134,7 @@ class ActionModule(HostAction):
         if params["cluster"] and self.plan and self.plan.get("endpoints") == params["endpoints"]:
             params["options"] = _name_address_options(self.plan)
             params["replicas"] = len(map_node_roles(self.plan)) - len(list_voting_nodes(self.plan))
-        params["lost"] = list_lost(self.plan or {})
+        params["condition"] = self._choose_condition(params["until"])
         progress = Progress()
 
         def tell(cluster: ClusterView) -> None:
@@ -140,6 +147,18 @@ class ActionModule(HostAction):
             return build_not_met_result(error, params["fail"])
         except EventStoreError as error:
             return {"failed": True, "msg": str(error)}
+
+
+class Awaiting(ActionModule):
+    """Runs es_gossip_facts for an operation, which waits only for a quorum and the nodes of ``hosts``."""
+
+    def __init__(self, hosts: t.Collection[str], **given: t.Any) -> None:
+        super().__init__(**given)
+        self._hosts = hosts
+
+    def _choose_condition(self, until: str) -> waits.Readiness:
+        del until
+        return waits.Readiness(self._hosts)
 
 
 def _warn_of_unclear(named: endpoint_hosts.Completed) -> None:

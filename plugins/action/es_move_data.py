@@ -21,6 +21,6 @@ class ActionModule(HostAction):
         return super().run_on_posix()
 
     def describe(self, result: Result) -> t.Iterator[str]:
-        if self._task.check_mode:
+        if self.variables.get("ansible_check_mode"):
             for move in result["moves"]:
                 yield f"the data of {move['from']} would move to {move['to']}"

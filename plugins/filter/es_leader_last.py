@@ -5,6 +5,9 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import get_gossip
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.waits import list_late_nodes
+
 DOCUMENTATION = r"""
 name: es_leader_last
 version_added: 2.2.0
@@ -12,6 +15,7 @@ short_description: Internal - Order the hosts of a play, the leader's host last
 description:
   - Makes the C(hosts) of a play from the name of a group. The play has the same hosts as with the name alone.
   - Reads the leader from the fact C(es_gossip) of an earlier play. Without it, the order is that of the inventory.
+  - Hosts whose nodes are not in sync come first.
 positional: _input, groups, hostvars
 options:
   _input:
@@ -47,9 +51,12 @@ def es_leader_last(
     """Return host patterns that match the machines of the group, the leader's last."""
     machines = [host for host in groups.get(group, ()) if host in hostvars]
     for machine in machines:
-        leader = hostvars[machine].get("ansible_facts", {}).get("es_gossip", {}).get("master")
-        if leader:
-            return [*(host for host in machines if host != leader.get("host")), group]
+        gossip = get_gossip(hostvars[machine])
+        if leader := gossip.get("master"):
+            # No other host can be stopped before those whose nodes are not in sync.
+            late = {member["host"] for member in list_late_nodes(gossip, machines)}
+            others = [host for host in machines if host != leader.get("host")]
+            return [*sorted(others, key=lambda host: host not in late), group]
     return [group]
 
 

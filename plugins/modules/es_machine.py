@@ -20,10 +20,11 @@ options:
       stopped services, restarts none, and sets up the exporter of metrics and the timers. V(staged) only writes staged
       files, for a change that needs a stop of all nodes. V(updates) stops the services, runs
       M(eventstore.cluster.es_patch), and reboots the host if it needs that. V(rejoin) then starts the services, and
-      waits until the cluster is stable. V(held) is V(services) for the new cluster of a migration, and starts no node.
+      waits until their nodes are in sync; V(wait) only waits. V(held) is V(services) for the new cluster of a
+      migration, and starts no node.
     type: list
     elements: str
-    choices: [software, certificates, files, services, staged, updates, rejoin, held]
+    choices: [software, certificates, files, services, staged, updates, rejoin, wait, held]
     required: true
   copy_of:
     description: As for M(eventstore.cluster.es_distribution), if the plan has no archive.
@@ -103,7 +104,7 @@ ARGUMENTS: dict[str, dict[str, t.Any]] = {
     "parts": {
         "type": "list",
         "elements": "str",
-        "choices": ["software", "certificates", "files", "services", "staged", "updates", "rejoin", "held"],
+        "choices": ["software", "certificates", "files", "services", "staged", "updates", "rejoin", "wait", "held"],
         "required": True,
     },
     "copy_of": {"type": "path"},

@@ -61,7 +61,7 @@ options:
       only_version: *flag
       may_stage:
         description: Whether to return RV(staging) instead of failing, if options must change on all nodes together.
-          That needs a healthy cluster on Linux, with all of its hosts in the play.
+          That needs a cluster on Linux with all nodes in sync, and all of its hosts in the play.
         type: bool
         default: false
         version_added: 2.2.0
@@ -235,6 +235,11 @@ staged_files:
   elements: str
   sample: [/etc/eventstore/database.yaml.staged]
   version_added: 2.2.0
+absent:
+  description: Internal. For each host with a node that is not in sync, V(down), V(hung) or V(outside).
+  returned: with O(together), in a playbook that stops one host at a time
+  type: dict
+  version_added: 2.12.0
 staging:
   description: Why the play may only stage its files, and how they are deployed; empty if it may write them.
   returned: with O(together)

@@ -48,10 +48,15 @@ options:
     suboptions:
       until:
         description: What to wait for, as for M(eventstore.cluster.es_gossip_facts). If the condition is not met, the
-          task fails.
+          task fails. V(ready) is internal, and waits for a quorum and the nodes of the play's hosts.
         type: str
-        choices: [none, quorum, healthy, steady]
+        choices: [none, quorum, healthy, steady, ready]
         default: quorum
+      stopping:
+        description: Internal. With V(ready), the hosts that the play is about to stop.
+        type: list
+        elements: str
+        version_added: 2.12.0
       timeout:
         description: Seconds to wait.
         type: float

@@ -343,7 +343,7 @@ def test_a_disk_on_which_a_database_cannot_grow_stops_no_play(machine, look, mon
     assert result["problems"] == []
     assert [each["code"] for each in result["full_disks"]] == ["disk-full"]
     assert f"the disk of {tmp_path}/data has 255 MiB left" in result["notes"][0]
-    assert "plan another directory" not in result["notes"][0].replace("Do not plan another directory", "")
+    assert "`ansible-playbook eventstore.cluster.move_data`" in result["notes"][0]
     assert "rolling_restart leaves this host out" in result["notes"][0]
 
 

@@ -85,7 +85,7 @@ def test_a_full_stop_begins_from_a_healthy_cluster_only(site: Site) -> None:
     before = site.processes("eventstored")
     refused = site.play(UPGRADE, *NAMED)
     assert refused.returncode != 0
-    assert "is not healthy, and a full stop begins only when" in text(refused.stdout), refused.stdout
+    assert ", and a full stop begins only when" in text(refused.stdout), refused.stdout
     assert site.processes("eventstored") == before
     assert site.play("playbooks/start.yml").returncode == 0
     wait_for(lambda: has_full_cluster(NET))

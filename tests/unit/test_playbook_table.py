@@ -7,13 +7,11 @@ import functools
 import re
 import typing as t
 from pathlib import Path
-from unittest.mock import MagicMock
 
 import jinja2
 import pytest
 import yaml
 
-from ansible_collections.eventstore.cluster.plugins.action import es_machine
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.playbooks.options import (
     BOOLEAN,
     HOSTS,
@@ -131,13 +129,6 @@ def test_release_hold_cannot_free_the_nodes_that_a_failover_has_stopped() -> Non
     tasks = load(ROOT / "playbooks/tasks/promote_prepare.yml")
     (arguments,) = (value for key, value in walk(tasks) if key == "services_hold_arguments")
     assert not Hold("promote", "", "", arguments).may_be_released
-
-
-def test_patch_waits_for_the_cluster_alike_with_and_without_hooks() -> None:
-    action = MagicMock(plan={"cluster": "{{ preflight_plan.cluster }}"})
-    es_machine.ActionModule._rejoin(action, None, start_empty=False)
-    with_hooks = load(ROOT / "roles/services/tasks/patch.yml")[-1]["eventstore.cluster.es_gossip_facts"]
-    assert action._run_alone.call_args.args == ("es_gossip_facts", with_hooks)
 
 
 @pytest.mark.parametrize(("begun", "commands"), [("", ["start"]), ("B@1", [])])

@@ -92,17 +92,22 @@ class Again:
     without_limit: bool = False
     without: str = ""  # a variable to leave out
     check: bool = False
+    limit: t.Sequence[str] = field(default=(), hash=False)  # Ansible takes the last --limit of a command
 
     def facts(self) -> CommandFacts:
         facts: CommandFacts = {"again": True, "variables": dict(self.variables), "without_limit": self.without_limit}
         if self.check:
             facts["check"] = True
+        if self.limit:
+            facts["limit"] = list(self.limit)
         return {**facts, "without": self.without} if self.without else facts
 
     def __str__(self) -> str:
         left_out = "--limit" if self.without_limit else self.without
         changes = [f"without `{left_out}`"] if left_out else []
         added = list_arguments(self.variables)
+        if self.limit:
+            added += ["--limit", ",".join(self.limit)]
         if self.check:
             added.append("--check")
         if added:
@@ -199,11 +204,11 @@ def read_remedy(facts: t.Mapping[str, t.Any]) -> Remedy:
 
 def _read_command(facts: t.Mapping[str, t.Any]) -> Playbook | Again | Shell:
     variables = {str(name): str(value) for name, value in (facts.get("variables") or {}).items()}
-    check = bool(facts.get("check"))
+    check, limit = bool(facts.get("check")), tuple(facts.get("limit") or ())
     if facts.get("again"):
-        return Again(variables, bool(facts.get("without_limit")), str(facts.get("without", "")), check)
+        return Again(variables, bool(facts.get("without_limit")), str(facts.get("without", "")), check, limit)
     if facts.get("playbook"):
-        return Playbook(facts["playbook"], variables, list(facts.get("limit") or ()), check)
+        return Playbook(facts["playbook"], variables, list(limit), check)
     return Shell(facts.get("machine") or "", facts["shell"])
 
 

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Problem
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
 
 MIB = 1024 * 1024
 CHUNK_BYTES = 256 * MIB
@@ -27,8 +27,10 @@ def check_free_space(free: int, place: str, nodes: int = 1) -> Problem | None:
     return Problem(
         FULL if chunks < 1 else NEARLY_FULL,
         f"{situation}: {after}",
-        "Free space there, or make the disk larger. Do not plan another directory: the data would stay behind. "
-        'See "A data disk is full" in the manual',
+        'Free space there, or make the disk larger. See "A data disk is full" in the manual',
+        remedies=[
+            Remedy("Or set eventstore_data_dir to a directory on a larger disk, and then", Playbook("move_data"))
+        ],
     )
 
 

@@ -9,8 +9,8 @@ argument_specs:
       quorum_until:
         description: The condition to wait for. V(quorum) requires one leader on which all agree, and a majority of the nodes in sync. V(healthy) also requires
           that every planned server answers without problems. V(steady) also requires O(quorum_settle) seconds in which there is no election and no node starts
-          or exits.
-        choices: [quorum, healthy, steady]
+          or exits. V(ready) is internal to the playbooks.
+        choices: [quorum, healthy, steady, ready]
         default: quorum
       quorum_timeout:
         description: Seconds to wait. After a change, nodes can disagree for up to 15 s.

@@ -5,6 +5,7 @@
   eventstore.cluster.es_report:
     wait:
       until: "{{ quorum_until }}"
+      stopping: "{{ quorum_stopping | default(omit) }}"
       timeout: "{{ quorum_timeout }}"
       settle: "{{ quorum_settle }}"
       user: "{{ eventstore_admin_user | default(omit) }}"

@@ -31,12 +31,12 @@
   vars:
     services_has_turn: "{{ __rolling_wanted | length > 0 }}"
 
-- name: Wait until the cluster is healthy, before hooks return a host to service
+- name: Wait until the nodes are in sync, before hooks return a host to service
   ansible.builtin.include_role:
     name: eventstore.cluster.quorum
     tasks_from: end.yml
   vars:
-    quorum_until: healthy
+    quorum_until: ready
     quorum_show: false
   when: ansible_play_hosts | map('extract', hostvars) | map(attribute='services_hooks.is_unfinished', default=false) is any
 

@@ -128,13 +128,13 @@
     - not preflight_plan.hosts[inventory_hostname].leaving
     - inventory_hostname not in scaling_step.outdated # their services would get the new version, outside any upgrade
 
-- name: Wait until the cluster is healthy
+- name: Wait until the nodes are in sync
   ansible.builtin.include_role:
     name: eventstore.cluster.quorum
     tasks_from: end
   vars:
     preflight_plan: "{{ scaling_step.after }}"
-    quorum_until: healthy
+    quorum_until: ready
     quorum_done: "a cluster of {{ preflight_plan.cluster_size }}"
     quorum_outcome: "{{ scaling_step.advice }}"
   when: scaling_step.action == '' # with --check, steps can be left

@@ -8,7 +8,7 @@
     tasks_from: end
   vars:
     preflight_plan: "{{ scaling_step.plan }}"
-    quorum_until: steady
+    quorum_until: ready
     quorum_settle: "{{ scaling_step.calm }}"
     quorum_timeout: 300
     quorum_show: false
@@ -36,7 +36,7 @@
     tasks_from: end
   vars:
     preflight_plan: "{{ scaling_step.after }}"
-    quorum_until: steady
+    quorum_until: ready
     quorum_settle: 5
     quorum_timeout: 300 # and as long as a new node copies data
     quorum_show: false

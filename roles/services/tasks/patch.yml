@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 ---
 # In place of the restart in a turn. services_work: the tasks for which the services are stopped; they register services_patched.
+# services_is_down: the host's nodes are down already, as others may be. Stopping them costs the cluster nothing, and the caller waits for all.
 - name: Check that the package repositories are reachable and no other update is running
   eventstore.cluster.es_patch:
   check_mode: true
@@ -19,7 +20,7 @@
       ansible.builtin.import_tasks: service.yml
       vars:
         services_state: stopped
-        services_whole: true
+        services_whole: "{{ not services_is_down | default(false) }}"
 
     - name: Run the maintenance tasks
       ansible.builtin.include_tasks: "{{ services_work | default('update.yml') }}"
@@ -32,9 +33,7 @@
   vars:
     services_state: started
 
-- name: Wait until all nodes are in sync
-  eventstore.cluster.es_gossip_facts:
-    cluster: "{{ preflight_plan.cluster }}"
-    until: steady
-    settle: 2
-    wait_timeout: 600 # es_service has waited until the node answers
+- name: Wait until the nodes of this host are in sync
+  eventstore.cluster.es_machine:
+    parts: [wait]
+  when: not services_is_down | default(false)

@@ -11,7 +11,7 @@
     update: "{{ eventstore_turn.patch | default([]) | length == 0 }}"
   register: services_patched
 
-# A reboot is a stop. If someone has started the node in the meantime, the guard decides again.
+# A reboot keeps the node down, so es_service asks the cluster again.
 - name: Make sure that the services are still stopped
   ansible.builtin.import_tasks: service.yml
   vars:

@@ -16,7 +16,7 @@
     - name: Start the services again, and report the failure
       ansible.builtin.import_tasks: start_after_failure.yml
 
-- name: Start the services, and wait until all nodes are in sync
+- name: Start the services, and wait until their nodes are in sync
   eventstore.cluster.es_machine:
     parts: [rejoin]
     cluster: "{{ __services_cluster }}"

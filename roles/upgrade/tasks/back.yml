@@ -13,10 +13,10 @@
     upgrade_brought: "{{ [] if ansible_check_mode else __upgrade_status.stopped }}"
   when: __upgrade_status.stopped | length > 0 or __upgrade_status.problems | length > 0
 
-- name: Wait until the cluster is healthy
+- name: Wait until the nodes are in sync
   ansible.builtin.include_role:
     name: eventstore.cluster.quorum
     tasks_from: end
   vars:
-    quorum_until: healthy
+    quorum_until: ready
   when: __upgrade_status.stopped | length > 0

@@ -44,12 +44,12 @@
   ansible.builtin.import_tasks: back.yml
 
 # A node that is unhealthy on the new version must not block the way back.
-- name: Wait until the cluster is healthy, before hooks return a host to service
+- name: Wait until the nodes are in sync, before hooks return a host to service
   ansible.builtin.include_role:
     name: eventstore.cluster.quorum
     tasks_from: end.yml
   vars:
-    quorum_until: healthy
+    quorum_until: ready
     quorum_show: false
   when:
     - upgrade_abandon is falsy and __upgrade_status.stopped | length == 0 # otherwise back.yml has waited

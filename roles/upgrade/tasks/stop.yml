@@ -5,12 +5,12 @@
     msg: "{{ __upgrade_status.left_out }}"
   when: __upgrade_status.left_out != ''
 
-- name: Wait until the cluster is healthy
+- name: Wait until the nodes are in sync
   ansible.builtin.include_role:
     name: eventstore.cluster.quorum
     tasks_from: end
   vars:
-    quorum_until: healthy
+    quorum_until: ready
     quorum_timeout: 15
     preflight_plan: "{{ upgrade_previous }}"
   when:

@@ -80,7 +80,7 @@ def run(monkeypatch: pytest.MonkeyPatch) -> t.Callable[..., tuple[dict[str, t.An
         )
 
         def step(name: str, arguments: dict[str, t.Any], make: t.Any = None, **how: object) -> dict[str, t.Any]:
-            before = make.args[0] if isinstance(make, functools.partial) else {}
+            before = make.args[0] if isinstance(make, functools.partial) and make.args else {}
             return answer(
                 "+".join([*before, name.rpartition(".")[2]]),
                 {**before, **arguments, **(how if how.get("check") else {})},
@@ -91,7 +91,7 @@ def run(monkeypatch: pytest.MonkeyPatch) -> t.Callable[..., tuple[dict[str, t.An
         known = {"inventory_hostname": "node1", "preflight_plan": made, "preflight_look": look or {}, **given}
         known |= {"preflight_playbook": playbook, "ansible_play_hosts_all": [], "hostvars": {}}
         known["ansible_play_hosts"] = ["node1"]
-        known["ansible_facts"] = {"es_gossip": {"members": [{"answers": True}]}}
+        known["ansible_facts"] = {"es_gossip": {"members": [{"answers": True, "asked": True, "host": "other"}]}}
         return action.run(task_vars=known | (facts or {})), calls
 
     return run

@@ -89,6 +89,7 @@ class Cluster:
             for host, address, state in (("es1", LEADER, "Master"), ("es2", FOLLOWER, "Slave"))
         ]
         gossip: t.Any = {"master": members[0], "members": members, "problems": [], "healthy": self.is_healthy}
+        gossip["has_quorum"] = self.is_healthy
         gossip |= {"quorum_size": 2, "cluster_size": 2}
         hop = {"from": old, "to": new, "nodes": [f"{host}/database" for host in self.pending], "one_way": []}
         task = SimpleNamespace(args={"step": step, "hosts": [], "cluster": None}, check_mode=check)

@@ -23,8 +23,10 @@ def match(hostvars: dict[str, dict[str, object]], limit: str | None = None) -> l
     return [host.name for host in inventory.get_hosts(es_leader_last("orders", {"orders": MACHINES}, hostvars))]
 
 
-def see_leader(leader: object) -> dict[str, dict[str, object]]:
-    return {host: {"ansible_facts": {"es_gossip": {"master": leader}}} for host in [*MACHINES, "web"]}
+def see_leader(leader: object, *members: object) -> dict[str, dict[str, object]]:
+    return {
+        host: {"ansible_facts": {"es_gossip": {"master": leader, "members": members}}} for host in [*MACHINES, "web"]
+    }
 
 
 @pytest.mark.parametrize(
@@ -38,6 +40,11 @@ def see_leader(leader: object) -> dict[str, dict[str, object]]:
 )
 def test_the_machine_of_the_leader_comes_last(leader: object, order: list[str]) -> None:
     assert match(see_leader(leader)) == order
+
+
+def test_a_host_whose_node_is_not_in_sync_comes_first() -> None:
+    silent = {"host": "es3", "asked": True, "in_sync": False, "answers": False}
+    assert match(see_leader({"host": "es1"}, silent)) == ["es3", "es2", "es1"]
 
 
 def test_a_limit_holds_and_its_excluded_machines_have_no_fact() -> None:

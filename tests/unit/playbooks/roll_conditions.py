@@ -89,7 +89,7 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
     ("upgrade/turn", "Skip this host if it has"): ([DRY, UPGRADED, {"upgrade_done": True}], [{}]),
     ("upgrade/turn", "Skip this host if it runs"): ([led_by("a")], [{}, led_by("a") | LAST]),
     ("upgrade/turn", "set_fact upgrade_done"): ([GOES_ON], [PAUSED]),
-    ("upgrade/stop", "Wait until the cluster is healthy"): ([{}], [status(begun=True)]),
+    ("upgrade/stop", "Wait until the nodes are in sync"): ([{}], [status(begun=True)]),
     ("upgrade/stop", "Stop the services of the previous"): ([{}], [led_by("a"), UPGRADED]),
     ("upgrade/stop", "Stop the services of the leader"): ([led_by("a")], [{}, led_by("a") | UPGRADED]),
     ("full_stop_upgrade", "include_role stop.yml"): ([{}], [DRY]),
@@ -136,7 +136,7 @@ TABLES: dict[tuple[str, ...], tuple[list[Variables], list[Variables]]] = {
         [on("b", services_waiting_for_hooks=["a", "b"]), on("a", services_waiting_for_hooks=["a"]) | WITHOUT_B],
     ),
     ("services/turn", "es_hooks has_before_failed"): ([hooks(is_in_before=True)], [{}, UNFINISHED]),
-    ("upgrade/prepare", "Wait until the cluster is healthy, before"): (
+    ("upgrade/prepare", "Wait until the nodes are in sync, before"): (
         [on("b", **UNFINISHED)],
         [{}, on("b", **UNFINISHED) | BACK],
     ),

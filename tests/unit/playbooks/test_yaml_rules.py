@@ -183,7 +183,8 @@ def test_hosts_stop_in_turn_until_one_fails(name: str) -> None:
     running = [
         task
         for task in stops
-        if "upgrade_brought" not in task.vars and "'tasks_from': 'last'" not in str(task.scopes[1])
+        if {"upgrade_brought", "services_is_down"}.isdisjoint(task.vars)
+        and "'tasks_from': 'last'" not in str(task.scopes[1])
     ]
     assert {(task.get("serial"), task.get("max_fail_percentage") or 0) for task in running} == {(1, 0)}
 

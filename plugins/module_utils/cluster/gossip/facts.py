@@ -19,7 +19,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import CONFIRM_AFTER_S, Doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.progress import Advance
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import is_whole_without, report
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import report
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_reachability import SILENT_CODES
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch, describe_watched
@@ -89,8 +89,9 @@ def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) ->
     """Ask all endpoints, again and again until the condition holds; ConditionNotMet if it does not in time.
 
     ``tell`` gets the cluster whenever the wait is extended for a node that makes progress. ``params`` may have
-    ``options``: name of an endpoint -> ``Target.options``; ``lost``: machines that are not waited for; and
-    ``replicas``: their number in the inventory; ``access``: credentials in the place of ``tls`` and ``user``.
+    ``options``: name of an endpoint -> ``Target.options``; ``replicas``: their number in the inventory; ``access``:
+    credentials in the place of ``tls`` and ``user``; and ``condition``, which replaces that of ``until``: a function of
+    the facts and the view of a sweep, which says what is missing.
     """
     options = params.get("options") or {}
     listed = query.read_endpoints(params["endpoints"], names=True)
@@ -128,7 +129,16 @@ def _gather(params: t.Mapping[str, t.Any], look: _Observer, tell: Tell) -> Gossi
     if until == "none":
         longest_s = max(params["watch"], look.election_s) + 2 * CONFIRM_AFTER_S
         return look.await_verdicts(wait_until(look, look.is_over, timeout_s=longest_s).last, replicas=True)
-    holds = _choose_condition(until, params.get("lost") or ())
+    condition = params.get("condition")
+
+    def explain_unmet(facts: GossipFacts) -> str:
+        if condition:
+            return str(condition(facts, look.cluster))
+        return "" if _CONDITIONS[until](facts) else _describe_failure(until, facts)
+
+    def holds(facts: GossipFacts) -> bool:
+        return not explain_unmet(facts)
+
     began = time.monotonic()
     waited = look.wait(holds, params["wait_timeout"])
     while not waited.ok and params.get("copying"):
@@ -140,11 +150,10 @@ def _gather(params: t.Mapping[str, t.Any], look: _Observer, tell: Tell) -> Gossi
         waited = look.wait(holds, timeout_s)
     if not waited.ok:
         why = (
-            f"the condition was not true for {params['settle']:g} s without interruption"
-            if holds(waited.last)
-            else _describe_failure(until, waited.last)
+            explain_unmet(waited.last) or f"the condition was not true for {params['settle']:g} s without interruption"
         )
-        first = f"{why}, {time.monotonic() - began:.1f} s after the first query (until: {until})"
+        first = f"{why}, {time.monotonic() - began:.1f} s after the first query"
+        first += "" if condition else f" (until: {until})"
         happened = [f"- watched: {line}." for line in describe_watched(waited.last["watched"]) if until == "steady"]
         raise ConditionNotMet(
             "\n".join([first, *format_problem_lines(waited.last["problems"]), *happened]), waited.last
@@ -153,14 +162,6 @@ def _gather(params: t.Mapping[str, t.Any], look: _Observer, tell: Tell) -> Gossi
         look.may_expand = True
         return look()
     return waited.last
-
-
-def _choose_condition(until: str, lost: t.Collection[str]) -> t.Callable[[GossipFacts], bool]:
-    """Return the condition of ``until``. A cluster with ``lost`` machines is as healthy as it gets without them."""
-    holds = _CONDITIONS[until]
-    if not lost or until not in ("healthy", "steady"):
-        return holds
-    return lambda facts: holds({**facts, "healthy": is_whole_without(facts, lost)})
 
 
 def _describe_failure(until: str, facts: GossipFacts) -> str:

@@ -16,7 +16,6 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
     UNHEALTHY,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import Doubts, Findings
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.replica_lag import (
     Meter,
     summarise_replicas,
@@ -132,13 +131,6 @@ def is_healthy_with(codes: t.Iterable[str]) -> bool:
     return UNHEALTHY.isdisjoint(codes)
 
 
-def is_whole_without(gossip: ClusterFacts, lost: t.Collection[str]) -> bool:
-    """Tell whether all nodes but those of the lost machines follow one leader, as voters or as replicas."""
-    nodes = [member for member in gossip["members"] if member["asked"] and member["host"] not in lost]
-    follow = all(member["in_sync"] or (member["answers"] and member["state"] == REPLICA) for member in nodes)
-    return gossip["has_quorum"] and gossip["agreed"] and follow
-
-
 def _get_shown_state(node: ServerView) -> str:
     is_up = node.answers if node.target else node.is_alive
     return node.state if is_up else UNREACHABLE
@@ -205,4 +197,4 @@ def _describe_view(cluster: ClusterView, view: View) -> ViewFacts:
     }
 
 
-__all__ = ["ADVICE", "RULES", "UNREACHABLE", "is_healthy_with", "is_whole_without", "report"]
+__all__ = ["ADVICE", "RULES", "UNREACHABLE", "is_healthy_with", "report"]

@@ -8,13 +8,16 @@ Over HTTP a stopped node, one without its data and a reinstalled machine look th
 from __future__ import annotations
 
 import typing as t
+from dataclasses import replace
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Playbook,
     Problem,
     ProblemFacts,
     Remedy,
+    read_problem,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import (
     Plan,
@@ -24,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_typ
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.state_types import HostStates
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import identity
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.deployed.types import index_own_nodes
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import waits
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import LOST
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.recovery import advise_restore
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.sites import OLD_SITE, ONLY_REPLICAS
@@ -56,10 +60,27 @@ def add_ways_back(gossip: Facts, plan: Plan, looks: HostStates) -> list[ProblemF
     explained = {problem.where for problem in found}  # the last words of such a node are only a symptom
     others = [each for each in problems if each["code"] != "not-running" or each["where"] not in explained]
     others = [_drop_guess(each, found) for each in others]
+    others = add_restart_advice(others, gossip, plan, looks)
     if any(_RECOVER in problem.remedies for problem in found):  # its advice is to start nodes, which have no data
         others = [each for each in others if each["code"] != "no-master"]
     place = next((number for number, each in enumerate(others) if each["code"] == "no-answer"), len(others))
     return [*others[:place], *(problem.facts() for problem in found), *others[place:]]
+
+
+def add_restart_advice(
+    problems: t.Iterable[ProblemFacts], gossip: Facts, plan: Plan, looks: HostStates
+) -> list[ProblemFacts]:
+    """Return the problems, with the command that restarts a hung node added to the problem of its silence."""
+    absent = waits.find_absent_hosts(t.cast("ClusterFacts", gossip), plan, looks, restarts_all=False)
+    advised = []
+    for problem in problems:
+        host = problem.get("subject", "").rpartition("/")[0]
+        if problem["code"] == "no-answer" and absent.get(host) is waits.Absence.HUNG:
+            restart = Remedy("To restart it", waits.advise_restart(plan, [host]))
+            advised.append(replace(read_problem(problem), remedies=[restart]).facts())
+        else:
+            advised.append(problem)
+    return advised
 
 
 def _drop_guess(problem: ProblemFacts, found: t.Iterable[Problem]) -> ProblemFacts:

@@ -8,7 +8,7 @@ import re
 import textwrap
 import typing as t
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE, is_whole_without
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts, MemberFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
@@ -23,7 +23,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.paths im
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.versions import Version
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.plan_types import Plan
-from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import licence, waits
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.requested_version import read
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.server import list_planned_servers
@@ -130,7 +130,7 @@ def _describe_route(
         state=list(filter(None, _describe_state(route, members, gossip, plan))),
         choices=[*_recommend_migration(route), *_describe_alternative(route)],
         configuration=configuration.check_upgrade_configuration(plan["hosts"], route.hops[0].start, versions),
-        is_ready=route.interrupted or is_as_healthy_as_planned(gossip, plan),
+        is_ready=route.interrupted or waits.is_ready(gossip, plan),
     )
     lines = _wrap(overview["title"])
     for sentence in overview["state"]:
@@ -224,17 +224,12 @@ def _describe_state(
             yield str(licence.SCALE_DOWN)
     if route.interrupted:
         yield "An upgrade was interrupted; hop 1 finishes it"
-    if not is_as_healthy_as_planned(gossip, plan):
+    if not waits.is_ready(gossip, plan):
         yield "NOT NOW: the cluster is not healthy. Fix this before the first hop:"
         yield from format_problem_lines(problem for problem in gossip["problems"] if problem["code"] not in ADVICE)
     if gossip["quorum_size"] == gossip["cluster_size"] and not all(hop.stops_all for hop in route.hops):
         size = gossip["cluster_size"]
         yield f"NO NODE TO SPARE: quorum needs all {size}, so a rolling hop stops writes for each node"
-
-
-def is_as_healthy_as_planned(gossip: ClusterFacts, plan: Plan) -> bool:
-    """Tell whether the cluster is healthy, but for the machines that are declared lost."""
-    return is_whole_without(gossip, list_lost(plan)) if list_lost(plan) else gossip["healthy"]
 
 
 def _format_count(route: routes.Route, hops: t.Sequence[routes.Hop]) -> str:

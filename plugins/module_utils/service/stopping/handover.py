@@ -20,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
     replication,
     timeline,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     SEE_STATUS,
     Again,
@@ -32,7 +33,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait imp
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import conditions
 
 if t.TYPE_CHECKING:
-    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
+    from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ServerView
     from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 
 RESIGN = "/admin/node/resign"
@@ -179,8 +180,13 @@ def hand_over(
                 result.warnings += protect(cluster)
             post(_get_leader(cluster), RESIGN)
             result.resigned += 1
+            former = _get_leader(cluster)
             cluster = _await_election(cluster, look, wanted, watch)
             result.after = _get_leader(cluster).name
+            if cluster.node_at(former.key) not in cluster.in_sync:
+                result.warnings.append(
+                    f"{former.name} has resigned, but does not follow {result.after}. Check its disk and its log"
+                )
     finally:
         result.warnings += filter(None, [_restore(node, post) for node in others])
     result.watched = watch.facts()
@@ -198,13 +204,25 @@ def _describe_events(watch: timeline.Watch) -> str:
 def _await_election(
     before: ClusterView, look: t.Callable[[], ClusterView], wanted: t.Container[Endpoint], watch: timeline.Watch
 ) -> ClusterView:
-    """Wait until an election is over, or none has come, and the cluster is stable with all its nodes."""
+    """Wait until an election is over, or none has come, and the cluster is stable with all its nodes.
+
+    The former leader may have been moved because it hangs, so the wait for it ends without an error.
+    """
     began = time.monotonic()
     processes = _list_processes(before)
+    former = _get_leader(before)
+
+    def works_without_former(now: ClusterView) -> bool:
+        others = ClusterView([view for view in now.views if view.target != former.target], now.cluster_size)
+        is_stable = now.has_quorum and others.agreed and watch.calm_s >= CALM_S
+        return is_stable and _list_away(before, now, watch) == [former.name]
 
     def is_over(now: ClusterView) -> bool:
         processes.update(_list_processes(now))
         watch.add(now, time.monotonic())
+        is_same_process = former.own is not None and former.own.instance_id in _list_processes(now)
+        if is_same_process and watch.calm_s >= ELECTION_S and works_without_former(now):
+            return True
         if now.master is None or not (now.has_quorum and now.agreed) or _list_away(before, now, watch):
             return False
         unstable_s = time.monotonic() - began - watch.calm_s
@@ -221,6 +239,8 @@ def _await_election(
             return waited.last
         if len(processes) == known:
             break
+    if works_without_former(waited.last):
+        return waited.last
     away = ", ".join(_list_away(before, waited.last, watch))
     problem = Problem(
         NOT_BACK,

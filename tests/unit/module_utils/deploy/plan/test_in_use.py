@@ -19,7 +19,7 @@ def test_it_is_a_problem_only_where_servers_run():
 
 
 @pytest.mark.parametrize(
-    ("second", "healthy", "can"),
+    ("second", "agreed", "can"),
     [
         ({"b": {"staged_files": []}}, True, True),
         ({"b": {"staged_files": []}}, False, False),
@@ -27,11 +27,14 @@ def test_it_is_a_problem_only_where_servers_run():
         ({"b": {"unreachable": True}}, True, False),
         ({"b": {"problems": []}}, True, False),
     ],
-    ids=["all", "unhealthy", "limit", "unreachable", "windows"],
+    ids=["all", "disagreement", "limit", "unreachable", "windows"],
 )
-def test_changes_are_staged_only_for_a_whole_healthy_cluster(second, healthy, can):
+def test_changes_are_staged_only_for_a_whole_cluster_that_is_in_sync(second, agreed, can):
     looks = {"a": {"staged_files": []}, **second, "c": {"staged_files": []}}
-    assert in_use.can_stage({"hosts": {"a": {}, "b": {}, "c": {}}}, looks, {"healthy": healthy}) is can
+    # An expiring certificate does not prevent it.
+    gossip = {"healthy": False, "problems": [{"code": "certificate-ends"}], "has_quorum": True, "agreed": agreed}
+    gossip |= {"members": [], "managers": []}
+    assert in_use.can_stage({"hosts": {"a": {}, "b": {}, "c": {}}}, looks, gossip) is can
 
 
 def test_only_options_without_a_check_of_their_own_must_change_together() -> None:

@@ -10,7 +10,6 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.filter.es_lost import es_lost
 from ansible_collections.eventstore.cluster.plugins.filter.es_plan_for import es_plan_for
 from ansible_collections.eventstore.cluster.plugins.filter.es_without_lost import es_without_lost
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import is_whole_without
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.summary import format_play_outcome
 
@@ -84,24 +83,6 @@ def test_the_outcome_names_the_lost_machine_and_its_replacement():
     lines = format_play_outcome({**PLAN, "lost": ["es3"]}, "started", ["es1", "es2"], ["es1", "es2"], check=False)
     assert [line.split()[0] for line in lines] == ["cluster1:", "LOST:", "When"]
     assert lines[-1].endswith("`ansible-playbook eventstore.cluster.replace -e lost=es3`")
-
-
-@pytest.mark.parametrize(
-    ("state", "agreed", "is_whole"),
-    [
-        ("Follower", True, True),
-        ("ReadOnlyReplica", True, True),
-        ("CatchingUp", True, False),
-        ("Follower", False, False),
-    ],
-)
-def test_a_wait_is_for_all_nodes_but_the_lost_ones(state, agreed, is_whole):
-    states = {"es1": "Leader", "es2": state, "es3": "Unknown", "es4": "Follower"}
-    members = [
-        {"host": host, "asked": True, "answers": host != "es3", "state": its, "in_sync": its in ("Leader", "Follower")}
-        for host, its in states.items()
-    ]
-    assert is_whole_without({"members": members, "has_quorum": True, "agreed": agreed}, ["es3"]) == is_whole
 
 
 def test_the_node_of_a_leaving_machine_is_known_by_its_address():

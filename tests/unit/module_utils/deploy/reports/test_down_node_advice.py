@@ -39,7 +39,10 @@ def review(*machines: t.Any, leaving: int = 0, problems: t.Sequence[t.Any] = (),
     members = [
         {"name": f"{host}/database", "host": host, "answers": host in up, "is_alive": host == alive} for host in staying
     ]
+    for member in members:
+        member["in_sync"] = member["answers"]
     gossip = {"members": members, "has_quorum": len(up) >= made["quorum_size"], "problems": list(problems)}
+    gossip["views"] = []
     return add_ways_back(gossip, made, looks)
 
 

@@ -25,7 +25,8 @@ HOSTS = ("node1", "node2", "node3")
 PROBLEM = {"code": "behind", "text": "node2/database: is 9 bytes behind", "hint": "Wait"}
 HEALTHY = {"has_quorum": True, "healthy": True, "problems": [], "views": []}
 USAGES = ["digitalSignature", "keyEncipherment", "serverAuth", "clientAuth"]
-SICK = {"has_quorum": True, "healthy": False, "problems": [PROBLEM]}
+BEHIND = {"name": "node2/database", "host": "node2", "asked": True, "in_sync": False, "answers": False}
+SICK = {"has_quorum": True, "healthy": False, "problems": [PROBLEM], "members": [BEHIND]}
 DOWN = {"has_quorum": False, "healthy": False, "problems": [PROBLEM]}
 DOOR = {"since": "4.1.0", "text": "it writes records", "going_back": "not at all"}
 ROLL = {"from": "4.0.3", "to": "4.1.4", "mode": ROLLING, "nodes": [], "before": [], "one_way": []}
@@ -92,7 +93,10 @@ REFUSED = [
     ),
     (begin(looks={**RUN, "node2": {**RUNS, "staged_files": ["a.staged"]}}), ["waits in staged files on node2"]),
     (begin(gossip=DOWN), ["cluster1 has no quorum", "eventstore.cluster.recover", "- behind: "]),
-    (begin([STOP], gossip=SICK, asked=NAMED), ["is not healthy", "eventstore_version=4.0.3", "- behind: "]),
+    (
+        begin([STOP], gossip=SICK, asked=NAMED),
+        ["node2/database is not in sync", "eventstore_version=4.0.3", "- behind: "],
+    ),
     (begin([STOP]), ["needs a full stop", "eventstore.cluster.full_stop_upgrade"]),
     (begin(asked=Asked(stop_all=True)), ["allows a rolling upgrade", "eventstore.cluster.rolling_upgrade"]),
     (begin([STOP], asked=Asked(stop_all=True, stop_cluster="other")), ["-e stop_cluster=cluster1"]),

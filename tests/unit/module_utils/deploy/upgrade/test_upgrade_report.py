@@ -37,6 +37,7 @@ def gossip(*versions, **changes):
         for number, (host, version) in enumerate(zip(HOSTS, versions), start=1)
     ]
     facts = {"members": members, "problems": [], "healthy": True, "quorum_size": 2, "cluster_size": 3}
+    facts["has_quorum"] = changes.get("healthy", True)
     return {**facts, **changes}
 
 

@@ -301,3 +301,26 @@ def test_a_second_election_that_makes_both_other_nodes_exit_is_awaited_and_repor
     assert (sweeps, done.watched["ended"]) == ([], ["node2", "node3"])
     assert "48.0 s without a leader" in done.describe()
     assert "node2 exited unexpectedly; see its log; node3 exited" in done.warnings[0]
+
+
+@pytest.mark.parametrize(("state", "seconds"), [("PreReplica", 15), ("ResigningLeader", 15), (DOWN, 90)])
+def test_a_switchover_succeeds_with_a_warning_if_the_former_leader_does_not_follow(
+    clock: SimpleNamespace, state: str, seconds: int
+) -> None:
+    done = handover.hand_over(replay(WHOLE, see(state, "Leader", "Follower")), lambda *_request: None)
+    assert (done.after, clock.seconds) == ("node2", seconds)
+    assert done.warnings[0].startswith("node1 has resigned, but does not follow node2")
+
+
+def test_the_opinion_of_a_hung_former_leader_does_not_count() -> None:
+    hung = see("Unknown", "Follower", "Follower").views[0]
+    now = view.ClusterView([hung, *see("Unknown", "Leader", "Follower").views[1:]], 3)
+    assert handover.hand_over(replay(WHOLE, now), lambda *_request: None).after == "node2"
+
+
+@pytest.mark.parametrize(
+    "after", [("PreReplica", "Leader", DOWN), ("Leader", "Leader", "Follower")], ids=["no quorum", "two leaders"]
+)
+def test_a_switchover_fails_if_the_others_do_not_work_without_the_former_leader(after: tuple[str, ...]) -> None:
+    with pytest.raises(ServiceError, match="the cluster is not as before"):
+        handover.hand_over(replay(WHOLE, see(*after)), lambda *_request: None)
