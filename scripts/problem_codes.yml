@@ -202,7 +202,7 @@ codes:
   behind:
     severity: [stop]
     meaning: >-
-      Enough nodes would remain after the stop, but too many of them are still catching up with the leader's log. With
+      Enough nodes would remain after the stop, but too many of them do not keep up with the leader's log. With
       [no-majority], too few nodes would remain at all.
     remedy: >-
       Wait a few seconds, and run the playbook again. If the nodes do not catch up, run playbook `status`, and check
@@ -236,12 +236,13 @@ codes:
       Otherwise let the node replicate from scratch with `start_empty`, or restore a backup.
 
   cannot-replicate:
-    severity: [warning]
+    severity: [warning, refusal]
     meaning: >-
       The leader runs 22.10 or later, and this node an older version. It stops replicating at the end of the current
       chunk, but still calls itself a follower. Playbook `status` does not count it as in sync.
     remedy: >-
-      Finish the upgrade with `rolling_upgrade`. Until then, stop no other node.
+      Finish the upgrade with `rolling_upgrade`. Until then, stop no other node. If no old node can lead,
+      `upgrade_abandon` stops all writes while a node restarts, and so needs `stop_cluster`.
 
   cannot-resign:
     severity: [refusal]
@@ -1685,7 +1686,7 @@ codes:
   others-away:
     severity: [stop]
     meaning: >-
-      Playbook `patch` takes a host down for a long time, and another node is already out of sync. A majority would
+      Playbook `patch` takes a host down for a long time, and another voter is already out of sync. A majority would
       remain, but only one host may be down at a time.
     remedy: >-
       Bring the other node back, wait until playbook `status` shows all nodes in sync, and run the playbook again.
