@@ -57,6 +57,10 @@ class ActionModule(ControllerAction):
         operator.user, operator.password = params["user"], params["password"] or ""
         protect = functools.partial(operator.protect_subscriptions, trust=trust, wait_s=params["wait"])
         warnings = protect(cluster)
+        if not cluster.can_lose:
+            warnings.append(
+                "The cluster can spare no node. If the election makes one exit, writes stop until it is back"
+            )
         show(f"{before} {'would resign' if self._task.check_mode else 'resigns'}: {nodes.RESIGN_COST}")
         if self._task.check_mode:
             return {"changed": True, "before": before, "after": "", "restart": "", "warnings": warnings}
