@@ -139,9 +139,12 @@ class ModernNode(Node):
     def _make_raft(self, **parts: t.Any) -> ModernRaft:
         allows = self.named.get("UnsafeAllowSurplusNodes", False)
         is_behind = isinstance(parts["box"], ProposalBox) and parts["box"].was_behind
-        return ModernRaft(
+        raft = ModernRaft(
             **parts, is_replica=self.named["ReadOnlyReplica"], allows_surplus=allows, accepts_low_epoch=is_behind
         )
+        raft.uses_proto3 = server_traits.traits(VERSION).replicates_with_proto3
+        raft.find_chunk = lambda: self.disk.end // self.disk.chunk_size
+        return raft
 
     def _make_membership(self, own: Member) -> Membership:
         return gossip.ModernMembership(own, rng=self._rng, now=membership.utc_now)
