@@ -50,6 +50,7 @@ STARTING_S = 1.0
 LOOKS_WELL_S, STOPPING_S = 13.0, 1.0
 NOT_JSON = "The {} projection failed to process an event. Unexpected token 'o' in JSON at position 1"
 RUNNING, FAULTED, STOPPED = "Running", "Faulted (Enabled)", "Stopped"
+MISREPORTED = ("Faulted/Running (Enabled)", "Unexpected 'STARTED' message in FaultedState")
 NOT_STARTED, LOADED = "Stopped (Enabled)", "Loaded"
 SETTINGS = {
     "checkpointAfterMs": 0,
@@ -119,6 +120,7 @@ class Projections:
         if "*" in broken:
             self._found = dict.fromkeys(names, (FAULTED, ALL_STOPPED))
         self._found.update((name, (FAULTED, TOO_SLOW)) for name in broken if name in names)
+        self._found.update((name, MISREPORTED) for name in names if f"misreported:{name}" in broken)
 
     def _data(self, name: str) -> dict[str, t.Any]:
         """As it was last written; empty for one that was removed."""
@@ -194,6 +196,9 @@ class Projections:
             )
 
     async def _obey(self, name: str, command: str) -> Response:
+        if command == "enable" and self._found[name] == MISREPORTED:
+            self._found[name] = ("Faulted/Initial (Enabled)", MISREPORTED[1])
+            return Response.of_json({"name": name})
         if command == "abort":
             self._stalled.discard(name)
         change: dict[str, t.Any] = (
@@ -262,6 +267,12 @@ class Projections:
         if age_s < lag_s:
             done = {"progress": 100 * age_s / lag_s, "eventsProcessedAfterRestart": int(100 * age_s)}
             return {"status": "Running/Paused", "bufferedEvents": 5000, **done}
+        if f"recovered:{name}" in self._scripted:
+            return {
+                "eventsProcessedAfterRestart": 1000,
+                "readsInProgress": 1,
+                "writePendingEventsAfterCheckpoint": 1000,
+            }
         return {"eventsProcessedAfterRestart": int(f"idle:{name}" not in self._scripted)}
 
 

@@ -96,6 +96,12 @@ def test_a_stalled_projection_is_reported_and_restarted(start: t.Callable[..., M
     assert codes(look(nodes)) == []
 
 
+def test_projections_that_work_are_left_alone_whatever_they_show(start: t.Callable[..., ModernNodes]) -> None:
+    nodes = start(lab_projections="recovered:$by_category misreported:$streams")
+    assert codes(look(nodes, ADMIN[1], "*")) == ["projections-misreported"]
+    assert statuses(nodes)["$streams"] == "Faulted/Running (Enabled)"
+
+
 def test_the_fault_of_all_is_one_problem_and_all_are_enabled(start: t.Callable[..., ModernNodes]) -> None:
     nodes = start(**{FAULTS: "*"})
     found = look(nodes)

@@ -63,3 +63,43 @@ def test_a_faulted_projection_is_named_or_not_checked(
     text = "\n".join(line.text for line in lines)
     assert said in text
     assert "persistent subscriptions" in text.partition("Not checked: ")[2]
+
+
+@pytest.mark.parametrize(
+    ("password", "enable", "commands", "unchecked"),
+    [
+        ("right", ["*"], 1, ""),
+        ("", ["*"], 0, "Whether projections can be enabled: set eventstore_admin_password"),
+        ("right", ["totals"], 0, ""),  # after a restart, which reports the fault with the command of status
+    ],
+)
+def test_a_leader_that_lists_projections_for_anyone_enables_them_only_for_a_user(
+    monkeypatch: pytest.MonkeyPatch, password: str, enable: list[str], commands: int, unchecked: str
+) -> None:
+    monkeypatch.setattr(projections, "CONFIRM_S", 0.0)
+    monkeypatch.setattr(upgrade_scan, "call_on", call_here)
+    action = es_health.ActionModule(*(MagicMock() for _argument in range(6)))
+    action.plan = {"hosts": {"host1": {"platform": "linux", "nodes": []}}}
+    action.variables = {"hostvars": {"host1": {"status_services": {"nodes": [{}]}}}}
+    listed, accepted = dict(FAULTED), []
+
+    def ask(leader: Target) -> health.Health:
+        return action._ask_own_host({"support": True, "user": "admin", "password": password}, enable, 0.0, leader)
+
+    def accept() -> bytes:
+        accepted.append("enable")
+        listed["projections"] = [{"name": "totals", "status": "Running"}]
+        return b"{}"
+
+    with ScriptedCluster({"admin": "right"}) as cluster:
+        cluster.answer(ADDRESS, "/info", Act(b'{"state": "master", "projectionsMode": "All"}'))
+        cluster.answer(ADDRESS, "/projections/any", Act(lambda: json.dumps(listed).encode()))
+        cluster.answer(ADDRESS, "/projection/totals/command/enable", Act(accept, needs_user=True))
+        found = health.check_health(
+            [LEADER], LEADER, Admin(None), action.plan, enable, {ADDRESS: "3.4.0"}, ask_own_host=ask
+        )
+    assert len(accepted) == commands
+    assert [problem.code for problem in found.problems] == [
+        "projections-enabled" if commands else "projections-faulted"
+    ]
+    assert "".join(found.unchecked[:-1]) == unchecked

@@ -134,14 +134,11 @@ def check_health(
     health.problems += licences.check_licences(licensed, admin)
     if leader:
         asked = projections.Projections(leader, admin, only_system=plans_only_system_projections(plan))
-        watch = watch or Watch()
-        _check_projections(health, asked, enable, watch.seconds, after_start=watch.after_start)
-        if asked.needs_user and ask_own_host:
-            found = ask_own_host(leader)
-            health.running, health.enabled, health.unchecked = found.running, found.enabled, found.unchecked
-            health.problems += found.problems
-            health.needs_user = refused is not None
-        version = versions.get(str(leader.address), "")
+        watch, version = watch or Watch(), versions.get(str(leader.address), "")
+        if ask_own_host:
+            _check_without_tls(health, asked, enable, watch, version, lambda: ask_own_host(leader))
+        else:
+            _check_projections(health, asked, enable, watch.seconds, after_start=watch.after_start)
         if server_traits.is_supported(version) and not server_traits.traits(version).managers:
             _check_subscriptions(health, Groups(leader, admin), watch)
         else:
@@ -149,6 +146,34 @@ def check_health(
     if plan.get("cluster_size") == 1:
         health.problems = [_advise_single_node(problem, plan["cluster_name"]) for problem in health.problems]
     return health
+
+
+def _check_without_tls(
+    health: Health,
+    asked: projections.Projections,
+    enable: t.Sequence[str],
+    watch: Watch,
+    version: str,
+    ask_own_host: t.Callable[[], Health],
+) -> None:
+    """Check the projections, from the leader's host if that needs a user: to enable one up to 5.x, or to list them."""
+    has_users = server_traits.is_supported(version) and not server_traits.traits(version).tls
+    needed_user = health.needs_user
+    on_host = ask_own_host() if has_users and EVERY in enable else None
+    if on_host is None or on_host.unchecked:
+        _check_projections(
+            health, asked, enable, watch.seconds, after_start=watch.after_start, can_enable=not has_users
+        )
+    if asked.needs_user:
+        on_host, health.needs_user = on_host or ask_own_host(), needed_user
+    elif on_host and on_host.unchecked:  # they were listed all the same
+        health.unchecked += [
+            f"Whether projections can be enabled: {text.partition(': ')[2]}" for text in on_host.unchecked
+        ]
+        return
+    if on_host:
+        health.running, health.enabled, health.unchecked = on_host.running, on_host.enabled, on_host.unchecked
+        health.problems += on_host.problems
 
 
 def check_from_own_host(
@@ -187,6 +212,7 @@ def _check_projections(
     watch_s: float,
     *,
     after_start: bool = False,
+    can_enable: bool = True,
 ) -> None:
     if asked.are_off():
         return
@@ -195,10 +221,7 @@ def _check_projections(
     stalled = asked.find_stalled(found, watch_s)
     if any(name in enable for name in _list_names(stalled)):
         stalled = asked.find_stalled(stalled, _PATIENCE * watch_s)
-    faulted = [projection for projection in found or () if projection.is_faulted]
-    # One that retries recovers by itself. An abort while writes fail could leave it disabled, so that needs a request.
-    hung = [projection for projection in stalled or () if EVERY in enable or not projection.is_retrying]
-    names = [name for name in _list_names([*faulted, *hung]) if EVERY in enable or name in enable]
+    names = _select_for_enabling(found, stalled, enable) if can_enable else []
     if names:
         suspects = {*names, *_list_names(stalled)}
         found, names = _enable_projections(health, asked, names, _list_names(stalled))
@@ -207,6 +230,13 @@ def _check_projections(
         stalled = _excuse_slow_starts(health, stalled, enable, watch_s)
     health.add_projections(found, stalled, names, watch_s)
     health.problems += projections.report_stopped(found, enable)
+
+
+def _select_for_enabling(found: projections.Found, stalled: projections.Found, enable: t.Sequence[str]) -> list[str]:
+    faulted = [projection for projection in found or () if projection.is_faulted]
+    # One that retries recovers by itself. An abort while writes fail could leave it disabled, so that needs a request.
+    hung = [projection for projection in stalled or () if EVERY in enable or not projection.is_retrying]
+    return [name for name in _list_names([*faulted, *hung]) if EVERY in enable or name in enable]
 
 
 def _excuse_slow_starts(

@@ -55,8 +55,8 @@ def bring_about(
 
 def _has_obeyed(projection: Projection | None, command: str) -> bool:
     if command == ENABLE:
-        return bool(projection and projection.is_running)
-    return not projection or projection.has_ended or projection.is_faulted
+        return bool(projection and (projection.is_running or projection.is_misreported))
+    return not projection or projection.has_ended or projection.is_faulted or projection.is_misreported
 
 
 def describe_enabled(names: t.Sequence[str], late: t.Mapping[str, str]) -> list[str]:

@@ -127,7 +127,7 @@ class Query(Definition):
         if not found:
             return None
         self._engine = found[0].engine
-        if found[0].status.startswith("Running"):
+        if found[0].status.startswith("Running") or found[0].is_misreported:
             return PRESENT
         if found[0].status == projections.LOADED:
             return projections.LOADED

@@ -28,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Problem,
     Remedy,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import join_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import (
     make_printable,
     parse_json,
@@ -71,6 +72,7 @@ class Progress(t.NamedTuple):
     writing: str = ""
     pending_before: str = ""
     pending_after: str = ""
+    reading: str = ""
 
 
 _PROGRESS_KEYS = Progress(
@@ -82,6 +84,7 @@ _PROGRESS_KEYS = Progress(
     "writesInProgress",
     "writePendingEventsBeforeCheckpoint",
     "writePendingEventsAfterCheckpoint",
+    "readsInProgress",
 )
 
 
@@ -115,7 +118,9 @@ class Projection(t.NamedTuple):
     @property
     def has_work(self) -> bool:
         now = self.progress
-        work = (now.checkpoint_status, now.buffered, now.writing, now.pending_before, now.pending_after)
+        # After a start it reads back what it has emitted, and shows that as pending until its next event (21.10.11).
+        pending = () if now.reading else (now.pending_before, now.pending_after)
+        work = (now.checkpoint_status, now.buffered, now.writing, *pending)
         # With empty buffers, a healthy projection leaves these states at once.
         return self.is_running and (any(work) or self.status.endswith(("/Paused", "/StateLoaded")))
 
@@ -138,7 +143,15 @@ class Projection(t.NamedTuple):
     @property
     def is_faulted(self) -> bool:
         """Tell whether the projection should run, but has stopped at an error."""
-        return self.status.startswith("Faulted") and not self.is_disabled
+        return self.status.startswith("Faulted") and not self.is_disabled and not self.is_misreported
+
+    @property
+    def is_misreported(self) -> bool:
+        """Tell whether the leader calls a projection faulted that works, as 3.4.0 does after quick elections.
+
+        Enabling it stops it. The next leader loads it anew.
+        """
+        return self.status.startswith("Faulted/Running")
 
     @property
     def is_disabled(self) -> bool:
@@ -398,9 +411,10 @@ def find_projection_problems(found: Found, enabled: t.Collection[str] = ()) -> t
     for projection in faulted:
         if projection.name not in stopped:
             yield _report_fault(projection)
-    yield from (
-        _report_not_started(projection) for projection in found if not (projection.is_settled or projection.is_faulted)
-    )
+    yield from _report_misreported(found)
+    for projection in found:
+        if not (projection.is_settled or projection.is_faulted or projection.is_misreported):
+            yield _report_not_started(projection)
     again = [projection.name for projection in found if projection.name in enabled and not projection.is_faulted]
     if again:
         yield Problem(
@@ -417,6 +431,17 @@ def report_stopped(found: Found, ran_before: t.Container[str]) -> t.Iterator[Pro
         if each.status.startswith("Aborted") or (each.is_disabled and each.name in ran_before):
             earlier = ", but was running earlier in this run" if each.name in ran_before else ""
             yield Problem("projections-stopped", f"{each.name} is {each.status}{earlier}", hint)
+
+
+def _report_misreported(found: t.Sequence[Projection]) -> t.Iterator[Problem]:
+    names = [projection.name for projection in found if projection.is_misreported]
+    if names:
+        yield Problem(
+            "projections-misreported",
+            f"the leader lists {join_names(names)} as Faulted/Running, but such a projection still processes events",
+            "Do not enable it, because that would stop it",
+            remedies=[ELECT],
+        )
 
 
 def _report_not_started(projection: Projection) -> Problem:

@@ -69,6 +69,9 @@ class Trial:
         if seen is None or seen.has_ended:
             self.verdict = Verdict.STOPPED
             return False
+        if seen.is_misreported:  # it works, and its statistics say nothing
+            self.verdict, self.shows_progress, self.reason = Verdict.UNDECIDED, False, ""
+            return False
         self.shows_progress = seen.engine != 2 and (self.shows_idle_progress or seen.percent >= 0)
         if seen.is_caught_up or (seen.is_running and self.verdict in (Verdict.PASSED, Verdict.UNTESTED)):
             self.verdict = Verdict.PASSED if seen.progress.processed else Verdict.UNTESTED

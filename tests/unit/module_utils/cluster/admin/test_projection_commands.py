@@ -17,6 +17,7 @@ FAULTED = "Faulted (Enabled)"
         ("enable", ["LoadingStopped", "Stopped", "Starting", "Running"], ["Stopped"], {}),
         ("enable", ["Stopped", FAULTED, "Running"], ["Stopped", FAULTED], {}),
         ("enable", ["Stopped", FAULTED], ["Stopped", FAULTED], {"sums": FAULTED}),
+        ("enable", ["Stopped", "Faulted/Running (Enabled)"], ["Stopped"], {}),
         ("disable", ["Running", "Stopped"], ["Running"], {}),
     ],
 )

@@ -215,3 +215,29 @@ def test_a_restart_waits_for_its_projection_wherever_that_is_listed(monkeypatch:
     leader.states = {"first": "Stopped", **leader.states}
     leader.connect()._restart("p")
     assert leader.commands == [("abort", "Running"), ("enable", "Aborted/Stopped")]
+
+
+@pytest.mark.parametrize(
+    ("more", "is_stalled"),
+    [
+        ({}, False),
+        ({"readsInProgress": 0}, True),
+        ({"writesInProgress": 1}, True),
+        ({"bufferedEvents": 3}, True),
+        ({"checkpointStatus": "Writing (1)"}, True),
+    ],
+)
+def test_events_that_were_read_back_after_a_start_are_no_work(more: dict[str, object], is_stalled: bool) -> None:
+    """A real 21.10.11 has shown these counts for minutes, although it had written every link."""
+    entry = {"name": "p", "status": "Running", "readsInProgress": 1, "writePendingEventsAfterCheckpoint": 1000}
+    (idle,) = projections.read({"projections": [{**entry, **more}]}) or ()
+    assert idle.is_stalled_since(idle) == is_stalled
+
+
+def test_a_projection_that_is_only_listed_as_faulted_is_never_enabled(leader: Leader) -> None:
+    leader.states["p"] = "Faulted/Running (Enabled)"
+    found = health.Health()
+    health._check_projections(found, leader.connect(), ["*"], 10)
+    assert leader.commands == []
+    (problem,) = found.problems
+    assert (problem.code, problem.remedies[0]) == ("projections-misreported", projections.ELECT)

@@ -68,6 +68,12 @@ def test_the_rule(clock: WaitedTime, starts: list[Phases], verdict: str, most_s:
     assert {name for name, _at in leader.enabled} <= {"p"}
 
 
+def test_a_projection_that_is_only_listed_as_faulted_is_not_enabled(clock: WaitedTime) -> None:
+    leader = ScriptedLeader(clock, p=[{0: {**FAULTED, "status": "Faulted/Running (Enabled)"}}])
+    assert judge(leader, "p") == ["UNDECIDED"]
+    assert not leader.enabled
+
+
 def test_a_busy_server_gets_time_to_enable_a_projection(clock: WaitedTime) -> None:
     leader = ScriptedLeader(clock, p=[{0: FAULTED}, HEALTHY])
     leader.delay_s, leader.answers_commands = 40, False
