@@ -110,6 +110,7 @@ class Append:
     From 20.6 on only: ``is_full``: a node that has the whole log and is none of ``voters`` is one too many.
     ``successor``: the sender leads no longer, and this node is to ask for votes at once.
     ``prev_epoch``: the id of the epoch at ``prev_index``, as two sites that were apart can have used one term.
+    ``uses_proto3``: the sender runs 22.10 or later.
     """
 
     term: int
@@ -124,6 +125,7 @@ class Append:
     is_full: bool = False
     successor: str = ""
     prev_epoch: str = ""
+    uses_proto3: bool = False
 
 
 @dataclass(frozen=True)
@@ -203,6 +205,7 @@ class Raft:
         self.peers: frozenset[str] = frozenset()
         self.matched = False
         self.caught_up = False
+        self.uses_proto3 = False
         self.disk_hangs = False
         self.has_unwritten = False  # an entry has come while the disk hangs
         self._lists: list[tuple[int, tuple[str, ...]]] = []
@@ -513,6 +516,7 @@ class Raft:
                 entries,
                 self._is_full(),
                 prev_epoch=self._find_epoch(prev),
+                uses_proto3=self.uses_proto3,
             )
             progress.waiting = True
             progress.sent_at = self.now

@@ -5,6 +5,8 @@
   nodes than the size, can have two leaders at once (measured on 23.10.6 and 24.10.4).
 * A leader takes the first ``cluster_size - 1`` voting nodes that subscribe. One more is told to end.
 * A node with entries that its new leader has not does not cut its log while it runs: it ends, and the next start cuts.
+* A node of 21.10 or earlier stores nothing from a leader of 22.10 or later once its chunk has ended, and goes on when
+  an old node leads (measured on 21.10.11 under 23.10.8).
 * A read-only replica gets the log, and neither votes nor counts.
 * A node whose proposal.chk is behind its log ends if an empty node proposes its election. Of 26.1.0 that was seen in 2
   of 4 runs; here the empty node always proposes the first election, and never the second.
@@ -46,6 +48,8 @@ class ModernRaft(Raft):
         self._said_replica: dict[str, bool] = {}
         self.is_surplus = False
         self._elected_in = 0
+        self.find_chunk: t.Callable[[], int] = int  # the number of the chunk in which its log ends
+        self._last_chunk: int | None = None  # that it can fill under a newer leader
         super().__post_init__()
 
     @property
@@ -152,6 +156,8 @@ class ModernRaft(Raft):
             self._follow("")
         if self.copies_slowly and not self.caught_up:
             append = replace(append, entries=append.entries[:1])
+        if self._is_too_old_for(append):
+            append = replace(append, entries=())
         answer = super()._handle_append(append)
         if append.successor and self.leader == append.sender:
             self._follow("")
@@ -161,6 +167,14 @@ class ModernRaft(Raft):
             has_place = self.is_replica or self.me in append.voters or not append.is_full
             self.is_surplus = answer.ok and self.caught_up and not has_place
         return replace(answer, is_replica=self.is_replica)
+
+    def _is_too_old_for(self, append: Append) -> bool:
+        if self.uses_proto3 or not append.uses_proto3:
+            self._last_chunk = None
+            return False
+        if self._last_chunk is None:
+            self._last_chunk = self.find_chunk()
+        return self.find_chunk() > self._last_chunk
 
     def _cut(self, index: int, sender: str) -> None:
         raise TruncationNeeded(index - 1, sender)

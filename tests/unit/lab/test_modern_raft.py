@@ -147,3 +147,21 @@ def test_a_leader_that_resigns_names_who_asks_first(successor: str) -> None:
     assert leaders(cluster) == []
     cluster.run(0.5)
     assert leaders(cluster) == [wanted]
+
+
+def test_an_old_node_stores_nothing_from_a_newer_leader_once_its_chunk_has_ended() -> None:
+    cluster = settled(ModernCluster(1, "ABC", 3))
+    (name,) = leaders(cluster)
+    leader, old = cluster.nodes[name], t.cast("Node", next(node for node in cluster.nodes.values() if node.me != name))
+    last = old.log.last_index + 1
+    old.find_chunk = lambda: int(old.log.last_index >= last)
+    for node in cluster.nodes.values():
+        node.uses_proto3 = node is not old
+    for payload in (b"the last of the chunk", b"the first of the next"):
+        leader.propose(cluster.now, [payload])
+        cluster.observe(name)
+        cluster.run(1)
+    assert (old.log.last_index, leader.commit) == (last, last + 1)
+    leader.uses_proto3 = False
+    cluster.run(1)
+    assert old.log.last_index == last + 1
