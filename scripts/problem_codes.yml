@@ -1822,6 +1822,14 @@ codes:
       enable_projections=true`. If timeouts recur, set a larger `ProjectionExecutionTimeout`. If the reason names an
       output stream, enabling does not help: see "A projection faults again" in the manual.
 
+  projections-misreported:
+    severity: [warning]
+    meaning: >-
+      The leader lists a projection as `Faulted/Running`, as 3.4.0 can after several quick elections. It still
+      processes events. Enabling it would stop it, so no playbook does that.
+    remedy: >-
+      Run playbook `move_leader`, or restart a single node.
+
   projections-stalled:
     severity: [unhealthy]
     meaning: >-

@@ -23,6 +23,7 @@ ADVICE = frozenset(
         "old-member",
         "options-unknown",
         "projections-enabled",
+        "projections-misreported",
         "projections-stopped",
         "projections-unknown",
         "replica-lagging",

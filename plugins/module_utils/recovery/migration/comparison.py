@@ -70,7 +70,8 @@ def are_decided(answers: Answers) -> bool:
 
 def is_loaded(before: Catalog, answers: Answers) -> bool:
     """Tell whether a new leader lists all groups, and has started all projections or has given them up."""
-    settled = {each.name for each in read_projections(answers.get(PROJECTIONS)) if each.is_running or each.is_faulted}
+    listed = read_projections(answers.get(PROJECTIONS))
+    settled = {each.name for each in listed if each.is_running or each.is_faulted or each.is_misreported}
     has_projections = PROJECTIONS not in answers or settled.issuperset(before.projections)
     return has_projections and set(read_catalog(answers).groups).issuperset(before.groups)
 
