@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+# Private to this collection: may change in any release.
+"""The wait of an operation, as es_report makes it: which hosts it includes, and what the operator is told."""
+
+from __future__ import annotations
+
+import functools
+import typing as t
+
+from ansible.plugins.action import ActionBase
+from ansible.utils.display import Display
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts, get_gossip
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Remedy
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan import waits
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.lost import list_lost
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.reports.down_node_advice import (
+    add_restart_advice,
+)
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import Action, Result
+
+
+def wait(
+    action: Action, asked: Result, stopping: t.Sequence[str] | None, awaiting: t.Callable[..., ActionBase]
+) -> Result:
+    """Return the result of es_gossip_facts, with ``excused``: the hosts that are left as they are until their turn.
+
+    ``stopping``: the hosts that the play is about to stop; None after its work. ``awaiting`` makes the action.
+    """
+    plan, variables = action.plan, action.variables
+    hosts = [host for host in variables["ansible_play_hosts_all"] if host not in list_lost(plan)]
+    # The play has started the nodes that were down, and they will join.
+    absent = variables.get("preflight_together", {}).get("absent", {})
+    excused = [host for host in stopping or () if absent.get(host) in (waits.Absence.HUNG, waits.Absence.OUTSIDE)]
+    needed = []
+    if action.resolve(variables.get("stop_cluster")) != plan["cluster_name"]:
+        needed = waits.list_needed_voters(plan, action.resolve(variables.get("preflight_playbook")), stopping or ())
+    awaited = {*hosts, *needed}.difference(excused)
+
+    make = functools.partial(awaiting, awaited)
+    answer = action.run_step("es_gossip_facts", {**asked, "until": "steady"}, make=make)
+    if answer.get("failed"):
+        return answer
+    gossip = get_gossip(answer)
+    if not answer.get("not_met"):
+        _warn_if_unhealthy(gossip, plan["cluster_name"], excused)
+    elif stopping is not None:
+        gossip["problems"] = add_restart_advice(gossip["problems"], gossip, plan, action.preflight_results)
+        late = sorted({member["host"] for member in waits.list_late_nodes(gossip, awaited)})
+        if late and gossip["has_quorum"] and set(late).isdisjoint(needed):
+            reason = answer["not_met"].splitlines()[0]
+            answer["not_met"] = ". ".join([reason, *map(str, waits.advise_leaving_out(hosts, late))])
+    return {**answer, "excused": excused}
+
+
+def _warn_if_unhealthy(gossip: GossipFacts, name: str, excused: t.Sequence[str]) -> None:
+    """Warn of the problems that playbook status would fail on, unless the play is about to cure some."""
+    codes = dict.fromkeys(problem["code"] for problem in gossip["problems"] if problem["code"] not in ADVICE)
+    if codes and not excused:
+        details = Remedy("For the details", Playbook("status"))
+        Display().warning(f"{name} is not healthy ({', '.join(codes)}), which does not stop this playbook. {details}")
