@@ -42,7 +42,7 @@
     state: absent
   loop: "{{ __services_host.nodes | map(attribute='config') | product(services_records) }}"
   vars:
-    services_records: [.history, .restore, .data, .upgrade, .migration, .migration-scan, .hold]
+    services_records: [.history, .restore, .data, .upgrade, .migration, .migration-scan, .hold-copy, .hold]
   when:
     - database_remove_data | default('') != ''
     - not services_check_data

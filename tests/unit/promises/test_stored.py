@@ -414,6 +414,7 @@ FILES = [path for path in FILES if "old-index" not in path.parts]  # see test_st
 FILES = [path for path in FILES if "migration-hold" not in path.parts]  # see test_stored_migration_hold.py
 FILES = [path for path in FILES if "migrating" not in path.parts]  # see test_stored_migration.py
 FILES = [path for path in FILES if path.parent.name not in ("by-hand", "shared-imports")]  # see test_stored_2_10.py
+FILES = [path for path in FILES if "removed-while-held" not in path.parts]  # see test_stored_hold_copy.py
 FILES.remove(STORED / "2.5.0/restored/log-history")  # has its own test
 
 

@@ -189,7 +189,7 @@ def _report_removed(name: str, config: str, cluster: str, side: Side, hold: t.Ma
     else:
         purpose = (
             "Or export the new events, switch the new hosts off for good, "
-            f"delete {config}{holds.HOLD_SUFFIX} on each old host, and start the old cluster with its projections off"
+            f"delete {config}{holds.HOLD_SUFFIX}* on each old host, and start the old cluster with its projections off"
         )
         by_hand = Remedy(purpose, Playbook("site", {GROUP: side.group}), discards="the new cluster's events")
         remedies = [Remedy("If only this host was removed", lost), by_hand]

@@ -229,8 +229,8 @@ class Admission:
             if found.hold:
                 was_held = True
                 self._report(result, holds.locate_hold(place.config), f"held by {found.hold.operation}")
-                if not self._case.is_check:
-                    holds.release(place.config)
+            if not self._case.is_check and (found.hold or holds.locate_copy(place.config).exists()):
+                holds.release(place.config)
             if found.restore and self._case.release_hold and not self._case.operation:
                 self._report(result, holds.locate_restore(place.config), found.restore)
                 if not self._case.is_check:

@@ -266,3 +266,11 @@ def test_around_an_operation_the_database_and_an_unfinished_restore_are_reported
 def test_a_relative_index_is_not_looked_for_on_the_host() -> None:
     with open_files(MemoryHost(), "Db: d:\\db\nIndex: index\n") as files:
         assert files.look(StartReason.START)[0].place.index.startswith("index")
+
+
+@pytest.mark.parametrize(("config", "is_held"), [({}, True), ({CONFIG: DB.encode()}, False)])
+def test_the_copy_of_a_hold_counts_only_for_a_removed_node(config: Content, is_held: bool) -> None:
+    copy = {f"{HOLD}-copy": b'{"operation": "migrate", "owner": "ann", "since": "noon"}'}
+    with open_files(MemoryHost({**copy, **NOTED, **config})) as files:
+        (node,) = files.look(StartReason.START)
+        assert holds.outlasts_service(node.place.config) is is_held

@@ -549,3 +549,13 @@ def test_a_restart_makes_a_cluster_of_one_only_of_the_last_node(
     host.nodes = [replace(host.nodes[0], place=replace(at, effective=place("127.0.0.1", size=1).effective))]
     with pytest.raises(ServiceError, match="would have ClusterSize 1") if is_refused else contextlib.nullcontext():
         host.admit(data={}, **cluster).decide(StartReason.RESTART, size_before=3)
+
+
+def test_a_start_removes_the_copy_of_a_hold_that_an_earlier_release_has_ended(host: Host) -> None:
+    at = host.add()
+    holds.acquire(at.config, "migrate", "ann")
+    holds.locate_hold(at.config).unlink()
+    Path(at.config).touch()
+    for check in (True, False):
+        assert host.start(host.decide(check=check)) == (False, False)
+        assert holds.locate_copy(at.config).exists() is check

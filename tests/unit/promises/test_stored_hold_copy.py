@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The hold of a migration outlasts playbook remove of 2.10.0, and its copy holds no node that was released."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting import boot, holds
+
+MIGRATION = holds.Migration("new", "orders", "orders26")
+
+
+def hold(folder: Path, operation: str = holds.MIGRATE) -> str:
+    config = folder / "database.yaml"
+    config.write_text("Db: /data\n")
+    Path(f"{config}.data").write_text("/data\n")
+    holds.acquire(str(config), operation, "ann", arguments=MIGRATION.to_arguments())
+    return str(config)
+
+
+def test_the_stored_copy_is_read() -> None:
+    config = Path(__file__).parent / "stored/2.12.0/removed-while-held/database.yaml"
+    assert holds.read(str(config)).hold.migration.new == "orders26"
+
+
+@pytest.mark.parametrize(
+    ("deleted", "is_held"),
+    [(["", ".hold"], True), ([".hold"], False), (["", ".hold", ".data"], False)],
+    ids=["removed", "released", "removed with its data"],
+)
+def test_what_an_earlier_release_leaves(tmp_path: Path, deleted: list[str], is_held: bool) -> None:
+    config = hold(tmp_path)
+    for suffix in deleted:
+        Path(config + suffix).unlink()
+    problems = holds.find_holds({"es1/database": holds.read(config).facts()}, released=["es1"])
+    assert ([problem.code for problem in problems], holds.outlasts_service(config)) == (["held"] * is_held, is_held)
+    assert is_held or not boot.find_obstacle(config)
+
+
+def test_a_release_leaves_no_copy(tmp_path: Path) -> None:
+    holds.release(hold(tmp_path))
+    assert not list(tmp_path.glob("*.hold*"))
+
+
+def test_other_holds_have_no_copy(tmp_path: Path) -> None:
+    assert not holds.locate_copy(hold(tmp_path, "restore")).exists()
