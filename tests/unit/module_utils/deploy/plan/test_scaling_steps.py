@@ -25,6 +25,7 @@ def planned(version: str = "24.10.4", leaving: tuple[str, ...] = (), **variables
 
 
 FIVE = planned(**INSECURE)
+SWAP = planned(leaving=("es2", "es3"), **INSECURE)
 THREE = plan({host: {"eventstore_int_ip": f"192.168.1.1{host[-1]}", **MODERN} for host in HOSTS[:3]})
 
 
@@ -427,8 +428,11 @@ def test_the_name_of_another_cluster_confirms_nothing() -> None:
     ("made", "sizes", "dead", "lost", "codes"),
     [
         pytest.param(THREE, (3, 3, 3), {}, "", [], id="nothing to do"),
-        pytest.param(FIVE, (3, 3, 3, 0, 0), {}, "", [], id="a restart adds no voter"),
-        pytest.param(FIVE, (5, 5, 5, 0, 0), {}, "", [], id="there is a place for both"),
+        pytest.param(FIVE, (3, 3, 3, 0, 0), {}, "", ["may-return"], id="a later step adds a voter"),
+        pytest.param(FIVE, (5, 5, 5, 0, 0), {}, "", ["may-return"], id="there is no place for the last one"),
+        pytest.param(FIVE, (3, 5, 5, 5, 5), {}, "", [], id="a restart adds no voter"),
+        pytest.param(SWAP, (3, 3, 3, 0, 0), {}, "", ["may-return"], id="a voter would be removed first"),
+        pytest.param(SWAP, (3, 3, 3, 0, 0), {}, "192.168.1.19", [], id="it was declared lost"),
         pytest.param(THREE, (3, 3, 0), {"state": "ReadOnlyReplica"}, "", [], id="a replica"),
         pytest.param(THREE, (3, 3, 0), {"state": "Manager", "is_replica": True}, "", ["may-return"], id="never seen"),
         pytest.param(THREE, (3, 3, 0), {}, "es2", ["may-return"], id="another host was replaced"),
@@ -450,3 +454,63 @@ def test_a_new_node_that_replaces_no_dead_one_is_no_successor(facts: t.Any, size
 def test_a_cluster_runs_although_its_first_host_is_new():
     problems = scaling.check_scaling(FIVE, gossip("es2"), seen(0, 3, 3, 3, 0))
     assert "nothing-runs" not in [problem.code for problem in problems]
+
+
+def plan_six(*leaving: int, **more: object) -> scaling.Plan:
+    hosts = {
+        f"es{n}": {**MODERN, "eventstore_int_ip": f"192.168.1.1{n}", "eventstore_leaving": n in leaving, **more}
+        for n in range(1, 7)
+    }
+    return plan(hosts, with_leaving=True)
+
+
+def see_six(*sizes: int) -> t.Any:
+    return {
+        f"es{n}/database": {"running": size > 0, "cluster_size": abs(size) or None} for n, size in enumerate(sizes, 1)
+    }
+
+
+@pytest.mark.parametrize("more", [{}, {"eventstore_discovery": "dns", "eventstore_cluster_dns": "es.example.org"}])
+def test_not_all_voters_leave_in_one_run_and_the_advised_runs_move_them(more: dict[str, str]) -> None:
+    (problem,) = scaling.check_scaling(plan_six(1, 2, 3, **more), gossip("es2"), see_six(3, 3, 3, 0, 0, 0))
+    assert problem.code == "no-seed-stays"
+    assert "to false for es2 and to true for es6, and then" in problem.remedies[0].purpose
+    assert ("DNS records" in problem.hint) == bool(more)
+    for leaving, sizes, joining in (((1, 3, 6), (3, 3, 3, 0, 0, 0), "45"), ((1, 2, 3), (0, 3, 0, 3, 3, 0), "6")):
+        made = plan_six(*leaving, **more)
+        assert scaling.check_scaling(made, gossip("es2"), see_six(*sizes)) == []
+        assert scaling.plan_next_step(made, gossip("es2"), see_six(*sizes))["joining"] == [f"es{n}" for n in joining]
+
+
+def test_a_new_node_that_has_found_no_cluster_is_removed_first() -> None:
+    facts: t.Any = gossip("es2", away="es4")
+    facts["members"][3] |= {"state": "Unknown", "writer_checkpoint": 0}
+    (problem,) = scaling.check_scaling(plan_six(1, 2, 3), facts, see_six(0, 3, 3, 3, 0, 0))
+    assert "eventstore.cluster.remove --limit es4`" in str(problem.remedies[0])
+    facts["members"][3]["writer_checkpoint"] = 4096  # it has been a member
+    assert list_codes(scaling.check_scaling(plan_six(1, 2, 3), facts, see_six(0, 3, 3, 3, 0, 0))) == ["not-healthy"]
+
+
+@pytest.mark.parametrize(("leaving", "kept", "codes"), [((2, 3, 6), 1, []), ((2, 3, 4), 6, ["not-healthy"])])
+def test_the_only_voter_that_stays_must_run_before_a_new_one_starts(leaving, kept: int, codes: list[str]) -> None:
+    nodes = see_six(0, 3, 3, 0, 0, 0)
+    nodes[f"es{kept}/database"] |= {"cluster_size": 3, "has_data": True}
+    assert list_codes(scaling.check_scaling(plan_six(*leaving), gossip("es2"), nodes)) == codes
+
+
+@pytest.mark.parametrize(
+    ("leaving", "sizes", "asked"),
+    [
+        pytest.param((1, 2, 3), (3, 3, 3, 0, 0, 0), "123", id="before the move"),
+        pytest.param((1, 2, 3), (-3, 3, 3, 0, 0, 0), "123", id="an old node is down"),
+        pytest.param((1, 2, 3), (-3, 3, 3, 3, 0, 0), "234", id="one was replaced"),
+        pytest.param((1, 2, 6), (3, 3, -3, 0, 0, 0), "123", id="the one that stays is down"),
+        pytest.param((1, 2, 3), (-3, 3, -3, 3, 3, 0), "", id="those that stay have a quorum"),
+        pytest.param((1, 2, 3), (-3, -3, -3, -3, -3, 3), "", id="all have left"),
+    ],
+)
+def test_status_asks_the_leaving_voters_while_the_cluster_needs_them(leaving, sizes, asked) -> None:
+    nodes = see_six(*sizes)
+    gone = {f"es{n}/database": nodes.pop(f"es{n}/database") for n in leaving}
+    followed = scaling.follow_leaving_voters(plan_six(*leaving), nodes, gone)
+    assert "".join(each["host"][2] for each in (followed["cluster"]["endpoints"] if followed else ())) == asked

@@ -66,3 +66,9 @@ def test_a_shrink_to_one_node() -> None:
     (problem,) = report_unfinished_scaling(nodes, is_shrinking=True, planned=1)
     assert problem.code == "scale-unfinished"
     assert not list(report_unfinished_scaling({"es1/database": {"running": True, "cluster_size": 1}}, planned=1))
+
+
+def test_a_cluster_that_still_needs_its_leaving_hosts_is_sent_to_scale() -> None:
+    made = plan({"es1": {**VARIABLES, "eventstore_int_ip": "10.0.0.1"}})
+    (found,) = add_half_done_changes({"members": [], "master": None, "problems": []}, made, {}, ["es2/database"])
+    assert (found["code"], "needs es2/database" in found["text"]) == ("scale-unfinished", True)
