@@ -411,7 +411,8 @@ codes:
     severity: [warning, preflight]
     meaning: >-
       Clocks differ by more than the servers tolerate, which is 60 seconds by default. Between running servers this is a
-      warning. Between a host and the controller, it fails the preflight checks.
+      warning. Between a host and the controller, it fails the preflight checks. If the servers agree with each other,
+      `rolling_restart`, `rolling_upgrade` and `patch` only warn.
     remedy: >-
       Enable time synchronisation on the hosts and on the controller, for example with chrony, systemd-timesyncd or
       `w32tm /resync`.
@@ -1018,11 +1019,10 @@ codes:
   machine-unreachable:
     severity: [unhealthy, refusal]
     meaning: >-
-      `restore`, `scale` or `replace` needs a host that does not answer. In playbook `status`, neither a host nor
-      its node answers.
+      A playbook needs a host that does not answer. In playbook `status`, neither a host nor its node answers.
     remedy: >-
-      Switch the host on. If it is permanently lost, run the command that the message shows, which has `-e
-      lost=<host>`.
+      Switch the host on, or run the command that the message shows. It leaves the host out with `--limit`, or declares
+      it permanently lost with `-e lost=<host>`.
   majority-lost:
     severity: [refusal]
     meaning: >-
