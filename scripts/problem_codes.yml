@@ -163,7 +163,8 @@ codes:
   backup-missing:
     severity: [refusal]
     meaning: >-
-      No backup was named, or it was not found on the hosts, on the controller or in off-site storage.
+      No backup was named, or it was not found on the hosts, on the controller or in off-site storage. It is also
+      reported if the latest backup has no event of a client.
     remedy: >-
       Playbook `backups` lists the names. Set `backup_name` to one of them, or to `latest`.
   backup-needed:
@@ -238,7 +239,7 @@ codes:
   cannot-replicate:
     severity: [warning, refusal]
     meaning: >-
-      The leader runs 22.10 or later, and this node an older version. It stops replicating at the end of the current
+      The leader runs 22.6 or later, and this node an older version. It stops replicating at the end of the current
       chunk, but still calls itself a follower. Playbook `status` does not count it as in sync.
     remedy: >-
       Finish the upgrade with `rolling_upgrade`. Until then, stop no other node. If no old node can lead,
@@ -825,7 +826,7 @@ codes:
       Wait for that run. If it was killed, the message has the command that finishes it, with its arguments, and the one
       that abandons it: playbook `start` with `-e release_hold=<host>`. The holds of playbook `migrate` are meant to
       stay, and only that playbook releases them. They outlast `remove`, unless it deletes the data. On Windows, delete
-      the file `CONFIG.hold` next to the node's configuration when you delete the data.
+      the files `CONFIG.hold*` next to the node's configuration when you delete the data.
   held-node-runs:
     severity: [unhealthy]
     meaning: A node that playbook `migrate` has stopped runs again, so clients may write to both clusters.
@@ -2379,7 +2380,8 @@ codes:
     meaning: >-
       No upgrade can be planned, because some nodes do not answer and their version is not known.
     remedy: >-
-      Start these nodes, and try again. If they cannot run, name the version that they last ran with `-e
+      Start these nodes, or wait if they are still starting, and try again.
+      If they cannot run, name the version that they last ran with `-e
       upgrade_from=<version>`. A power failure during an upgrade can leave the new configuration next to the old
       program. If the node's log shows that it rejects an option of the new version, copy its previous configuration
       back, such as `database.yaml.4.0.3` to `database.yaml`.
