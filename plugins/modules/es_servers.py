@@ -250,7 +250,7 @@ def run(params: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
             node["replicated_until"] = date_replicas(voters[node["name"]], params["replicas"])
     # A node that runs reports its own disk.
     down = [node for node, seen in zip(nodes, inspected) if not seen["running"] or seen.get("reason")]
-    problems = [*find_second_services(nodes), *find_full_disks(down), *(find_start_faults(record) if record else ())]
+    problems = [*find_second_services(nodes), *find_full_disks(down), *find_start_faults(record)]
     return {
         **({"deployed": record} if record else {}),
         "changed": False,

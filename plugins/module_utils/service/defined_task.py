@@ -75,15 +75,21 @@ def run(request: ServiceOptions, output: Output, result: Outcome) -> ServiceProc
     if request.replaces:
         return _replace(request, output, result, **given)
     control = _make_control(request, output, **given)
-    if _stops_until_same_start(request) and control.running.provider.unit and control.running.provider.pid():
+    if control.running.provider.pid():
+        _refuse_stop_for_good(request, control.running)
+    control.bring_to(state, result)
+    return control.running
+
+
+def _refuse_stop_for_good(request: ServiceOptions, running: ServiceProcesses) -> None:
+    """Raise ServiceError if the task would stop a service whose files do not let it start again."""
+    if _stops_until_same_start(request) and running.provider.unit:
         # A restore into another version writes the configuration anew.
         is_other = keep_installed.is_other_version(request, systemd.read_installed_command(request.name))
         changes_version = is_other and keep_installed.VERSION in (request.redefine or ())
-        obstacles.refuse_unwritable(control.running, keeps_config=not changes_version)
-    if _starts_with_same_files(request) and control.running.provider.pid():
-        _refuse_changed_files(control.running)
-    control.bring_to(state, result)
-    return control.running
+        obstacles.refuse_unwritable(running, keeps_config=not changes_version)
+    if _starts_with_same_files(request):
+        _refuse_changed_files(running)
 
 
 def _stops_until_same_start(request: ServiceOptions) -> bool:

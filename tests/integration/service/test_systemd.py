@@ -400,3 +400,24 @@ def test_a_new_check_before_the_start_requires_no_restart(place, world):
     again = place.run(args)
     assert (again["changed"], unit.read_text()) == (True, wanted)
     assert not again["restart_needed"]
+
+
+@pytest.mark.parametrize("check", [False, True])
+@pytest.mark.parametrize("change", ["option", "directory"])
+@pytest.mark.parametrize("task", [{"state": "restarted"}, {"state": "stopped", "cluster": {"hold": "patch"}}])
+def test_a_node_that_could_not_start_again_is_not_stopped(place, world, task, change, check):
+    logs = place.path / "old logs"
+    logs.mkdir()
+    args = place.database(provider="systemd", writable=[str(place.path), str(logs)])
+    pid = place.run(args)["pid"]
+    if change == "option":
+        with open(args["config"], "a") as config:
+            config.write("StatsPeriodSecs: 60\n")
+    else:
+        logs.rmdir()
+    world.calls()
+    result = place.run({**args, "cluster": task.get("cluster")}, task["state"], check=check)
+    assert result["codes"] == ["cannot-start"]
+    assert ("StatsPeriodSecs" if change == "option" else str(logs)) in result["msg"]
+    assert "eventstore.cluster.site" in result["msg"]
+    assert (world.calls(), psutil.pid_exists(pid)) == ([], True)

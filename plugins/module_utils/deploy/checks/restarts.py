@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, Problem
@@ -19,20 +20,25 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.units import unit_needs, unit_start
 
 
-def find_start_faults(record: DeployedServers) -> list[Problem]:
+def find_start_faults(record: DeployedServers | None) -> list[Problem]:
     """Report why the running servers of this cluster would not come back from a stop or a reboot."""
+    if not record:
+        return []
     found: list[Problem | None] = []
+    data = [node["db"] for node in record["nodes"]]  # other checks report their loss, which site does not cure
     for kind, servers in (("manager", record["managers"]), ("database", record["nodes"])):
         for server in servers:
             version = server["version"]
             if not (server["is_ours"] and server["running"] and version):
                 continue
             with contextlib.suppress(EventStoreError, OSError):  # as without become
-                found += _check_server(kind, server, version)
+                found += _check_server(kind, server, version, data)
     return list({problem.text: problem for problem in found if problem}.values())  # a manager's nodes share its unit
 
 
-def _check_server(kind: str, server: DeployedServer, version: str) -> list[Problem | None]:
+def _check_server(
+    kind: str, server: DeployedServer, version: str, data: t.Container[str | None]
+) -> list[Problem | None]:
     """Read the unit only if something has changed, so that a healthy host costs little."""
     service = server["service"]
     command = systemd.read_installed_command(service) if service else []
@@ -46,7 +52,8 @@ def _check_server(kind: str, server: DeployedServer, version: str) -> list[Probl
 
     found = [next_start.check_config(option_set(kind, version), server["config"], read_start)]
     if command:
-        gone = list(filter(next_start.is_missing, systemd.read_installed_writable(service)))
+        paths = [path for path in systemd.read_installed_writable(service) if path not in data]
+        gone = list(filter(next_start.is_missing, paths))
         missing = unit_needs.list_missing_directories(read_unit(), gone) if gone else []
         user = systemd.read_installed_account(service)[0]
         found.append(next_start.report_directories(missing) or next_start.check_home(user, version))

@@ -182,6 +182,10 @@ class Control:
         needed = systemd.read_installed_writable(self.name)
         if not self._may_lack_files and occasion is not StartReason.HOLD:  # else another task may create new ones
             needed += own.writable
+        # The conditions on the data have better advice, and a restore creates these directories itself.
+        replaces_data = occasion is StartReason.HOLD and not (cluster and cluster.maintenance)
+        for node in self.running.list_planned_nodes():
+            needed = [path for path in needed if path != node.db and not (replaces_data and path == node.index)]
         missing = unit_needs.list_missing_directories(self.running.start, needed)
         problem = next_start.report_directories(missing) or next_start.check_home(
             own.user, self.running.options.version

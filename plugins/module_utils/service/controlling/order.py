@@ -70,9 +70,7 @@ def bring_to(service: Service, state: str, result: Outcome) -> None:
         obstacles = service.find_obstacles(occasion) if steps.starts or steps.stops else []
         running = service.find_running_nodes() if occasion is StartReason.RUNNING and admission.may_discard else stop
         result.warnings += admission.decide(occasion, obstacles, (running.cluster_size or 0) if running else 0)
-    unstopped = None if stop and stop.nodes else admission.permit_unstopped()
-    if unstopped and state == "stopped":  # a node between two starts, or before a reboot, is kept down
-        unstopped.keep_down()
+    unstopped = _permit_unstopped(admission, state, stop)
     if not steps.ends:
         service.prepare(result, present=None if state == "reloaded" else True)
     with service.permit(result, stop) if stop else _UNASKED as permitted:
@@ -91,6 +89,16 @@ def bring_to(service: Service, state: str, result: Outcome) -> None:
         elif steps.starts:
             result.change(service.name, "stopped\n", "running\n")
         _finish(service, state, steps, result, unstopped or permitted)
+
+
+def _permit_unstopped(admission: Admission, state: str, stop: Stop | None) -> Permission | None:
+    """Return the permission if no node runs. Raise ServiceError if one that the cluster needs would be kept down."""
+    if stop and stop.nodes:
+        return None
+    unstopped = admission.permit_unstopped()
+    if state == "stopped":  # as between two starts of a node, or before a reboot
+        unstopped.keep_down()
+    return unstopped
 
 
 def _finish(service: Service, state: str, steps: Steps, result: Outcome, permitted: Permission) -> None:

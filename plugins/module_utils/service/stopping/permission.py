@@ -149,6 +149,8 @@ class ClusterPermission(Permission):
         self._size = max(peers.size, stop.cluster_size or 0, 1)
         self._rest_s = max(peers.settle_s, REST_S) if waits and rests else 0.0
         self._wait_s = peers.wait_s if waits else 0.0
+        if not rests:  # the nodes stay down during the wait, and their start may be what the cluster waits for
+            self._wait_s = min(self._wait_s, election.LONGEST_S)
         self._seconds = min(MAX_S, hold_s + self._rest_s + self._wait_s + LEASE_S)
         own = [address for addresses in stop.nodes for address in addresses]
         self._watch, self._logs = Watch(own), replication.Replication()

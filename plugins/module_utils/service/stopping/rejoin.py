@@ -110,11 +110,12 @@ class RejoinWait:
         return OthersAway.of(Problem("not-back", text, hint, self._stop.name_in(cluster_name), [SEE_STATUS]))
 
     def _lacks_voters(self, cluster: ClusterView) -> bool:
-        """Tell whether the restarted nodes answer, and cannot join because too few others do to elect a leader."""
+        """Tell whether the restarted nodes are ready, and cannot join because too few others are to elect a leader."""
         own = conditions.find_stopped_nodes(cluster, self._stop)
-        if cluster.master or len(own) < len(self._stop.nodes) or not all(node.answers for node in own):
+        ready = [node for node in cluster.nodes if node.answers and node.state != "Initializing"]
+        if cluster.master or len(own) < len(self._stop.nodes) or not all(node in ready for node in own):
             return False
-        return sum(node.answers and conditions.votes(node) for node in cluster.nodes) < cluster.quorum_size
+        return sum(map(conditions.votes, ready)) < cluster.quorum_size
 
     def _note_back(self, cluster: ClusterView, now: float, *, is_back: bool) -> None:
         lags = [cluster.lag_bytes(node) or 0 for node in conditions.find_stopped_nodes(cluster, self._stop)]

@@ -121,7 +121,7 @@ class Host:
             lambda *_given, **_more: MagicMock(
                 decide=self._decide,
                 list_unfit=list,
-                permit_unstopped=lambda: None,
+                permit_unstopped=lambda: control.permission.Unstopped(None, MagicMock(), waits=False),
                 let_in_later=list,
                 has_operation=False,
             ),

@@ -52,7 +52,7 @@ class Host:
     @property
     def record(self) -> t.Any:
         node = {"is_ours": True, "running": True, "version": self.version, "config": str(self.config), "service": "es"}
-        return {"managers": [], "nodes": [node]}
+        return {"managers": [], "nodes": [{**node, "db": str(self.config.with_name("db"))}]}
 
     def list_faults(self) -> str:
         return " ".join(f"{fault.text} {fault.hint}" for fault in restarts.find_start_faults(self.record))
@@ -102,6 +102,8 @@ def test_a_deleted_file(host: Host) -> None:
 
 
 def test_a_deleted_directory(host: Host) -> None:
+    host.writable.append(host.record["nodes"][0]["db"])
+    assert host.list_faults() == ""  # lost data have their own problem
     host.logs.rmdir()
     assert f"its unit needs {host.logs}, which does not exist" in host.list_faults()
 

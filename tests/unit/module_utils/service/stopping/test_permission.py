@@ -788,6 +788,13 @@ def test_a_node_is_kept_down_only_while_the_others_have_quorum(sweeps, given, wa
         unstopped(**given, waits=waits).keep_down()
 
 
+def test_a_node_that_the_quorum_needs_is_kept_down_for_no_longer_than_an_election(sweeps, monkeypatch):
+    clock, sweeps[0][:] = WaitedTime(monkeypatch), [ONLY_FIRST]
+    with pytest.raises(ServiceError, match="no-majority"):
+        unstopped(maintenance=True, wait=300).keep_down()
+    assert clock.now == 15
+
+
 @pytest.mark.parametrize(
     "given",
     [

@@ -94,6 +94,7 @@ def test_another_node_is_waited_for_if_it_was_in_sync_before() -> None:
     [
         pytest.param(see("Slave", DOWN), "", OthersAway, id="it is back"),
         pytest.param(see("Unknown", DOWN, "Master dead"), "", OthersAway, id="nobody is left to join"),
+        pytest.param(see("Unknown", DOWN, "Initializing"), "", OthersAway, id="the other one opens its database"),
         pytest.param(see("Unknown", DOWN, "Unknown"), "", ServiceError, id="it could complete the quorum"),
         pytest.param(see(DOWN, DOWN, "Unknown"), "", ServiceError, id="it is silent itself"),
         pytest.param(see("CatchingUp at=1", DOWN), "", ServiceError, id="it does not catch up"),
