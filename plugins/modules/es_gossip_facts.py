@@ -29,8 +29,8 @@ options:
         more managers. The plan of P(eventstore.cluster.es_plan#filter) contains a list of all servers.
       - If all endpoints are managers, the module also queries the servers that they list. Set O(cluster_size) then,
         because gossip forgets a node 30 minutes after its failure.
-      - Only nodes that answer count towards the quorum. If too few were queried to tell, the module warns, and reports
-        the problem C(quorum-unknown).
+      - Only nodes that answer count towards the quorum. If those that were not queried or could not be read might
+        complete it, the module warns with the cause, and reports the problem C(quorum-unknown).
       - Each is a string C(HOST:PORT), or a dictionary with C(address) and optionally C(name) (for messages),
         C(host), C(kind), C(internal), C(server_name) and C(cluster_size).
       - C(host) is the name of the server's host in the inventory. The facts repeat it, so that a condition can compare
@@ -88,6 +88,8 @@ options:
       - V(none) polls once and never fails because of the cluster's state. Some advice is harmful if it is wrong
         (C(several-masters), C(cluster-size-one), C(gossip-not-ready), C(master-silent)). Before it gives such advice,
         the module keeps polling for a few seconds to see whether the problem persists.
+      - While the logs of the nodes differ, the module polls for up to 7 seconds more to see whether they keep up with
+        the leader's. Only V(answered) does not wait for that.
       - V(answered) requires that every given endpoint answers.
       - V(quorum) requires RV(ansible_facts.es_gossip.has_quorum).
       - V(healthy) requires RV(ansible_facts.es_gossip.healthy).
@@ -156,16 +158,15 @@ attributes:
 """
 
 EXAMPLES = r"""
-- name: Query three nodes
+# Needs root (become), and a Linux host with one node. The module only warns if it can read no node, so the task checks
+# the result itself.
+- name: Query the cluster of this host's node
   eventstore.cluster.es_gossip_facts:
-    endpoints:
-      - {host: node1, address: "192.168.1.11:2113"}
-      - {host: node2, address: "192.168.1.12:2113"}
-      - {host: node3, address: "192.168.1.13:2113"}
-    cluster_size: 3
-    await_election: true
   run_once: true
+  register: seen
+  failed_when: seen is failed or not seen.ansible_facts.es_gossip.has_quorum
 
+# This task and the next use the facts of the first.
 - name: Run a task on the followers only
   ansible.builtin.debug:
     msg: "{{ inventory_hostname }} is a follower"
@@ -180,41 +181,40 @@ EXAMPLES = r"""
   when: ansible_facts.es_gossip.can_lose < 1
   run_once: true
 
+# Needs the inventory of the playbooks, from which the plan has the addresses and the CA.
 - name: Wait until the cluster is healthy and stable
   eventstore.cluster.es_gossip_facts:
-    endpoints:
-      - {name: node1/database, host: node1, kind: database, address: "192.168.1.11:2113", internal: "192.168.1.11:2112"}
-      - {name: node2/database, host: node2, kind: database, address: "192.168.1.12:2113", internal: "192.168.1.12:2112"}
-      - {name: node3/database, host: node3, kind: database, address: "192.168.1.13:2113", internal: "192.168.1.13:2112"}
-      - {name: node1/manager, host: node1, kind: manager, address: "192.168.1.11:30778", internal: "192.168.1.11:30777"}
-      - {name: node2/manager, host: node2, kind: manager, address: "192.168.1.12:30778", internal: "192.168.1.12:30777"}
-      - {name: node3/manager, host: node3, kind: manager, address: "192.168.1.13:30778", internal: "192.168.1.13:30777"}
-    cluster_size: 3
+    cluster: "{{ (groups.eventstore | eventstore.cluster.es_plan(hostvars)).cluster }}"
     until: steady
     settle: 5
   run_once: true
 
-- name: Query nodes over TLS by IP address, with a user, if their certificates carry only names
+# Needs nodes with TLS, whose certificates have these names. Leave out server_name if they have the addresses.
+- name: Wait for the quorum of three nodes, as a user
   eventstore.cluster.es_gossip_facts:
     endpoints:
       - {host: node1, address: "192.168.1.11:2113", server_name: node1.example.org}
       - {host: node2, address: "192.168.1.12:2113", server_name: node2.example.org}
       - {host: node3, address: "192.168.1.13:2113", server_name: node3.example.org}
+    cluster_size: 3
     tls:
       ca: certificates/ca
     user: ops
-    password: "{{ vaulted_password_of_ops }}"
+    password: "{{ vault_ops_password }}"
+    until: quorum
   run_once: true
 
-# The inventory has these addresses, for example in ansible_host, so the module finds the hosts.
-- name: Watch the cluster for one minute, and fail if two nodes were leader at the same time
+# Needs root and a node on the host, like the first example.
+- name: Watch the cluster for one minute, and fail if it had no leader, or two at the same time
   eventstore.cluster.es_gossip_facts:
-    endpoints: [192.168.1.11:2113, 192.168.1.12:2113, 192.168.1.13:2113]
     watch: 60
   run_once: true
   register: seen
-  failed_when: seen.ansible_facts.es_gossip.watched.two_masters | length > 0
+  failed_when: >-
+    seen is failed or seen.ansible_facts.es_gossip.watched.masters | length == 0
+    or seen.ansible_facts.es_gossip.watched.two_masters | length > 0
 
+# Needs managers, which exist up to 5.0.
 # The cluster's DNS name works too, such as cluster1.eventstore.local:30778.
 - name: Wait for the quorum of a manager's cluster
   eventstore.cluster.es_gossip_facts:
@@ -243,7 +243,7 @@ ansible_facts:
       contains:
         has_quorum:
           description: Whether one leader and enough nodes in sync with it answer and agree. It is also V(false) if the
-            quorum is unknown.
+            quorum is unknown, or if the leader's log stands still.
           type: bool
         healthy:
           description: Whether the cluster has quorum, all answers agree, and RV(ansible_facts.es_gossip.problems)
@@ -273,6 +273,8 @@ ansible_facts:
             - C(asked) says whether the node is one of O(endpoints), C(answers) whether it answers, and C(is_alive)
               whether any server lists it as alive. C(lag_bytes) is null if it is unknown, and C(free_bytes) until
               M(eventstore.cluster.es_health) has read it.
+            - C(in_sync) is true for the leader and its followers, unless a node's log does not keep up (C(lagging),
+              C(leader-stuck)), or the node is too old to replicate from the leader.
             - From 2.3.0 on, C(is_replica) says whether it is a read-only replica, and is null if no gossip lists the
               node. C(lag_s) is a replica's lag in seconds, measured like C(loss_s) in
               RV(ansible_facts.es_gossip.standby).

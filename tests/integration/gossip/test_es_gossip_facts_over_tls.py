@@ -93,7 +93,7 @@ def test_each_fault_of_a_certificate_is_named_with_node_subject_and_end(cluster,
 def test_tls_and_plain_http_are_told_apart(cluster, ca, run_module):
     serve(cluster)
     facts = run_module("es_gossip_facts", {**args(ca), "tls": None})["ansible_facts"]["es_gossip"]
-    assert set(problems(facts)) == {"no-quorum", "tls-expected"}
+    assert set(problems(facts)) == {"quorum-unknown", "tls-expected"}
     assert "Set tls.ca to the CA" in problems(facts)["tls-expected"]
 
 
@@ -105,7 +105,7 @@ def test_gossip_that_is_not_open_to_all(cluster, ca, run_module, password, code)
     user = {"user": "ops", "password": password} if password else {}
     result = run_module("es_gossip_facts", args(ca, **user))
     found = set(problems(result["ansible_facts"]["es_gossip"]))
-    assert (code in found, "no-quorum" in found) == (bool(code), bool(code))
+    assert (code in found, "quorum-unknown" in found) == (bool(code), bool(code))
     assert "secret" not in json.dumps(result)
 
 

@@ -105,7 +105,7 @@ def with_the_modules() -> None:
     play(*command)
     assert set(changed(play(*command)).values()) == {0}
     _installed, copy, start, restart, _windows, _modern, _reload, stop = EXAMPLES["es_service"]
-    query, on_followers, can_lose, steady, _over_tls, watch, of_manager = EXAMPLES["es_gossip_facts"]
+    query, on_followers, can_lose, _steady, _over_tls, watch, of_manager = EXAMPLES["es_gossip_facts"]
 
     before = list_starts("es-cluster1")
     for host in ADDRESSES:
@@ -113,7 +113,8 @@ def with_the_modules() -> None:
     play_own(tasks=[copy, start, restart])
     assert before.isdisjoint(list_starts("es-cluster1"))
 
-    said = play_own(tasks=[steady, query, on_followers, can_lose, watch, on_followers, of_manager, on_followers])
+    healthy = {"eventstore.cluster.es_gossip_facts": {"until": "healthy"}, "run_once": True}
+    said = play_own(tasks=[healthy, query, on_followers, can_lose, watch, on_followers, of_manager, on_followers])
     assert has_full_cluster("192.168.1")
     followers = [host for host, address in ADDRESSES.items() if "slave" in curl(f"http://{address}:2113/info")[1]]
     assert list_followers(said) == sorted(followers * 3)
@@ -159,8 +160,8 @@ def with_the_roles() -> None:
     assert "ignored-variable" not in said
 
     (leader,) = set(ADDRESSES).difference(followers)
-    tasks = [*EXAMPLES["es_service"][5:7], EXAMPLES["es_gossip_facts"][4]]
-    said = play_own(hosts=leader, tasks=tasks, vars={"vaulted_password_of_ops": OPS})
+    tasks = [*EXAMPLES["es_service"][5:7], *EXAMPLES["es_gossip_facts"][3:5], EXAMPLES["es_gossip_facts"][0]]
+    said = play_own(hosts=leader, tasks=tasks, vars={"vault_ops_password": OPS})
     assert "is the leader in place of" in said
     assert "follower" in ask_over_tls(f"{leader}.example.org", "/info")[1].lower()
     assert on(leader, "systemctl show --value -p User es-cluster1-database").strip() == "eventstore"

@@ -20,10 +20,13 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.findings import CONFIRM_AFTER_S, Doubts
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.progress import Advance
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import report
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import (
+    NO_QUORUM,
+    QUORUM_UNKNOWN,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_reachability import SILENT_CODES
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import Watch, describe_watched
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import GossipFacts
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts, GossipFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError, format_problem_lines
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import Waited, wait_until
@@ -83,6 +86,25 @@ def build_not_met_result(error: ConditionNotMet, fail: bool) -> dict[str, t.Any]
     if not fail:
         return {"changed": False, "not_met": str(error), **facts}
     return {"failed": True, "msg": str(error), **facts}
+
+
+def warn_of_unread_quorum(facts: ClusterFacts) -> list[str]:
+    """Return a warning with the cause if ``has_quorum`` is false although too few nodes were read to know that.
+
+    Closed ports count as a lost quorum, but a wrong port looks the same, so no answer at all gets a warning too.
+    """
+    problems = {problem["code"]: problem for problem in reversed(facts["problems"])}
+    if QUORUM_UNKNOWN in problems:
+        unknown = problems[QUORUM_UNKNOWN]
+        sentences = [f"has_quorum is false, but {unknown['text']}", unknown["hint"]]
+    elif NO_QUORUM in problems and not any(each["ok"] or each["state"] for each in facts["views"]):
+        sentences = ["has_quorum is false, and no endpoint has answered"]
+    else:
+        return []
+    causes = [problem for problem in facts["problems"] if problem["code"] in _SILENT]
+    if causes:
+        sentences += [causes[0]["text"], causes[0]["hint"]]
+    return [". ".join(filter(None, sentences))]
 
 
 def gather(params: t.Mapping[str, t.Any], tell: Tell = lambda _cluster: None) -> GossipFacts:

@@ -37,6 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.cer
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 
 UNREACHABLE = "Unreachable"
+_STALLED = ("leader-stuck", "lagging")  # with these, nodes that follow one leader can lack a quorum
 
 # In the order of importance. Each code that a rule reports has an entry in scripts/problem_codes.yml, whose severity
 # decides whether it leaves the cluster healthy.
@@ -126,6 +127,15 @@ def _apply_rules(cluster: ClusterView, replication: Replication) -> Findings:
         yield from rule(cluster)
 
 
+def has_elected_leader(gossip: ClusterFacts) -> bool:
+    """Tell whether a majority follows one leader, even if logs stand still. Such a cluster may take writes again."""
+    codes = {problem["code"] for problem in gossip["problems"]}
+    is_stalled = not codes.isdisjoint(_STALLED)
+    return gossip["has_quorum"] or (
+        is_stalled and codes.isdisjoint((rules_quorum.NO_QUORUM, rules_quorum.QUORUM_UNKNOWN))
+    )
+
+
 def is_healthy_with(codes: t.Iterable[str]) -> bool:
     """Tell whether problems with these codes leave a cluster healthy, by their severities."""
     return UNHEALTHY.isdisjoint(codes)
@@ -197,4 +207,4 @@ def _describe_view(cluster: ClusterView, view: View) -> ViewFacts:
     }
 
 
-__all__ = ["ADVICE", "RULES", "UNREACHABLE", "is_healthy_with", "report"]
+__all__ = ["ADVICE", "RULES", "UNREACHABLE", "has_elected_leader", "is_healthy_with", "report"]

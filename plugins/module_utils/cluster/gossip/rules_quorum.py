@@ -12,10 +12,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
     ASK_AGAIN,
     Doubt,
     Findings,
+    join_titles,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import collect_live_states
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook, Problem, Remedy
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import tls
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep, tls
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.quorum import allows_split_brain
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import (
     MAX_NAMES,
@@ -29,14 +30,62 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
     from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import ClusterView, ServerView
 
-QUORUM_UNKNOWN = "quorum-unknown"
+NO_QUORUM, QUORUM_UNKNOWN = "no-quorum", "quorum-unknown"
+_NOT_KNOWN = "whether the cluster has quorum is not known"
+_MAY_WORK = "The nodes may be working: recover nothing yet"
 
 
 def check_has_quorum(cluster: ClusterView) -> Findings:
     """Report a lost quorum, or why the answers do not show whether there is one."""
     if not cluster.has_quorum:
-        unknown = _report_untrusted_majority(cluster) or _report_unreached_majority(cluster)
-        yield unknown or _report_too_few_asked(cluster) or _report_lost_quorum(cluster)
+        yield _report_unknown_quorum(cluster) or _report_lost_quorum(cluster)
+
+
+def _report_unknown_quorum(cluster: ClusterView) -> Problem | None:
+    """Report an unknown quorum if the voters that have not described themselves could complete one."""
+    silent = [node for node in cluster.nodes if not node.own and _may_vote(node) and _may_be_in_sync(cluster, node)]
+    following = [node for node in cluster.asked if node.own and node.own.is_in_sync]
+    possible = len(cluster.in_sync if cluster.master else following) + len(silent)
+    asked = [node for node in silent if node.target]
+    if asked and possible >= cluster.quorum_size and len(cluster.claimants) <= 1:
+        return _report_unread(asked)
+    return _report_too_few_asked(cluster)
+
+
+def _report_unread(silent: t.Sequence[ServerView]) -> Problem:
+    views = [node.view for node in silent if node.view]
+    if views and all(view.error in tls.MISTRUSTED for view in views):
+        # Nodes whose certificates have expired go on acknowledging writes, until they lose a connection (measured).
+        return Problem(
+            QUORUM_UNKNOWN,
+            f"{_NOT_KNOWN}: the certificates of {join_titles(views)} are not trusted",
+            "Do not restart or disconnect any node: it would be unable to rejoin",
+            remedies=[Remedy("If they have expired", Playbook("renew_certificates"))],
+        )
+    if views and all(view.answer.is_unreached for view in views):
+        detours = dict.fromkeys(view.answer.detour for view in views if view.answer.detour)
+        return Problem(
+            QUORUM_UNKNOWN,
+            "; ".join([f"{_NOT_KNOWN}: {join_titles(views)} cannot be reached", *detours]),
+            f"{_MAY_WORK}. Check that the hosts are up, and that the controller can reach the nodes' HTTP port or log "
+            "in to a host (ansible -m ping). eventstore_query_from selects which is used",
+        )
+    names = join_names(node.name for node in silent)
+    return Problem(QUORUM_UNKNOWN, f"{_NOT_KNOWN}: the state of {names} could not be read", _MAY_WORK)
+
+
+def _may_be_in_sync(cluster: ClusterView, node: ServerView) -> bool:
+    """Tell whether nothing speaks against a silent node: its own /info, the gossip of others, or a closed port.
+
+    The gossip counts before the port, because a firewall that rejects connections looks the same.
+    """
+    if node.view and node.view.state:
+        return node.view.state in members.MASTERS | members.SLAVES
+    if _are_voters_hidden(cluster):
+        return True
+    if cluster.trusted:
+        return any(member.is_alive and member.is_in_sync for _view, member in node.seen)
+    return not (node.view and node.view.error == sweep.REFUSED)
 
 
 def _report_too_few_asked(cluster: ClusterView) -> Problem | None:
@@ -52,7 +101,7 @@ def _report_too_few_asked(cluster: ClusterView) -> Problem | None:
         return None
     return Problem(
         QUORUM_UNKNOWN,
-        f"whether the cluster has quorum is not known: {reason}",
+        f"{_NOT_KNOWN}: {reason}",
         "Set endpoints to all nodes, to the cluster's DNS name, or to running managers only",
     )
 
@@ -63,40 +112,6 @@ def _count_unasked_voters(cluster: ClusterView) -> int:
     if cluster.master:  # which knows its followers
         return sum(node.is_alive for node in listed)
     return max(len(listed), cluster.cluster_size - len(cluster.asked))
-
-
-def _report_untrusted_majority(cluster: ClusterView) -> Problem | None:
-    """Report an unknown quorum if no node describes itself and a majority has certificates that are not trusted."""
-    untrusted = [node.name for node in cluster.asked if node.view and node.view.error in tls.MISTRUSTED]
-    if len(untrusted) < cluster.quorum_size or any(node.own for node in cluster.asked):
-        return None
-    # Nodes whose certificates have expired go on acknowledging writes, until they lose a connection (measured).
-    return Problem(
-        QUORUM_UNKNOWN,
-        f"whether the cluster has quorum is not known: the certificates of {join_names(untrusted)} are not trusted",
-        "Do not restart or disconnect any node: it would be unable to rejoin",
-        remedies=[Remedy("If they have expired", Playbook("renew_certificates"))],
-    )
-
-
-def _report_unreached_majority(cluster: ClusterView) -> Problem | None:
-    """Report an unknown quorum if a majority cannot be reached at all, and at most replicas with a leader answer."""
-    unreached = [node for node in cluster.asked if node.view and node.view.answer.is_unreached]
-    has_gossip = any(view.gossip for view in cluster.views) and not _are_voters_hidden(cluster)
-    seen_alive = [node for node in unreached if node.is_seen_alive]
-    if len(seen_alive) >= cluster.quorum_size and not any(node.own for node in cluster.nodes):
-        has_gossip = False  # only managers answer, and they reach the nodes
-    if len(unreached) < cluster.quorum_size or has_gossip:
-        return None
-    detours = dict.fromkeys(node.view.answer.detour for node in unreached if node.view and node.view.answer.detour)
-    return Problem(
-        QUORUM_UNKNOWN,
-        f"whether the cluster has quorum is not known: {join_names(node.name for node in unreached)} cannot be reached"
-        + "".join(f"; {detour}" for detour in detours),
-        "The nodes may be working: recover nothing yet. Check that the hosts are up, and that the controller can "
-        "reach the nodes' HTTP port or log in to a host (ansible -m ping). eventstore_query_from selects which is "
-        "used",
-    )
 
 
 def _are_voters_hidden(cluster: ClusterView) -> bool:
@@ -114,7 +129,7 @@ def settle_unknown_quorum(gossip: ClusterFacts, down: t.Sequence[str]) -> Cluste
     if size - len(down) >= needed:
         return gossip
     lost = Problem(
-        "no-quorum",
+        NO_QUORUM,
         f"no quorum: {needed} of {size} nodes must be in sync with one leader; stopped: {join_names(down)}",
         "Writes are not acknowledged. Work through the problems below in order",
     )
@@ -125,7 +140,7 @@ def settle_unknown_quorum(gossip: ClusterFacts, down: t.Sequence[str]) -> Cluste
 def _report_lost_quorum(cluster: ClusterView) -> Problem:
     names = join_names(node.name for node in cluster.in_sync) or "none"
     return Problem(
-        "no-quorum",
+        NO_QUORUM,
         f"no quorum: {cluster.quorum_size} of {cluster.cluster_size} nodes must be in sync with one leader; in sync: "
         f"{names}",
         "Writes may not be acknowledged, or not by all nodes. Work through the problems below in order",
@@ -213,7 +228,7 @@ def check_has_leader(cluster: ClusterView) -> Findings:
             f"DiscoverViaDns, ClusterDns and ClusterGossipPort, on {join_names(node.place for node in answering)}",
         )
         return
-    if cluster.claimants or not answering or _are_voters_hidden(cluster) or _report_too_few_asked(cluster):
+    if cluster.claimants or not answering or _report_unknown_quorum(cluster):
         return
     text = f"no node reports itself as leader: {states}"
     yield Problem("no-master", text, _advise_on_election(cluster, voters, len(answering) - len(voters)))

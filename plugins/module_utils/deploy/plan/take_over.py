@@ -383,7 +383,7 @@ def _check_cluster(plan: Plan, gossip: Facts, stopped: t.Container[str], stop: s
     if away or not gossip["has_quorum"]:
         text = f"not in sync: {', '.join(away)}" if away else "it has no quorum"
         if any(problem["code"] == QUORUM_UNKNOWN for problem in gossip.get("problems", ())):
-            text = "no node could be queried, so whether it has quorum is not known"
+            text = "too few nodes could be queried, so whether it has quorum is not known"
         yield Problem("not-healthy", text, "", plan["cluster_name"], [SEE_STATUS])
 
 

@@ -27,7 +27,7 @@ EXPECTED: dict[tuple[str, int, float], Verdict] = {
     ("23.10.6-3-leader-killed", 3, 0.4): (True, True, 1, "1", set()),
     ("23.10.6-3-leader-killed", 3, 1.5): (
         *(False, False, 0, None),
-        {"no-quorum", "master-silent", "no-master", "disagree"},
+        {"quorum-unknown", "master-silent", "disagree"},  # the others do not know of its death yet
     ),
     ("23.10.6-3-leader-killed", 3, 14.64): (True, False, 0, "2", {"no-answer"}),
     ("23.10.6-3-leader-restarted", 3, 22.8): (True, True, 1, "2", set()),

@@ -16,7 +16,7 @@ from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, node
 GOOD = [node(number, HEALTHY) for number in (1, 2, 3)]
 TWO = [*GOOD[:2], node(3, REFUSED)]
 ELECTING = [node(1, REFUSED), *(node(n, cluster_of("Unknown dead", "Unknown", "Unknown")) for n in (2, 3))]
-ONE = [*GOOD[:1], node(2, REFUSED), node(3, REFUSED)]
+ONE = [node(1, cluster_of("Master", "Slave dead", "Slave dead")), node(2, REFUSED), node(3, REFUSED)]
 
 
 def params(**changes):

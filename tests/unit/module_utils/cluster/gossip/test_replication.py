@@ -182,3 +182,9 @@ def test_a_manager_judges_by_the_entries_that_it_has_heard():
     for second in (0, 15):
         logs.add_gossip([picture.member(f"10.0.0.{number}", said) for number, said in enumerate(states, 1)], second)
     assert logs.list_behind() == {KEYS[2]}
+
+
+def test_a_cluster_whose_logs_stand_still_has_not_lost_its_leader():
+    words = cluster_of("Master at=9", "Slave at=8", "Slave at=8")
+    assert report.has_elected_leader(judge_logs(*(node(number, words) for number in (1, 2, 3))))
+    assert not report.has_elected_leader(judge_logs(*(node(number, words) for number in (1, 2)), size=5))

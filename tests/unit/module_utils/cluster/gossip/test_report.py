@@ -572,7 +572,7 @@ def test_quorum_is_unknown_if_a_majority_is_not_trusted_and_no_node_says_otherwi
 def test_unreached_voters_are_not_given_up_while_only_replicas_answer_and_one_has_a_leader(
     states: tuple[str, str], expected: set[str]
 ) -> None:
-    words = cluster_of(*states, "Leader", "Follower")
+    words = cluster_of(*states, "Leader dead", "Follower dead")
     found = codes(judge(node(1, words), node(2, words), node(3, AWAY), node(4, AWAY)))
     assert found & {"quorum-unknown", "no-quorum", "no-master"} == expected
 

@@ -99,7 +99,7 @@ def test_managers_are_shown_and_not_counted():
 
 
 def test_no_quorum_from_a_minority():
-    facts = judge(node(1, cluster_of("Master", "Slave", "Slave")), node(2, REFUSED), node(3, REFUSED))
+    facts = judge(node(1, cluster_of("Master", "Slave dead", "Slave dead")), node(2, REFUSED), node(3, REFUSED))
     assert not facts["has_quorum"]
     assert "2 of 3 nodes must be in sync with one leader; in sync: n1" in problem(facts, "no-quorum")["text"]
     assert facts["nodes_by_state"] == {"Master": ["n1"], "Unreachable": ["n2", "n3"]}
@@ -415,7 +415,7 @@ def test_whatever_they_answer_quorum_means_a_majority_under_one_master(answers, 
         assert [state for state, entry in zip(infos, own) if entry != "Manager seed"].count("Master") <= 1
         assert json.dumps(facts).count('"error": "not_itself"') == own.count("Manager seed")
     else:
-        assert facts["problems"][0]["code"] == "no-quorum"
+        assert facts["problems"][0]["code"] in ("no-quorum", "quorum-unknown")
         assert facts["can_lose"] == 0
     for each in facts["problems"]:
         assert each["text"]

@@ -469,7 +469,7 @@ def test_a_node_in_a_container_is_named(cluster: Cluster) -> None:
 def test_an_unknown_quorum_is_not_called_a_lost_one(cluster: Cluster) -> None:
     members = [{**member, "in_sync": False} for member in cluster.gossip["members"]]
     cluster.gossip |= {"has_quorum": False, "members": members, "problems": [{"code": "quorum-unknown"}]}
-    assert cluster.said().startswith("orders: no node could be queried, so whether it has quorum is not known")
+    assert cluster.said().startswith("orders: too few nodes could be queried, so whether it has quorum is not known")
 
 
 ONE_EACH, TWO_ON_N1 = plan(Cluster().variables), plan(two_on_n1().variables)
