@@ -24,6 +24,9 @@ class Refused(ConfigError):
         self.option, self.unknown = option, unknown
 
 
+LOG_LEVEL = "LogLevel"
+
+
 @dataclass(frozen=True)
 class Setting:
     """The winner of one option. ``raw`` is the text as the server's dump shows it, ``hides`` what weaker layers say."""
@@ -33,6 +36,16 @@ class Setting:
     raw: str
     source: str
     hides: tuple[tuple[str, str], ...] = ()
+
+    @property
+    def is_ignored_by_reload(self) -> bool:
+        """Tell whether a reload keeps the former value, as it does for the log level Default (20.10.6 to 26.0.3)."""
+        return self.option.name == LOG_LEVEL and str(self.value).lower() == "default"
+
+    @property
+    def change(self) -> str:
+        """What it takes to give a running node this value; one of ``options.CHANGES``."""
+        return "restart" if self.is_ignored_by_reload else self.option.change
 
 
 class Effective(t.Mapping[str, Setting]):

@@ -59,7 +59,7 @@ def find_drift(planned: Effective, running: t.Sequence[t.Mapping[str, t.Any]], w
         if name in _DATA:
             problems.append(Problem("drift", shown, DATA, where))
             continue
-        hint, remedy = SEEDS if name == seeds.OPTION else REMEDIES[setting.option.change]
+        hint, remedy = SEEDS if name == seeds.OPTION else REMEDIES[setting.change]
         problems.append(Problem("drift", shown, hint, where, [remedy]))
     return problems
 

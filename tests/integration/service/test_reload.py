@@ -4,7 +4,9 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
+import signal
 import subprocess
 
 import pytest
@@ -72,6 +74,35 @@ def test_another_log_level_takes_a_reload_and_no_restart(place, node):
     assert waiting["restart_needed"] == []
     assert place.run(node.args, "reloaded")["reload_needed"] == []
     assert place.run(node.args)["reload_needed"] == []
+
+
+@pytest.mark.parametrize("set_by", ["start", "reload", "signal"])
+@pytest.mark.slow
+def test_a_removed_log_level_takes_a_restart(place, node, set_by):
+    config = place.path / "database.yaml"
+
+    def logs_information() -> bool:
+        (log,) = place.path.glob("log/*/log2*.json")
+        before = log.stat().st_size
+        assert place.run(node.args, "reloaded")["changed"]
+        return log.stat().st_size > before
+
+    shutil.copy2(config, f"{config}.1.2026-11-28@14:00:00~")  # as es_config keeps it
+    node.write(LogLevel="Error")
+    if set_by == "signal":
+        os.kill(place.run(node.args)["pid"], signal.SIGHUP)
+    else:
+        place.run(node.args, "restarted" if set_by == "start" else "reloaded")
+    if set_by != "reload":  # which is found even if the line is removed by hand
+        shutil.copy2(config, f"{config}.2.2026-11-28@15:00:00~")
+    node.write()
+    waiting = place.run(node.args)
+    assert ("LogLevel changed" in str(waiting["restart_needed"]), waiting["reload_needed"]) == (True, [])
+    if set_by == "reload":
+        assert not logs_information()
+        assert place.run(node.args)["restart_needed"]
+    assert place.run(node.args, "restarted")["restart_needed"] == []
+    assert logs_information()
 
 
 def test_what_the_next_start_would_refuse_is_refused_before(place, node):

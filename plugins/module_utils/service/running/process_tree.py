@@ -143,9 +143,13 @@ def find_backup_before(path: Path, started: float) -> Path | None:
     es_config makes it; it has the time of the file that it was made from. One that was made before the start is of a
     file that was replaced before the start: what the process has read is lost, where someone else has written since.
     """
-    found = [backup for backup in path.parent.glob(f"{path.name}.*~") if not procfs.is_later(backup, started)]
-    backups = [backup for backup in found if backup.stat().st_ctime >= started]
+    backups = [backup for backup in list_backups_since(path, started) if not procfs.is_later(backup, started)]
     return max(backups, key=lambda backup: backup.stat().st_mtime, default=None)
+
+
+def list_backups_since(path: Path, since: float) -> list[Path]:
+    """List the backups of a file that were made since a time, each with a content that the file has had since."""
+    return [backup for backup in path.parent.glob(f"{path.name}.*~") if backup.stat().st_ctime >= since]
 
 
 def _read_advertised(pid: int) -> frozenset[Endpoint]:

@@ -11,9 +11,11 @@ from pathlib import Path
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import file_text, layers, watchdog
+from ansible_collections.eventstore.cluster.plugins.module_utils.config.effective import LOG_LEVEL
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.seeds import is_same_value
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import systemd
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import write
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running import (
     data,
     process_tree,
@@ -190,7 +192,22 @@ class ServiceProcesses:
                 continue
             old, new, settings = was.by_name, now.by_name, {**was, **now}
             changed = [name for name in settings if not is_same_value(name, old.get(name), new.get(name))]
-            yield path, {name: settings[name].option.change for name in changed}
+            if LOG_LEVEL in now and now[LOG_LEVEL].is_ignored_by_reload and self._had_log_level(pid, path, since):
+                changed.append(LOG_LEVEL)
+            yield path, {name: settings[name].change for name in changed}
+
+    def _had_log_level(self, pid: int, path: Path, since: float) -> bool:
+        """Tell whether a reload since that time has set a log level, or may have read one from a former file."""
+        mark = self.definition.reload_mark
+        if procfs.is_later(mark, since) and LOG_LEVEL in mark.read_text(encoding="utf-8"):
+            return True
+        return any(_sets_log_level(pid, backup) for backup in process_tree.list_backups_since(path, since))
+
+    def record_reload(self, pid: int) -> None:
+        """Record the time of a reload, and whether the process has got a log level by this one or an earlier one."""
+        mark, started = self.definition.reload_mark, procfs.started_at(pid)
+        earlier = mark.read_text(encoding="utf-8") if started is not None and procfs.is_later(mark, started) else ""
+        write(mark, f"{LOG_LEVEL}\n" if _sets_log_level(pid) else earlier, 0o644)
 
     def _list_files(self, pid: int) -> list[Path]:
         """Return the configuration files of a process: from its command line, and the watchdog file of the manager."""
@@ -253,6 +270,11 @@ def make_start(definition: Definition) -> server_start.Start:
     """Return the start that a definition gives by itself."""
     command, environment = list(definition.argv), dict(definition.environment)
     return server_start.Start(command, environment, definition.directory, definition.user, definition.group)
+
+
+def _sets_log_level(pid: int, source: Path | None = None) -> bool:
+    options = process_tree.read_process_options(pid, "database", source)
+    return bool(options and LOG_LEVEL in options and not options[LOG_LEVEL].is_ignored_by_reload)
 
 
 def _was_replaced(program: str, started: float) -> bool:
