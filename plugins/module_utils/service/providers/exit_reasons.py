@@ -53,7 +53,7 @@ _EMPTY = re.compile(
 _REASONS = 3
 EXIT_REASON = "Exit reason:"
 # The detail, if there is one, is on the next line. Each later log entry begins with a bracket.
-_EXIT = re.compile(rf"(?:Exiting with exit code: -?\d+\.\s+)?{EXIT_REASON}.*(?:\n(?!\[|Exiting).+)?")
+_EXIT = re.compile(rf"(?:Exiting with exit code: -?\d+\.\s+)?{EXIT_REASON}.*(?:\n(?!\[|Exiting|\S+\.service: ).+)?")
 # Where an exception was thrown. Its first line has the message, and the end of its stack tells nothing.
 _STACK = re.compile(r"\s*(?:at \S|--- End of )")
 _COMPLAINTS = ("WRN", "ERR", "FTL")
@@ -64,6 +64,11 @@ _OF_NODE = re.compile(
 )
 _SAYS_TRUNCATES = "It truncates its database"
 _QUICK_S, _QUICK_ENDS = 60.0, 3
+# Lines of systemd in the journal of a unit. It announces only a stop that someone has asked for.
+_STARTED, _STOPPING = re.compile(r"Start(ing|ed) .*\.$"), re.compile(r"Stopping .*\.\.\.$")
+_SHUT_DOWN = "IS SHUT DOWN"
+_STAMP = re.compile(r"\[ *(?P<pid>\d+), *\d+,(?P<hours>\d\d):(?P<minutes>\d\d):[\d.]+[,\]]")
+_CAUSE_MINUTES = 2  # a node that went on for longer after an error has survived it
 
 
 def read(output: str) -> End:
@@ -89,11 +94,63 @@ def read(output: str) -> End:
     if licence:
         return End(licence[1].strip(), "Remove the section from the options, or set a licence key", final=True)
     reasons = list(dict.fromkeys(_find_errors(output.splitlines())))[-_REASONS:]
-    said = " ".join(select_exit_reason(output)).partition(EXIT_REASON)[2].strip(' "')
+    said = _read_exit_reason(output)
     if not reasons and said and not _ORDERLY.match(said):  # up to 5.x, lines have no level
         reasons = [said]
     status = _STATUS.findall(output)[-1:]
     return End("; ".join(reasons or filter(None, map(_SIGNALLED.get, status))))
+
+
+def read_last_exit(output: str) -> End:
+    """Find why the last process of a service has exited, in output that may go back much further.
+
+    A healthy node logs errors too, so they are no reason if it was stopped, was killed, or went on after them.
+    """
+    lines = _select_last_process(output.splitlines())
+    if any(map(_STOPPING.match, lines)):
+        return End()
+    recent = "\n".join(_select_last_minutes(lines))
+    end, said = read(recent), _read_exit_reason(recent)
+    if _STATUS.findall(recent)[-1:] == ["9"] and not said and not _OOM_KILL.search(recent):
+        return End(_SIGNALLED["9"])
+    is_orderly = _ORDERLY.match(said) if said else _SHUT_DOWN in recent and ",FTL] " not in recent
+    return End() if is_orderly and not (end.again or end.final) else end
+
+
+def select_since_stop(output: str) -> str:
+    """Return what a service has printed since it was last stopped on request."""
+    lines = output.splitlines()
+    stops = [number for number, line in enumerate(lines) if _STOPPING.match(line)]
+    return "\n".join(lines[max(stops, default=0) :])
+
+
+def _select_last_process(lines: t.Sequence[str]) -> t.Sequence[str]:
+    """Return the lines from the last start on, as systemd announces it or as another pid shows it."""
+    first, pid = 0, ""
+    for number, line in enumerate(lines):
+        stamp = _STAMP.match(line)
+        if _STARTED.match(line):
+            first, pid = number, ""
+        elif stamp:
+            first, pid = number if pid not in ("", stamp["pid"]) else first, stamp["pid"]
+    return lines[first:]
+
+
+def _select_last_minutes(lines: t.Sequence[str]) -> t.Sequence[str]:
+    """Return the lines after the last one that is much older than the end. Their times have no date."""
+    end = None
+    for number in reversed(range(len(lines))):
+        stamp = _STAMP.match(lines[number])
+        if stamp:
+            minute = 60 * int(stamp["hours"]) + int(stamp["minutes"])
+            end = minute if end is None else end
+            if (end - minute) % (24 * 60) > _CAUSE_MINUTES:
+                return lines[number + 1 :]
+    return lines
+
+
+def _read_exit_reason(output: str) -> str:
+    return " ".join(select_exit_reason(output)).partition(EXIT_REASON)[2].strip(' "')
 
 
 def select_exit_reason(output: str) -> list[str]:

@@ -21,10 +21,11 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.provide
 def read_reasons(machine: InspectedMachine, down: t.Collection[str]) -> dict[str, str]:
     """Map each node to the reason why it does not run. ``down``: the nodes that have no process now."""
     if machine["manager"]:  # which also knows of nodes that exit again and again
-        failures = exit_reasons.read_manager_output(_read_output(machine, machine["manager"], "manager"))
+        output = exit_reasons.select_since_stop(_read_output(machine, machine["manager"], "manager"))
+        failures = exit_reasons.read_manager_output(output)
         return {name: failure.text for name, failure in failures.items()}
     stopped = [node for node in machine["nodes"] if node["name"] in down]
-    exits = {node["name"]: exit_reasons.read(_read_output(machine, node, "database")) for node in stopped}
+    exits = {node["name"]: exit_reasons.read_last_exit(_read_output(machine, node, "database")) for node in stopped}
     return {name: f"exited: {end.reason}" for name, end in exits.items() if end.reason}
 
 
