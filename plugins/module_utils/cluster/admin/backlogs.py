@@ -165,7 +165,8 @@ def _watch(groups: Groups, wait_s: float, *, is_restored: bool = False) -> dict[
             backlogs[name].add(found.get(name))
         return all(backlog.risk is Risk.NONE for backlog in backlogs.values())
 
-    wait_until(are_drained, bool, timeout_s=wait_s, longest_pause_s=POLL_S)
+    if not are_drained() and wait_s:  # reading all groups once can take longer than they may take to drain
+        wait_until(are_drained, bool, timeout_s=wait_s, longest_pause_s=POLL_S)
     return {name: backlog for name, backlog in backlogs.items() if backlog.is_exposed}
 
 

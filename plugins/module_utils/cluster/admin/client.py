@@ -27,6 +27,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import client
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.sweep import (
+    TIMEOUT,
     Access,
     Request,
     Result,
@@ -100,10 +101,19 @@ class Admin:
             return sweeper.sweep(requests, timeout_s=timeout_s)
 
     def get_paths(self, target: Target, paths: t.Sequence[str], *, timeout_s: float = TIMEOUT_S) -> list[Result]:
-        """GET all ``paths`` from one node, and return a result for each, in order."""
-        requests = [Request(target.address, path, target.server_name, as_user=True) for path in paths]
+        """GET all ``paths`` from one node, and return a result for each, in order.
+
+        ``timeout_s`` is for all requests together. Those that it cuts off are repeated while the node answers others.
+        """
+        results: dict[str, Result] = {}
+        unread = list(dict.fromkeys(paths))
         with Sweeper(self._access) as sweeper:
-            return sweeper.sweep(requests, timeout_s=timeout_s)
+            while unread:
+                requests = [Request(target.address, path, target.server_name, as_user=True) for path in unread]
+                results.update(zip(unread, sweeper.sweep(requests, timeout_s=timeout_s)))
+                late = [path for path in unread if results[path].error == TIMEOUT]
+                unread = late if len(late) < len(unread) else []
+        return [results[path] for path in paths]
 
     def ask(self, target: Target, path: str, *, patience_s: float = 0.0) -> t.Any:
         """Return a node's parsed answer to GET ``path``, None for 404. Raise GossipError for any other failure.

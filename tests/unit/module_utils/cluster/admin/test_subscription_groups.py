@@ -9,8 +9,12 @@ from types import SimpleNamespace
 
 import pytest
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.client import Admin
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin.groups import Groups, Name, parse_group
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.view import Target
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.endpoint import Endpoint
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import GossipError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.http import sweep
 
 NAME = Name("orders", "billing")
 INFO = {"eventStreamId": "orders", "groupName": "billing", "readBufferCount": 1}
@@ -78,3 +82,20 @@ def test_no_template_or_line_break_goes_into_a_suggested_command() -> None:
 def test_a_template_in_either_part_keeps_a_name_out_of_commands() -> None:
     assert not Name("{{ stream }}", "billing").is_plain
     assert not Name("orders", "{{ group }}").is_plain
+
+
+def test_all_groups_are_read_while_the_leader_answers_any(monkeypatch: pytest.MonkeyPatch) -> None:
+    names, sweeps = [Name("orders", f"group-{number}") for number in range(2000)], list[int]()
+
+    def answer(_sweeper: object, requests: t.Sequence[sweep.Request], timeout_s: float) -> list[sweep.Result]:
+        """Answer as many requests as fit into the time at 160 ms each, but never the one for the first group."""
+        sweeps.append(len(requests))
+        results = [sweep.Result(error=sweep.TIMEOUT)] * len(requests)
+        for number in range(1, min(len(requests), int(timeout_s / 0.16 * sweep.THREADS_PER_SERVER))):
+            info = {**INFO, "groupName": requests[number].path.split("/")[3]}
+            results[number] = sweep.Result(json.dumps(info).encode(), status=200)
+        return results
+
+    monkeypatch.setattr(sweep.Sweeper, "sweep", answer)
+    assert list(Groups(Target(Endpoint("10.0.0.1", 2113)), Admin(None)).sample(names)) == names[1:]
+    assert sweeps[-1] == 1
