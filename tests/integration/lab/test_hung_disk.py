@@ -17,7 +17,7 @@ from tests.integration.lab.modern_nodes import ModernNodes, build, until
 
 pytestmark = pytest.mark.slow
 ROOT = Path(__file__).parents[3]
-IPS = ("127.0.43.21", "127.0.43.22", "127.0.43.23")
+IPS = ("127.0.147.21", "127.0.147.22", "127.0.147.23")
 ENDPOINTS = [f"{ip}:2113" for ip in IPS]
 
 
