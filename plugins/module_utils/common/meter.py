@@ -5,7 +5,7 @@
 An operation opens a ``step``, and the loops that read or copy call ``advance``. A module cannot print while it runs, so
 it answers on an abstract Unix socket, which the controller polls (``module_progress.py``). Unlike a file, that
 works on a full disk and across ``become``, and leaves nothing behind. Any local account can read the line, so a title
-must not contain secrets or the content of events.
+must not contain secrets or the content of events. A second line changes whenever the work has made progress.
 """
 
 from __future__ import annotations
@@ -68,6 +68,7 @@ class Meter:
 
 _steps: list[Meter] = []
 _printers: list[Printer] = []
+_progress_at = [0.0]
 
 
 @contextlib.contextmanager
@@ -85,8 +86,19 @@ def step(title: str, total: int | None = None, *, read_only: bool = False) -> t.
 
 def advance(length: int = 0) -> None:
     """Count bytes for the current step, if there is one."""
+    note_progress()
     if _steps:
         _steps[-1].add(length)
+
+
+def note_progress(wait_s: float = 0.0) -> None:
+    """Note that the work does not hang. ``wait_s``: it now begins a wait that ends by itself after so long."""
+    _progress_at[0] = time.monotonic() + wait_s
+
+
+def get_last_progress() -> float:
+    """Return until when the work is known not to hang, on the monotonic clock."""
+    return _progress_at[0]
 
 
 @contextlib.contextmanager
@@ -121,7 +133,8 @@ def _serve(name: str) -> t.Iterator[None]:
         with contextlib.suppress(OSError):  # the listener was shut down
             while True:
                 with listener.accept()[0] as client, contextlib.suppress(OSError, IndexError):
-                    client.send(_steps[-1].describe().encode(errors="replace"), socket.MSG_NOSIGNAL)
+                    lines = f"{_steps[-1].describe()}\n{get_last_progress()}"
+                    client.send(lines.encode(errors="replace"), socket.MSG_NOSIGNAL)
 
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(f"\0{name}")

@@ -10,6 +10,7 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import Waited, wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 
@@ -87,10 +88,16 @@ def wait_while_working(
     observe: t.Callable[[], T], holds: t.Callable[[T], bool], *, timeout_s: float, work: t.Callable[[], float]
 ) -> Waited[T]:
     """Do as ``wait_until``, and go on for as long as ``work`` grows by a step in each half of the timeout."""
-    waited = wait_until(observe, holds, timeout_s=timeout_s / 2)  # each program reads much as it starts
-    elapsed_s, is_working = waited.elapsed_s, True
-    while not waited.ok and is_working:
-        before = work()
-        waited = wait_until(observe, holds, timeout_s=timeout_s / 2)
-        elapsed_s, is_working = elapsed_s + waited.elapsed_s, work() - before >= 1
+
+    def look() -> T:
+        meter.note_progress()  # this wait ends by itself, so the controller need not end it
+        return observe()
+
+    with meter.step("waiting for the node"):
+        waited = wait_until(look, holds, timeout_s=timeout_s / 2)  # each program reads much as it starts
+        elapsed_s, is_working = waited.elapsed_s, True
+        while not waited.ok and is_working:
+            before = work()
+            waited = wait_until(look, holds, timeout_s=timeout_s / 2)
+            elapsed_s, is_working = elapsed_s + waited.elapsed_s, work() - before >= 1
     return Waited(waited.ok, waited.last, elapsed_s)

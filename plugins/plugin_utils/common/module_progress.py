@@ -36,17 +36,22 @@ def watch(host: str, hostvars: HostVars, show: t.Callable[[str], None]) -> t.Ite
         return lambda: str(relay.ask("progress", ANSWER_S, name=name))
 
     def follow() -> None:
-        due = began + meter.FIRST_LINE_S
+        due, last_mark = began + meter.FIRST_LINE_S, ""
         while not over.wait(due - time.monotonic()):
-            due, line = time.monotonic() + meter.LINE_S, ""
+            due, answer = time.monotonic() + meter.LINE_S, ""
             with contextlib.suppress(Exception):  # a connection plugin can raise anything; the task reports it
-                line = make_printable(connect()(), 300)
+                answer = connect()()
+            line, _break, mark = answer.rpartition("\n")
+            if mark and mark != last_mark:
+                last_mark = mark
+                meter.note_progress()
             if not over.is_set():
-                show(line or f"running for {meter.format_duration(time.monotonic() - began)}")
+                show(make_printable(line, 300) or f"running for {meter.format_duration(time.monotonic() - began)}")
 
     job = Job(follow)
     try:
         yield {meter.VARIABLE: name}
+        meter.note_progress()  # the module has ended
     finally:
         over.set()
         with opened, contextlib.suppress(TimeIsUp):

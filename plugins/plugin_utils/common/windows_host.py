@@ -19,6 +19,7 @@ from ansible.errors import AnsibleError
 from ansible.release import __version__ as ansible_version
 from ansible.utils.display import Display
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import HostError, Problem, Remedy, Shell
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.windows import answers, foreign, script
@@ -328,6 +329,7 @@ class WindowsHost:
         with self._hide_output():
             answer: dict[str, t.Any] = self.action.run_command(command, sudoable=False)
         self.asked = (before, time.time())
+        meter.note_progress()
         printed = answers.split_outputs(answer["stdout"], len(parts), steps)
         if printed is None:
             raise self._make_unanswered_error(parts[0].splitlines()[0], _describe_output(answer))

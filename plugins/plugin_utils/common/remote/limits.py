@@ -16,9 +16,12 @@ import typing as t
 from concurrent.futures import Future
 from concurrent.futures import TimeoutError as NotDone
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
+
 if t.TYPE_CHECKING:
     from types import FrameType
 
+CLEANUP_S = 5.0
 _Result = t.TypeVar("_Result")
 
 
@@ -74,6 +77,7 @@ def limit_time(seconds: float, extended: t.Callable[[], float] = float) -> t.Ite
             signal.setitimer(signal.ITIMER_REAL, 0.25)
             return
         _kill_programs(frame)
+        signal.setitimer(signal.ITIMER_REAL, CLEANUP_S)  # a finally block may wait for the same host
         raise TimeIsUp
 
     began = time.monotonic()
@@ -86,6 +90,13 @@ def limit_time(seconds: float, extended: t.Callable[[], float] = float) -> t.Ite
         signal.signal(signal.SIGALRM, handler)
         if left_s:
             signal.setitimer(signal.ITIMER_REAL, max(0.001, left_s - (time.monotonic() - began)))
+
+
+def limit_stall(seconds: float) -> t.ContextManager[None]:
+    """Raise TimeIsUp once the work has made no progress for ``seconds``, as ``meter`` counts it."""
+    meter.note_progress()
+    began = time.monotonic()
+    return limit_time(seconds, lambda: meter.get_last_progress() + seconds - began)
 
 
 def _kill_programs(frame: FrameType | None) -> None:
