@@ -294,7 +294,7 @@ def test_the_new_cluster_can_be_used_again_if_the_old_one_is_lost_during_the_ret
     with begin(tmp_path, writes=1, size=1) as world:
         world.play(SWITCH)
         world.meanwhile["hold"] = lambda: world.break_host("old1", UNREACHABLE)
-        assert "NEITHER CLUSTER TAKES WRITES" in fail(world, BACK)
+        assert "old MAY BE TAKING WRITES" in fail(world, BACK)
         assert "-e lost=old1" in refuse(world, SWITCH)
         assert "an unknown number of events to old" in refuse(world, SWITCH._replace(lost=["old1"]))
         reach(world, NEW, SWITCH._replace(lost=["old1"], accepted=[OLD_EVENTS]))
@@ -386,6 +386,14 @@ def test_an_old_cluster_that_someone_has_started_is_held_again(
     world.reboot()
     world.check_serves(NEW)
     assert b"late" in reader.read_streams(read_records(world.old.nodes[0]))
+
+
+def test_a_hard_delete_on_the_old_cluster_counts_as_an_event(world: Migration, monkeypatch: pytest.MonkeyPatch) -> None:
+    world.play(SWITCH)
+    start_by_hand(world, monkeypatch)
+    world.old.delete_for_good(b"orders-0")
+    world.old.replicate()
+    assert OLD_EVENTS in refuse(world, SWITCH)
 
 
 def test_an_event_after_the_count_does_not_start_the_old_cluster_beside_the_new_one(

@@ -69,13 +69,13 @@ def test_a_leader_on_a_silent_host_ends_the_run(world: Migration, answers: int, 
     progress = Progress.begin(world._inspect(PREPARE), PREPARE, MemoryState())
     gossip = itertools.chain([Gossip("old1/database")] * answers, itertools.repeat(Gossip("old2/database")))
     with mock.patch.object(ModelHosts, "read_gossip", side_effect=gossip), pytest.raises(ServiceError, match=said):
-        run.Run(progress, "new1", ModelHosts(world, "new1", "me", set())).do("greet")
+        run.Run(progress, "new1", ModelHosts(world, "new1", "me", {})).do("greet")
 
 
 def test_a_step_does_not_begin_before_the_earlier_ones(world: Migration) -> None:
     progress = Progress.begin(world._inspect(SWITCH), SWITCH, MemoryState())
     with pytest.raises(ServiceError, match="has not succeeded on new1"):
-        run.Run(progress, "old1", ModelHosts(world, "old1", "me", set())).do("stop")
+        run.Run(progress, "old1", ModelHosts(world, "old1", "me", {})).do("stop")
     assert world.old.leader
 
 

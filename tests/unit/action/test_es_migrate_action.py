@@ -3,11 +3,14 @@
 
 from __future__ import annotations
 
+import threading
+import time
 import typing as t
 from pathlib import Path
 from unittest import mock
 
 import pytest
+from ansible.errors import AnsibleConnectionFailure
 
 from ansible_collections.eventstore.cluster.plugins.action import es_migrate
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed, RunState
@@ -22,6 +25,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import runs as other_runs
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import migration_hosts
 from tests.unit.module_utils.recovery.migration.test_migration_checks import make_plan, make_situation
 
 NODE = Node("one/database", "/etc/a.yaml", "/data", "/data/index")
@@ -41,6 +45,12 @@ class Inspection(es_migrate.ActionModule):
     def _read_plans(self, _looks: t.Any) -> t.Any:
         return {}
 
+    def forget_temporary_directory(self) -> None:
+        self.has_forgotten = True
+
+    def _read_options(self) -> Wish:
+        return Wish("old")
+
     def _read_wish(self) -> Wish:
         return Wish(lost=self.lost)
 
@@ -48,9 +58,33 @@ class Inspection(es_migrate.ActionModule):
         return {"silent": "", "runs": self.runs}
 
     def _describe_host(self, *_given: t.Any) -> t.Any:
-        if isinstance(self.found, Exception):
-            raise self.found
-        return self.found
+        found = self.found() if callable(self.found) else self.found
+        if isinstance(found, Exception):
+            raise found
+        return found
+
+
+@pytest.fixture(autouse=True)
+def _use_own_notes(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    monkeypatch.setattr(notes, "open_run_state", lambda: RunState(str(tmp_path)))
+
+
+def test_a_host_that_hangs_counts_as_silent(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(migration_hosts, "SLACK_S", 0.05)
+    Inspection(threading.Event().wait, [])._inspect()
+    assert notes.load("migrate host one") == {"silent": "it has made no progress for 0.05 s", "could_start": True}
+
+
+def test_a_rollback_looks_again_at_a_host_that_it_needs(capsys: pytest.CaptureFixture[str]) -> None:
+    before = make_situation({})
+    before = before._replace(old=before.old._replace(nodes=[NODE], voters=1), new=before.new._replace(nodes=[]))
+    notes.store("migrate situation", before)
+    notes.store("migrate failed", Rollback([], True, True, [], [], 1.0, failed_at=time.monotonic()))
+    answers = iter([AnsibleConnectionFailure("no route"), AnsibleConnectionFailure("no route"), {"nodes": [NODE]}])
+    action = Inspection(answers.__next__, [])
+    action._inspect()
+    assert (notes.load("migrate host one")["silent"], action.has_forgotten) == ("", True)
+    assert capsys.readouterr().out.count("one does not answer.") == 1
 
 
 @pytest.mark.parametrize(
@@ -104,7 +138,7 @@ def test_the_holds_of_a_run_that_still_runs_are_not_taken_over(monkeypatch: pyte
 
 
 def test_a_run_that_was_rolled_back_fails_with_the_cause_and_the_outage(tmp_path: Path) -> None:
-    rollback = Rollback([Failure("start", "new1", "it exited")], True, True, True, [], stopped_at=100.0)
+    rollback = Rollback([Failure("start", "new1", "it exited")], True, True, ["new1"], [], stopped_at=100.0)
     now = make_situation({"gossip": Gossip()})._replace(rollback=rollback)
     progress = Progress(now, Wish(is_back=True), [], RunState(str(tmp_path)))
     progress.remember(step_notes.ELECTED_AT, 142.0)

@@ -193,8 +193,22 @@ def has_stayed_down(now: Situation, cluster: Cluster) -> bool:
     """Tell whether the target of a failed run cannot have taken a write, so that its logs need not be read."""
     if not now.rollback or not now.rollback.was_down:
         return False
-    unknown = cluster.voters - sum(node.is_voter for node in cluster.nodes) if now.rollback.has_released else 0
-    return sum(node.is_voter for node in cluster.free) + unknown < cluster.needed
+    unknown = 0
+    if not set(cluster.silent).isdisjoint(now.rollback.released):
+        unknown = cluster.voters - sum(node.is_voter for node in cluster.nodes)
+    free = [node for node in cluster.nodes if node in cluster.free or node.host in now.rollback.unsettled]
+    return sum(node.is_voter for node in free) + unknown < cluster.needed
+
+
+def needs_host(before: Situation, wish: Wish, rollback: Rollback, host: str, silent: t.Collection[str]) -> bool:
+    """Tell whether a rollback has to wait for one of the ``silent`` hosts. ``before``, ``wish``: of the failed run."""
+    former, target = before.order(wish)
+    if not rollback.is_allowed:
+        return False
+    if host in former.hosts:
+        return not former.can_spare(silent)
+    may_have_run = bool(rollback.released) or not rollback.was_down
+    return may_have_run and host in target.hosts and host not in wish.lost
 
 
 def _decide_rollback(now: Situation, wish: Wish, rollback: Rollback) -> Decision:

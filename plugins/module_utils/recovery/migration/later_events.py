@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.common import meter
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
 from ansible_collections.eventstore.cluster.plugins.module_utils.database import emptiness
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.identity import HEADER_BYTES
@@ -35,7 +36,8 @@ def count(files: Files, fork: Fork) -> int | None:
         start = _find_own_start(files, log, fork)
         if log.end - start > LONGEST_BYTES:
             return None
-        return sum(map(_is_of_client, _walk(files, log, start, _BLOCK_BYTES)))
+        with meter.step("counting the later events", log.end - start, read_only=True):
+            return sum(map(_is_of_client, _walk(files, log, start, _BLOCK_BYTES)))
     except (FormatError, OSError):
         return None
 
@@ -70,6 +72,7 @@ def _walk(files: Files, log: Listing, start: int, block_bytes: int) -> t.Iterato
         block = b""
         for offset in range(max(0, start - chunk.start), chunk.used, block_bytes):
             block += files.read(Part(chunk.name, HEADER_BYTES + offset, min(block_bytes, chunk.used - offset)))
+            meter.advance(min(block_bytes, chunk.used - offset))
             at = 0
             while len(block) - at >= records.FRAME_BYTES:
                 length = records.read_length(block, at)

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import time
 import typing as t
 
@@ -19,6 +20,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.untrusted_input import parse_json
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.database.gate import list_names
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.group import VARIABLE as GROUP
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles import catalog
@@ -26,6 +28,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     ACCEPT,
     assess,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.host import activity
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
     applications,
@@ -55,7 +58,8 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.readiness import explain_opening
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.starting.holds import MIGRATE
 
-_MORE_WAITS = 11  # for the election of the old cluster, which makes an hour
+_BLIND_WAITS = 30  # for old nodes whose work cannot be measured, which makes an hour
+WORK_S = 30.0  # for an old node to show that it still works on opening its database
 
 
 class Outage(SharedWork):
@@ -162,7 +166,7 @@ class Outage(SharedWork):
         for node in self._own:
             self._remember(step_notes.COUNT.of(node.name), None)  # it has run since
         self._progress.note_stop(self._host)
-        has_changed = self._hosts.stop_services()
+        has_changed = self._stop_services()
         for node in self._own:
             with self._hosts.open_source(node) as source:
                 try:
@@ -228,7 +232,7 @@ class Outage(SharedWork):
 
     def claim_new(self) -> bool:
         """Hold the nodes that this run will start. Another run that holds them later then keeps it from doing so."""
-        return self._is_down() and self._hosts.stop_services()
+        return self._is_down() and self._stop_services()
 
     def _is_down(self) -> bool:
         return any(node.hold or not node.is_running for node in self._own)
@@ -237,7 +241,7 @@ class Outage(SharedWork):
         if "complete" in self._steps:
             for node in self._own:
                 self._call(self._hosts.locate(node).seal, self._find_old_end(), self._find_outage_start())
-            return self._hosts.start_services()
+            return self._start_services()
         if self._host in self._now.empty:  # it must not vote before the others have a leader
             return False
         phase = record.FINISHED if self._now.has_finished else record.STARTED
@@ -269,6 +273,7 @@ class Outage(SharedWork):
             self._report(line)
         if "complete" in self._steps or not now.has_finished:  # else the operator may have changed them since
             self._report(*self._hosts.set_users())
+            self._remember(step_notes.HAS_USERS, True)
             if self._projections:
                 self._require_enabled(self._hosts.enable_projections(self._projections))
             self._report(*self._check_last_writes())
@@ -286,6 +291,7 @@ class Outage(SharedWork):
         A query that faults on the new server may never work there. On the old one it has worked before.
         """
         old, is_back = self._now.old, self._wish.is_back
+        self._remember(step_notes.DISABLED, list(late))
         waiting = [name for name, state in late.items() if is_back or not state.startswith("Faulted")]
         if not waiting or PROJECTIONS in self._wish.accepted:
             self._report(*projection_commands.describe_enabled(self._projections, late))
@@ -314,7 +320,7 @@ class Outage(SharedWork):
     # -- the way back --------------------------------------------------------------------------------------------------
 
     def release(self) -> bool:
-        return self._is_down() and self._hosts.start_services()
+        return self._is_down() and self._start_services()
 
     claim = claim_new
 
@@ -337,15 +343,28 @@ class Outage(SharedWork):
 
     def elect_old(self) -> bool:
         """Wait again while a node opens its database, which an old server does after it has begun to answer."""
-        for _attempt in range(_MORE_WAITS):
+        works = {name: activity.Work(functools.partial(self._read_usage, node)) for name, node in self._old.items()}
+        waits, opening = 0, list[str]()
+        while True:
             try:
                 return self.elect()
             except (EventStoreError, ModuleFailed):  # noqa: PERF203 -- each attempt takes minutes
-                opening = [name for name, node in self._old.items() if self._is_opening(node)]
-                if not opening:
+                before, opening = opening, [name for name, node in self._old.items() if self._is_opening(node)]
+                waits += 1
+                has_opened = bool(set(before) - set(opening))  # so the election may only just have begun
+                is_blind = any(self._measure_work(self._old[name]) is None for name in opening)
+                if not (has_opened or (is_blind and waits < _BLIND_WAITS) or _are_working(works, opening)):
                     raise
-                self._hosts.show(f"These nodes are still opening their database: {', '.join(opening)}")
-        return self.elect()
+                if opening:
+                    self._hosts.show(f"These nodes are still opening their database: {', '.join(opening)}")
+
+    def _measure_work(self, node: Node) -> activity.Usage | None:
+        with contextlib.suppress(EventStoreError, ModuleFailed), self._hosts.open_source(node) as source:
+            return source.measure_work()
+        return None
+
+    def _read_usage(self, node: Node) -> activity.Usage:
+        return self._measure_work(node) or activity.Usage()
 
     def _is_opening(self, node: Node) -> bool:
         with contextlib.suppress(EventStoreError, ModuleFailed), self._hosts.open_source(node) as source:
@@ -379,3 +398,15 @@ class Outage(SharedWork):
 def _warn_of_lost(cluster: situation.Cluster) -> list[str]:
     hosts = ", ".join(cluster.silent)
     return [f"Nothing keeps {hosts} down. If such a host returns, run this command again."] if hosts else []
+
+
+def _are_working(works: t.Mapping[str, activity.Work], names: t.Sequence[str]) -> bool:
+    """Tell whether one of these nodes does a step of work soon."""
+
+    def count_steps() -> float:
+        return sum(works[name].count_steps() for name in names)
+
+    enough = count_steps() + 1
+    return (
+        bool(names) and wait_until(count_steps, lambda steps: steps >= enough, timeout_s=WORK_S, longest_pause_s=5.0).ok
+    )

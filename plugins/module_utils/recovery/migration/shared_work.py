@@ -60,6 +60,15 @@ class SharedWork:
     def _call(self, function: t.Callable[P, R], /, *arguments: P.args, **keywords: P.kwargs) -> R:
         return self._hosts.call(self._host, function, *arguments, **keywords)
 
+    def _stop_services(self) -> bool:
+        has_changed = self._hosts.stop_services()
+        self._remember(step_notes.IS_DOWN.of(self._host), True)
+        return has_changed
+
+    def _start_services(self) -> bool:
+        self._remember(step_notes.IS_DOWN.of(self._host), False)
+        return self._hosts.start_services()
+
     def _scan(self, node: Node, until: int | None = None) -> LogScan:
         files = self._hosts.locate(node)
         return self._call(scan_log, files.db, cache=files.scan_cache, until=until)
@@ -67,7 +76,7 @@ class SharedWork:
     def hold(self) -> bool:
         """Stop the new nodes, and look at their logs again: a client may have written since the run began."""
         self._progress.note_stop(self._host)
-        has_changed = self._hosts.stop_services()
+        has_changed = self._stop_services()
         for node in self._own:
             was_held = node.hold == MIGRATE and not node.is_running
             usage = (
@@ -84,7 +93,7 @@ class SharedWork:
         if problems:
             if all(node.is_running and not node.hold for node in self._own):
                 try:
-                    self._hosts.start_services()
+                    self._start_services()
                 except (EventStoreError, ModuleFailed) as error:  # it must not take the place of the refusal
                     self._hosts.show(f"{self._host} was not started again: {error}")
             raise Refusal(problems)

@@ -100,27 +100,41 @@ class Wish(t.NamedTuple):
 
 
 class Failure(t.NamedTuple):
-    """A step has failed on a host. ``is_refusal``: a safety check has ended it, which no run may pass over."""
+    """A step has failed on a host. ``is_refusal``: a safety check has ended it, which no run may pass over.
+
+    ``is_unanswered``: it has hung or lost its connection, so its work on the host may still go on.
+    """
 
     step: str
     host: str
     text: str
     is_refusal: bool = False
+    is_unanswered: bool = False
 
 
 class Rollback(t.NamedTuple):
     """What a run whose steps have failed knows, and the hosts cannot tell. Its *target* is the cluster that it wanted.
 
     ``is_allowed``: the target was not in use when the run began. ``was_down``: nor can it have taken a write before.
-    ``has_released``: the run has tried to start it. ``stopped_at``: when the outage began; 0 if it has not.
+    ``released``: the hosts on which the run has tried to start it. ``stopped_at``: when the outage began; 0 if it has
+    not. ``failed_at``: on the monotonic clock. ``down``: the nodes of both clusters that the run has left stopped.
+    ``for_applications``: what their operator has to do if the new cluster stays in use.
     """
 
     failures: t.Sequence[Failure]
     is_allowed: bool
     was_down: bool
-    has_released: bool
+    released: t.Sequence[str]
     projections: t.Sequence[str]
     stopped_at: float
+    failed_at: float = 0.0
+    down: t.Sequence[Node] = ()
+    for_applications: t.Sequence[str] = ()
+
+    @property
+    def unsettled(self) -> list[str]:
+        """The hosts whose nodes a start may still release at any time, until the rollback has held them again."""
+        return [each.host for each in self.failures if each.is_unanswered and each.host in self.released]
 
 
 class Situation(t.NamedTuple):

@@ -75,6 +75,10 @@ COUNT: Notes[int | None] = Notes("count")  # count, stop, by old node: its event
 # -- the outage --------------------------------------------------------------------------------------------------------
 
 SURVEY: Notes[Survey] = Notes("survey")  # announce, by new node
+IS_DOWN: Notes[bool] = Notes("is down")  # each step that stops or starts nodes, by host; False as a start begins
 STOPPED_AT: Notes[float] = Notes("stopped at")  # stop, hold, by host: the Unix time just before its stop
 LOG: Notes[Listing] = Notes("log")  # stop, by old node: its final log, if that can be read
 ELECTED_AT: Note[float] = Note("elected at")  # elect, elect_old
+HAS_USERS: Note[bool] = Note("has users")  # conclude: the users of the inventory are set
+DISABLED: Note[list[str]] = Note("disabled")  # conclude, conclude_return: the projections that still do not run
+HAS_ANSWERED: Notes[bool] = Notes("has answered")  # the inspection for the rollback, by host

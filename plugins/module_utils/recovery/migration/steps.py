@@ -14,14 +14,17 @@ import time
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    EventStoreError,
     Problem,
     ServiceError,
     end_sentence,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import decision, record, step_notes
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD, Node, Stalled
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import (
+    Cluster,
     Failure,
     Rollback,
     Situation,
@@ -34,6 +37,8 @@ if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.step_notes import Note, T
 
 FIRST, FIRST_OLD, FIRST_NEW = "first", "first old", "first new"
+SILENCE_S = 120.0  # for so long after a failure, a rollback waits for hosts that it needs
+_OTHERS_S = 3.0  # for the tasks of the other hosts to tell whether these answer
 
 
 class Kind(enum.Enum):
@@ -123,7 +128,15 @@ def describe_failure(step: str, host: str, error: Exception) -> Failure:
         texts = [f"{each.where}: {each.text}" if each.where else each.text for each in error.problems]
         return Failure(step, host, "; ".join(texts), is_refusal=True)
     codes = error.result.get("codes", ()) if isinstance(error, ModuleFailed) else getattr(error, "codes", ())
-    return Failure(step, host, str(error) or type(error).__name__, HOLD_LOST in codes or HELD in codes)
+    text = str(error) or type(error).__name__
+    return Failure(step, host, text, HOLD_LOST in codes or HELD in codes, is_unanswered=not _is_answer(error))
+
+
+def _is_answer(error: Exception) -> bool:
+    """Tell whether the work that has raised this error has certainly ended."""
+    if isinstance(error, ModuleFailed):
+        return not (error.result.get("unreachable") or "module_stderr" in error.result)
+    return isinstance(error, EventStoreError) and not isinstance(error, Stalled)
 
 
 def format_failures(failures: t.Iterable[Failure]) -> list[str]:
@@ -180,6 +193,10 @@ class Progress:
         first = self.steps.index("approve") + 1 if "approve" in self.steps else 0
         return self.steps[first : kinds.index(Kind.ELECT) + 1] if Kind.ELECT in kinds else ()
 
+    def is_timed(self, step: str) -> bool:
+        """Tell whether a step has a time limit. Those before the outage have none, as the cluster in use still runs."""
+        return bool(self.guarded) and self.steps.index(step) >= self.steps.index(self.guarded[0])
+
     def may_begin(self, step: str, host: str) -> bool:
         """Tell whether a host does a step. Raise ServiceError if an earlier failure should have ended the run."""
         failures = self.list_failures(before=step)
@@ -190,6 +207,9 @@ class Progress:
             raise ServiceError(problem, hint="Fix the error above, and run the same command again")
         is_unclaimed = any(each.host == host and STEPS[each.step].kind is Kind.CLAIM for each in failures)
         if blocking or (is_unclaimed and STEPS[step].kind is Kind.START):
+            return False
+        hangs = any(each.host == host and each.is_unanswered for each in failures)
+        if hangs and self.now.rollback and STEPS[step].kind is Kind.RECORD:  # it would only prolong the outage
             return False
         return host in list_hosts(step, self.now)
 
@@ -207,9 +227,12 @@ class Progress:
 
     def _list_failures_of(self, step: str) -> t.Iterator[Failure]:
         for host in list_hosts(step, self.now):
-            result = self.recall(step_notes.RESULT.of(step, host)) or Failure(step, host, "it did not run to its end")
-            if isinstance(result, Failure):
-                yield result
+            result = self.recall(step_notes.RESULT.of(step, host))
+            if result is not True:
+                yield result or Failure(step, host, "it did not run to its end", is_unanswered=True)
+
+    def is_done(self, step: str) -> bool:
+        return step in self.steps and not any(self._list_failures_of(step))
 
     def is_tolerated(self, failure: Failure) -> bool:
         """Tell whether the run goes on without the host of this failure."""
@@ -246,13 +269,77 @@ class Progress:
         now, failures = self.now, self.list_failures()
         if all(map(self.is_tolerated, failures)):
             return None
-        *done, failed = self.steps[: self.steps.index(failures[-1].step) + 1]
         was_old_down = now.phase != record.RETURNING and not now.old.can_take_writes
+        clients = self.recall(step_notes.APPLICATIONS)
         return Rollback(
             failures,
             is_allowed=decision.may_roll_back(now, self.wish),
-            was_down=was_old_down if self.wish.is_back else "clear" in done,
-            has_released=STEPS[failed].kind in (Kind.START, Kind.ELECT),
+            was_down=was_old_down if self.wish.is_back else self.is_done("clear"),
+            released=self._list_released(),
             projections=self.projections,
             stopped_at=self.find_outage_start(),
+            failed_at=time.monotonic(),
+            down=self.list_down(),
+            for_applications=clients.describe_changes(has_switched=True) if clients else (),
         )
+
+    def await_host(self, host: str, rollback: Rollback, look: t.Callable[[], bool]) -> None:
+        """After the failure, ``look`` at a host until it answers, the rollback can do without it, or time is up."""
+
+        def read_answers() -> dict[str, bool | None]:
+            hosts = (*self.now.old.hosts, *self.now.new.hosts)
+            return {each: self.recall(step_notes.HAS_ANSWERED.of(each)) for each in hosts}
+
+        def is_over() -> bool:
+            has_answered = look()
+            self.remember(step_notes.HAS_ANSWERED.of(host), has_answered)
+            if has_answered:
+                return True
+            answers = wait_until(read_answers, lambda found: None not in found.values(), timeout_s=_OTHERS_S).last
+            # While the rollback waits for another host, this one may as well return.
+            awaited = [each for each, answer in answers.items() if answer is False]
+            silent = [each for each, answer in answers.items() if not answer]
+            return not any(decision.needs_host(self.now, self.wish, rollback, each, silent) for each in awaited)
+
+        wait_until(is_over, bool, timeout_s=rollback.failed_at + SILENCE_S - time.monotonic(), longest_pause_s=5.0)
+
+    # -- who takes writes ----------------------------------------------------------------------------------------------
+
+    def _list_released(self) -> list[str]:
+        started = self.now.order(self.wish)[1]
+        return [host for host in started.hosts if self.recall(step_notes.IS_DOWN.of(host)) is False]
+
+    def list_down(self) -> list[Node]:
+        """List the nodes that are known not to run, also on hosts that have become silent since their stop."""
+        now, rollback = self.now, self.now.rollback
+        down = [node for node in rollback.down if node.host in {**now.old.silent, **now.new.silent}] if rollback else []
+        unsettled = rollback.unsettled if rollback else []
+        # A start that has answered with an error has left no node that takes writes.
+        failed = [each.host for each in self.list_failures() if not each.is_unanswered] if rollback else []
+        for node in (*now.old.nodes, *now.new.nodes):
+            is_down = self.recall(step_notes.IS_DOWN.of(node.host))
+            if is_down is None:
+                is_down = not node.is_running and node.host not in unsettled
+            if is_down or (node.host in failed and node.host in self._list_released()):
+                down.append(node)
+        return down
+
+    def list_possibly_live(self) -> list[Cluster]:
+        """List the clusters of which too few nodes are known to be down to rule out that they take writes."""
+        down, live = [node for node in self.list_down() if node.is_voter], []
+        for cluster in (self.now.old, self.now.new):
+            own = [node for node in down if node.host in cluster.hosts or node.host in cluster.silent]
+            if cluster.voters - len(own) >= cluster._replace(nodes=[*cluster.nodes, *own]).needed:
+                live.append(cluster)
+        return live
+
+    def describe_outage(self) -> str:
+        """Say whether clients can write at this moment; empty before the first stop, and after the election."""
+        (stopped, started), live = self.now.order(self.wish), self.list_possibly_live()
+        if self.recall(step_notes.ELECTED_AT):
+            return ""
+        if not live:
+            return "No cluster takes writes"
+        if stopped not in live:
+            return f"{stopped.name} is stopped, so clients cannot write unless {started.name} has a leader"
+        return f"{stopped.name} may have stopped taking writes" if self.find_outage_start() else ""

@@ -1,0 +1,217 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A step that hangs and a link that drops end the outage in time, and the last message is true."""
+
+from __future__ import annotations
+
+import itertools
+import shutil
+import time
+import typing as t
+from pathlib import Path
+from unittest import mock
+
+import pytest
+
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.activity import Usage
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import run
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import Wish
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Refusal
+from tests.simulation import test_migration_failures
+from tests.simulation.migrations import (
+    BACK,
+    DISK_STALLS,
+    EXITS,
+    HANGS,
+    LIMIT_S,
+    PROJECTION,
+    STALLS,
+    SWITCH,
+    UNREACHABLE,
+    Migration,
+    ModelHosts,
+)
+from tests.simulation.test_migration import begin
+from tests.simulation.test_migration_failures import WISHES, attempt, fail, list_steps, reach
+
+world = test_migration_failures.world
+LINK_DROPS, LINK_IS_LOST = "link drops", "link is lost"
+LONGEST_S = 240  # of waiting, which leaves a minute of the five for the work
+
+
+def play(world: Migration, wish: Wish) -> tuple[str, float]:
+    """Return what a run prints, and for how many seconds no cluster had a leader."""
+    world.lines.clear()
+    outage_s, last, was_down = 0.0, time.monotonic(), False
+    try:
+        for _task in world.list_tasks(wish):
+            outage_s += (time.monotonic() - last) * was_down
+            last, was_down = time.monotonic(), not world.list_serving()
+    except Refusal as refusal:
+        world.lines += (f"{problem.text}. {problem.hint}" for problem in refusal.problems)
+    except (EventStoreError, ModuleFailed) as error:
+        world.lines.append(str(error))
+    return "\n".join(world.lines), outage_s
+
+
+def survive(world: Migration, target: str, step: str, host: str, fault: str) -> None:
+    if target == OLD:
+        world.play(SWITCH)
+    gap_s = {LINK_DROPS: 100, LINK_IS_LOST: 3600}.get(fault)
+    world.meanwhile[step] = lambda: world.drop_link(gap_s) if gap_s else world.break_host(host, fault)
+    said, outage_s = play(world, WISHES[target])
+    print(said)
+    serving = world.list_serving()
+    assert outage_s <= LONGEST_S
+    if fault == LINK_DROPS or (world.size > 1 and fault in STALLS):
+        assert len(serving) == 1
+    if not serving:
+        assert "NEITHER CLUSTER TAKES WRITES" in said or "MAY BE TAKING WRITES" in said
+    elif "migrate" in said and "has failed, and" in said:
+        claims = ("writes go to {}", "{} takes writes", "{} MAY BE TAKING WRITES")
+        assert any(claim.format(serving[0]) in said for claim in claims)
+    world.repair_hosts()
+    world.check()
+    for printed in attempt(world, WISHES[target]) or ():
+        attempt(world, printed)
+    world.check_serves(target)
+
+
+@pytest.mark.parametrize("stride", [11, pytest.param(1, marks=pytest.mark.slow)])
+@pytest.mark.parametrize("size", [1, 3])
+@pytest.mark.parametrize("target", [NEW, OLD])
+def test_any_hang_or_gap_in_any_step(tmp_path: Path, target: str, size: int, stride: int) -> None:
+    steps = list(dict.fromkeys(list_steps(tmp_path / "count", target)))
+    faults = [*itertools.product(["old1", "new1"], STALLS), ("", LINK_DROPS), ("", LINK_IS_LOST)]
+    cases = list(itertools.product(steps[steps.index("approve") :], faults))
+    for number, (step, (host, fault)) in enumerate(cases[::stride]):
+        print(step, host, fault)
+        with begin(tmp_path / "case", seed=number, writes=2, size=size) as world:
+            survive(world, target, step, host, fault)
+        shutil.rmtree(tmp_path / "case")
+
+
+@pytest.mark.parametrize("fault", STALLS)
+def test_a_copy_that_hangs_is_rolled_back_and_the_wait_says_so(world: Migration, fault: str) -> None:
+    world.meanwhile["complete"] = lambda: world.break_host("new3", fault)
+    said, outage_s = play(world, SWITCH)
+    world.check_serves(OLD)
+    assert LIMIT_S <= outage_s < 2 * LIMIT_S
+    assert said.index("continue it with `ansible-playbook") < said.index("No cluster takes writes")
+    assert "was rolled back: old takes writes" in said
+    assert "may still stop or start nodes on new3" in said
+    assert "eventstore_service_timeout=1800" in said
+
+
+@pytest.mark.parametrize("target", [NEW, OLD])
+def test_a_start_that_hangs_cannot_release_its_node_after_the_rollback(tmp_path: Path, target: str) -> None:
+    with begin(tmp_path, writes=1, size=1) as world:
+        if target == OLD:
+            world.play(SWITCH)
+        (former,) = world.list_serving() if target == OLD else [OLD]
+        world.meanwhile[f"start of {target}1 hangs"] = lambda: None
+        said = fail(world, WISHES[target])
+        assert f"{former} is stopped, so clients cannot write unless {target} has a leader" in said
+        world.repair_hosts()
+        world.check_serves(former)
+
+
+def test_a_start_that_hangs_prevents_the_rollback_if_its_node_cannot_be_held_again(tmp_path: Path) -> None:
+    with begin(tmp_path, writes=1, size=1) as world:
+        world.meanwhile["start of new1 hangs"] = lambda: world.break_host("new1", DISK_STALLS)
+        assert "new MAY BE TAKING WRITES" in fail(world, SWITCH)
+        assert not world.old.running
+        world.repair_hosts()
+        assert world.list_serving() == [NEW]
+
+
+@pytest.mark.parametrize(("gap_s", "serving"), [(115, [OLD]), (130, [])])
+def test_the_rollback_waits_two_minutes_for_the_link(world: Migration, gap_s: int, serving: list[str]) -> None:
+    world.meanwhile["complete"] = lambda: world.drop_link(gap_s)
+    said = fail(world, SWITCH)
+    assert world.list_serving() == serving
+    assert ("old2 does not answer" in said, "NEITHER CLUSTER TAKES WRITES" in said) == (not serving, not serving)
+    assert ("new2 does not answer" in said) == (not serving)
+
+
+@pytest.mark.parametrize("host", ["old3", "new3"])
+def test_the_rollback_does_not_wait_for_a_host_that_it_can_do_without(world: Migration, host: str) -> None:
+    world.meanwhile["stop"] = lambda: world.break_host(host, UNREACHABLE)
+    said, outage_s = play(world, SWITCH)
+    assert (world.list_serving(), outage_s < 10) == ([OLD], True)
+    assert f"{host} does not answer" in said
+
+
+def test_a_cluster_that_cannot_be_seen_is_not_called_down(world: Migration) -> None:
+    world.meanwhile["elect"] = lambda: world.drop_link(3600)
+    said = fail(world, SWITCH)
+    assert world.list_serving() == [NEW]
+    assert "has failed, and new MAY BE TAKING WRITES." in said
+    assert "Start no node by hand" in said
+
+
+def test_nodes_that_have_all_exited_are_called_down(world: Migration) -> None:
+    world.faults = dict.fromkeys(world.nodes, EXITS)
+    assert "NEITHER CLUSTER TAKES WRITES" in fail(world, SWITCH)
+
+
+@pytest.mark.parametrize("fault", [UNREACHABLE, HANGS])
+def test_a_switch_that_stays_on_the_new_cluster_says_what_is_left(world: Migration, fault: str) -> None:
+    world.meanwhile["start"] = lambda: world.break_host("new3", fault)
+    said = fail(world, SWITCH)
+    assert "has failed, and writes go to new." in said
+    assert f"has not enabled them on new: {PROJECTION}" in said
+    assert "new has the old users and passwords" in said
+    assert "What to do for the applications now" in said
+    commands = [line for line in said.partition("writes go to new")[2].splitlines() if "ansible-playbook" in line]
+    assert [line.count("ansible-playbook") for line in commands] == [1] * 4
+    assert "lost=new3" in commands[0]
+    world.play(SWITCH._replace(lost=["new3"]))
+    assert not world.paused[NEW]
+
+
+@pytest.mark.parametrize("failing", ["set_users", "enable_projections", "finish"])
+def test_a_failure_after_the_election_says_what_is_left(world: Migration, failing: str) -> None:
+    with mock.patch.object(run.Run if failing == "finish" else ModelHosts, failing, side_effect=ServiceError("gone")):
+        said, _outage_s = play(world, SWITCH)
+    assert "new has a leader, and old stays down, but this run has not finished" in said
+    assert ("has the old users" in said, PROJECTION in said) == (failing == "set_users", failing != "finish")
+    assert "To finish it: `ansible-playbook eventstore.cluster.migrate -e stop_cluster=old" in said
+    reach(world, NEW)
+
+
+def count_up(step: Usage) -> t.Callable[[], Usage]:
+    return (Usage(number * step.steps, number * step.cpu_s) for number in itertools.count()).__next__
+
+
+@pytest.mark.parametrize(
+    ("measure", "waits", "live"),
+    [
+        (count_up(Usage(steps=1)), 41, OLD),
+        (Usage, 1, NEW),
+        (count_up(Usage(cpu_s=20)), 3, NEW),
+        (lambda: None, 30, NEW),
+    ],
+    ids=["works", "hangs", "spins", "unknown"],
+)
+def test_the_way_back_waits_for_an_old_node_only_while_it_works_on_opening(
+    tmp_path: Path, measure: t.Callable[[], Usage | None], waits: int, live: str
+) -> None:
+    with begin(tmp_path, writes=1, size=1) as world:
+        world.play(SWITCH)
+        world.measure_old_node, elections = measure, []
+
+        def elect(step: run.Run) -> bool:
+            if step._wish.is_back:
+                elections.append(1)
+                if len(elections) <= 40:
+                    world.meanwhile["opening"] = lambda: None
+                    raise ServiceError("no leader")
+            return real(step)
+
+        real = run.Run.elect
+        with mock.patch.object(run.Run, "elect", elect):
+            play(world, BACK)
+        assert (len(elections), world.list_serving()) == (waits, [live])
