@@ -16,9 +16,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.
     ConditionNotMet,
     build_not_met_result,
     gather,
+    warn_of_unread_quorum,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.progress import Progress
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import (
     GossipFacts,
     MasterFacts,
@@ -171,9 +171,10 @@ def _warn_of_unclear(named: endpoint_hosts.Completed) -> None:
 
 def _warn_of_unknown_quorum(result: Result) -> Result:
     """Add a warning, because a task that depends on has_quorum would be skipped in silence."""
-    for problem in get_gossip(result).get("problems", ()):
-        if problem["code"] == QUORUM_UNKNOWN and not result.get("failed"):
-            result.setdefault("warnings", []).append(f"has_quorum is false, but {problem['text']}. {problem['hint']}")
+    gossip = get_gossip(result)
+    if gossip and not result.get("failed"):
+        for warning in warn_of_unread_quorum(gossip):
+            result.setdefault("warnings", []).append(warning)
     return result
 
 
