@@ -34,8 +34,7 @@ class Log:
 
     def open(self, options: t.Mapping[str, t.Any]) -> None:
         """Write files too. A folder that cannot be written is no error: then there are none (measured)."""
-        levels, least = list(_SHORT), str(options.get("LogLevel")).capitalize()
-        self._hidden = levels[: levels.index(least)] if least in levels else ()
+        self.set_level(options.get("LogLevel"))
         folder = Path(options["Log"]) / f"{options['NodeIp']}-{options['NodePort']}-cluster-node"
         if not options.get("DisableLogFile"):
             try:
@@ -44,6 +43,12 @@ class Log:
                 _delete_old_files(folder, options.get("LogFileRetentionCount") or 0)
             except OSError:
                 return
+
+    def set_level(self, level: object) -> None:
+        """Hide the lines below a level. Default keeps the level that there is, also in a reload."""
+        levels, least = list(_SHORT), str(level).capitalize()
+        if least != "Default":
+            self._hidden = levels[: levels.index(least)] if least in levels else ()
 
     def __call__(self, text: str, level: str = INFO, *, source: str = _SOURCE, exception: str = "") -> None:
         if level in self._hidden:

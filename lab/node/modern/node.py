@@ -385,6 +385,8 @@ class ModernNode(Node):
     def reload(self, why: str) -> None:
         """Read certificates again. Where that fails, the old ones stay."""
         self.log(f"Reloading the node's configuration since {why}", source="ClusterVNode")
+        with contextlib.suppress(EventStoreError):
+            self.log.set_level(self._reread().get("LogLevel"))
         if self.identity is None:
             self.log("Skipping reload of certificates since TLS is disabled.", source="ClusterVNode")
         else:

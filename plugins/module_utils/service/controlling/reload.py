@@ -17,10 +17,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers import exit_reasons
-from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import (
-    provide_run_dir,
-    write,
-)
+from ansible_collections.eventstore.cluster.plugins.module_utils.service.providers.definition import provide_run_dir
 
 if t.TYPE_CHECKING:
     from ansible_collections.eventstore.cluster.plugins.module_utils.service.running.processes import ServiceProcesses
@@ -74,5 +71,5 @@ def run(running: ServiceProcesses, pid: int) -> Readiness:
             where=running.definition.name,
             hint="It keeps running with its former configuration. Correct its files, and reload it again",
         )
-    write(running.definition.reload_mark, "", 0o644)
+    running.record_reload(pid)
     return seen

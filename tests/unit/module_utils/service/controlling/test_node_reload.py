@@ -53,6 +53,7 @@ def test_only_a_reload_that_has_worked_is_recorded(
     definition = Definition("es", "database", run_dir=tmp_path / "removed-by-a-boot")
     running = SimpleNamespace(
         definition=definition,
+        record_reload=lambda _pid: definition.reload_mark.touch(),
         provider=SimpleNamespace(listen=lambda: sent.append("listen"), output=lambda: outputs[len(sent) // 2 - 1]),
         inspect=lambda: SimpleNamespace(problem=problem, outdated=clock.now < renewed_at),
     )
