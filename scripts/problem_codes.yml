@@ -1922,9 +1922,9 @@ codes:
   quorum-unknown:
     severity: [unhealthy, refusal]
     meaning: >-
-      Too many nodes could not be queried to tell whether the cluster has quorum. They are missing from `endpoints`,
-      they are unreachable, their certificates are not trusted, or they use
-      TLS and the inventory has no `eventstore_version`. Unlike with
+      The voters that could not be read might complete a quorum. For example, they are missing from `endpoints`, are
+      unreachable or slow, need TLS or a password, or have certificates that are not trusted. A node counts as down only
+      if its own state or the gossip of others says so, or, without either, if its port is closed. Unlike with
       [no-quorum], the cluster may be serving clients normally. A switchover is refused in this state.
     remedy: >-
       Do not restart or recover anything yet. Check that the hosts are up, and that the controller reaches their HTTP
