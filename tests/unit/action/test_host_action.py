@@ -70,7 +70,10 @@ def test_no_machine_brings_a_warning_that_another_python_may_come(make_action, s
     action = make_action(windows=False)
     given = {"inventory_hostname": "node1", **({"ansible_python_interpreter": said} if said else {})}
     action.run(task_vars=given)
-    assert action._execute_module.call_args.kwargs["task_vars"]["ansible_python_interpreter"] == used
+    action.variables = given
+    action.run_module({})  # as an action does that works on the controller
+    passed = [call.kwargs["task_vars"] for call in action._execute_module.call_args_list]
+    assert [variables["ansible_python_interpreter"] for variables in passed] == [used, used]
 
 
 def test_a_file_is_found_where_ansible_looks_and_where_the_play_was_started(make_action, tmp_path, monkeypatch):
