@@ -559,3 +559,14 @@ def test_a_start_removes_the_copy_of_a_hold_that_an_earlier_release_has_ended(ho
     for check in (True, False):
         assert host.start(host.decide(check=check)) == (False, False)
         assert holds.locate_copy(at.config).exists() is check
+
+
+@pytest.mark.parametrize("holder", ["me", "another run"])
+def test_a_start_that_has_hung_releases_no_hold_that_was_taken_over_meanwhile(host: Host, holder: str) -> None:
+    config = host.add().config
+    holds.acquire(config, holds.MIGRATE, "me")
+    admission = host.decide(hold=holds.MIGRATE, hold_owner="me")
+    holds.acquire(config, holds.MIGRATE, holder)
+    with contextlib.suppress(ServiceError), admission.let_in(Outcome()):
+        assert holder == "me"
+    assert bool(holds.read_hold(config)) == (holder != "me")
