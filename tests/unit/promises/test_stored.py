@@ -412,6 +412,7 @@ FILES = [path for path in FILES if "downloaded-log" not in path.parts]  # see te
 FILES = [path for path in FILES if path.parent.name not in ("rolled-back", "restoring")]  # see test_stored_rollback.py
 FILES = [path for path in FILES if "old-index" not in path.parts]  # see test_stored_old_index.py
 FILES = [path for path in FILES if "migration-hold" not in path.parts]  # see test_stored_migration_hold.py
+FILES = [path for path in FILES if "migration-filter" not in path.parts]  # see test_stream_filter.py
 FILES = [path for path in FILES if "migrating" not in path.parts]  # see test_stored_migration.py
 FILES = [path for path in FILES if path.parent.name not in ("by-hand", "shared-imports")]  # see test_stored_2_10.py
 FILES = [path for path in FILES if "removed-while-held" not in path.parts]  # see test_stored_hold_copy.py
