@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import json
 import re
-import typing as t
 import uuid
 
 import yaml
@@ -58,7 +57,8 @@ def render_tcp_inventory(reader: Reader, inventory: str, variables: str) -> None
     groups["new"]["vars"] |= yaml.safe_load(variables)
     reader.save_inventory("tcp.yml", yaml.safe_dump(groups, allow_unicode=True))
     assert (HOME / groups["new"]["vars"]["eventstore_archive"]).exists()
-    reader.enter("ansible-playbook eventstore.cluster.render -i tcp.yml -J -e eventstore_inventory_group=new")
+    render = "ansible-playbook eventstore.cluster.render -i tcp.yml -J -e eventstore_inventory_group=new"
+    reader.enter(render, warns=["versions after 23.10 do not start with it"])  # which the chapter says too
     options = yaml.safe_load((HOME / "eventstore-rendered/es1/database.yaml").read_text())
     assert (options["NodeTcpPort"], options["DisableExternalTcpTls"]) == (1113, True)
 
@@ -66,8 +66,8 @@ def render_tcp_inventory(reader: Reader, inventory: str, variables: str) -> None
 def follow_migration_guide(reader: Reader) -> None:
     chapter = Chapter("guide_migrate")
 
-    def enter(words: str, status: int = 0, *, warns: t.Sequence[str] = ()) -> str:
-        return " ".join(reader.enter(chapter.take(words), status, warns=warns).split())
+    def enter(words: str, status: int = 0) -> str:
+        return " ".join(reader.enter(chapter.take(words), status).split())
 
     reader.write("hosts.yml", listed := chapter.take("# hosts.yml"))
     old_hosts = {name: host["ansible_host"] for name, host in yaml.safe_load(listed)["old"]["hosts"].items()}
