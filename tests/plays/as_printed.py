@@ -247,6 +247,7 @@ def supply_rclone() -> dict[str, str]:
     """Pack this computer's rclone in place of the download, and return the variables that name it."""
     variables = dict(yaml.safe_load(Chapter("guide_requirements").take("eventstore_rclone_archive")))
     path = HOME / variables["eventstore_rclone_archive"]
+    path.parent.mkdir(exist_ok=True)
     with zipfile.ZipFile(path, "w") as archive:
         archive.write(str(shutil.which("rclone")), f"{path.stem}/rclone")
     return variables | {"eventstore_rclone_archive_checksum": f"sha256:{run('sha256sum', path)[:64]}"}
