@@ -41,6 +41,7 @@ from tests.plays.reader import PASSWORDS, Chapter, Reader, read_blocks, read_com
 DEPLOY = (ROOT / "docs/docsite/rst/guide_deploy.rst").read_text(encoding="utf-8")
 REPOSITORY = (ROOT / "docs/docsite/rst/guide_repository.rst").read_text(encoding="utf-8")
 UNDO = (ROOT / "docs/docsite/rst/guide_undo.rst").read_text(encoding="utf-8")
+STAGING_CERTIFICATES = "certificates/staging"
 UPGRADE = "26.1.2"  # of the chapter on daily operation
 VAULT_FILE = {"ANSIBLE_VAULT_PASSWORD_FILE": "vault-password"}  # in place of -J, as the chapter on deploying advises
 
@@ -55,7 +56,8 @@ def read_repository_variables() -> dict[str, object]:
 
 def request(node: str, path: str, *arguments: str, login: str = f"admin:{PASSWORDS['admin']}") -> tuple[int, str]:
     """Return the status and the body of a node's response to curl."""
-    options = ["--silent", "--location-trusted", "--cacert", HOME / "certificates/ca/ca.crt", "--user", login]
+    certificates = HOME / (STAGING_CERTIFICATES if node.startswith(JUMP) else "certificates")
+    options = ["--silent", "--location-trusted", "--cacert", certificates / "ca/ca.crt", "--user", login]
     answer = run("curl", *options, "--write-out", "%{http_code}", f"https://{node}{path}", *arguments)
     return int(answer[-3:]), answer[:-3]
 
@@ -212,12 +214,15 @@ def deploy_staging(reader: Reader) -> None:
     cluster["vars"] |= {
         "eventstore_cluster_name": "staging",
         "eventstore_clone_of": "orders",
+        "eventstore_certificates": STAGING_CERTIFICATES,
         "eventstore_admin_password": "secret-of-staging",
     }
     add_repository(["jump"])
     reader.write("staging.yml", yaml.safe_dump(inventory))
     reader.write("orders.vault.yml", f"clone_password: {PASSWORDS['admin']}\n")
-    reader.enter("ansible-vault encrypt orders.vault.yml && ansible-playbook eventstore.cluster.site -i staging.yml")
+    reader.enter("ansible-playbook eventstore.cluster.certificates -i staging.yml -e new_ca=true")
+    reader.enter(f"ansible-vault encrypt orders.vault.yml {STAGING_CERTIFICATES}/ca/ca.key")
+    reader.enter("ansible-playbook eventstore.cluster.site -i staging.yml")
 
 
 def prepare_incident(reader: Reader, commands: list[str]) -> dict[str, str]:
