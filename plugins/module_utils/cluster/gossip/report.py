@@ -129,11 +129,17 @@ def _apply_rules(cluster: ClusterView, replication: Replication) -> Findings:
 
 def has_elected_leader(gossip: ClusterFacts) -> bool:
     """Tell whether a majority follows one leader, even if logs stand still. Such a cluster may take writes again."""
-    codes = {problem["code"] for problem in gossip["problems"]}
+    codes = {problem["code"] for problem in gossip.get("problems", ())}
     is_stalled = not codes.isdisjoint(_STALLED)
     return gossip["has_quorum"] or (
         is_stalled and codes.isdisjoint((rules_quorum.NO_QUORUM, rules_quorum.QUORUM_UNKNOWN))
     )
+
+
+def list_behind(gossip: ClusterFacts) -> set[str]:
+    """Return the names of the nodes whose logs do not keep up, read-only replicas included."""
+    codes = (*_STALLED, "replica-lagging")
+    return {problem.get("subject", "") for problem in gossip.get("problems", ()) if problem["code"] in codes}
 
 
 def is_healthy_with(codes: t.Iterable[str]) -> bool:
@@ -207,4 +213,4 @@ def _describe_view(cluster: ClusterView, view: View) -> ViewFacts:
     }
 
 
-__all__ = ["ADVICE", "RULES", "UNREACHABLE", "has_elected_leader", "is_healthy_with", "report"]
+__all__ = ["ADVICE", "RULES", "UNREACHABLE", "has_elected_leader", "is_healthy_with", "list_behind", "report"]

@@ -321,6 +321,7 @@ def check_stuck_leader(cluster: ClusterView, replication: Replication) -> Findin
             f"the log of the leader {leader.label} stands still, so no write is acknowledged",
             f"No election follows by itself: run move_leader. Then check the data disk of {leader.place}",
             remedies=[Remedy("To let another node lead", Playbook("move_leader"))],
+            subject=leader.name,
         )
 
 
@@ -334,10 +335,12 @@ def check_lag(cluster: ClusterView, replication: Replication) -> Findings:
         advice = f"Check the disk and network of {node.place}"
         if node.state == members.REPLICA:
             text = f"the read-only replica {node.label} {'is ' if lag else ''}{lacks}"
-            yield Problem("replica-lagging", text, f"{advice}; the quorum does not depend on it")
+            yield Problem("replica-lagging", text, f"{advice}; the quorum does not depend on it", subject=node.name)
         else:
             text = f"{node.label} is {node.state}, but {lacks}"
-            yield Problem("lagging", text, f"{advice}; do not stop another node until it has caught up")
+            yield Problem(
+                "lagging", text, f"{advice}; do not stop another node until it has caught up", subject=node.name
+            )
 
 
 def check_replicas_have_leader(cluster: ClusterView) -> Findings:

@@ -7,6 +7,10 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import (
+    has_elected_leader,
+    list_behind,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     SEE_STATUS,
@@ -39,19 +43,21 @@ LIST_BACKUPS = Remedy("To list the backups", Playbook("backups"))
 def rank(gossip: ClusterFacts, hosts: t.Collection[str], stored: t.Collection[str] = ()) -> list[MemberFacts]:
     """Return the nodes on these machines that can be backed up; GossipError if there is none, or no quorum.
 
-    Followers are first, then the leader, then the read-only replicas that follow it, those with an unknown lag last.
+    Followers are first, then the leader, voters that are behind, and read-only replicas, those of unknown lag last.
     The order is by name: each night the same node is first, so that its backup is linked to the last one.
 
     ``stored``: the backups in the repository. Among the voters, and among the replicas, the node of the newest one is
     first: each node has its own scavenged chunks, so another would have to upload them all again.
     """
     master = gossip["master"]["name"] if gossip["master"] else ""
-    there = [member for member in gossip["members"] if member["host"] in hosts and _is_replicating(member)]
+    behind, has_leader = list_behind(gossip), has_elected_leader(gossip)
+    own = [member for member in gossip["members"] if member["host"] in hosts]
+    there = [member for member in own if _is_replicating(member) or member["name"] in behind]
     # A leader that was just cut off takes itself for in sync, and lacks what the others have acknowledged since.
-    if not there or not gossip["has_quorum"]:
+    if not there or not has_leader:
         states = ", ".join(f"{member['name']} {member['state'] or 'silent'}" for member in gossip["members"])
-        reason = f"no node of the hosts {', '.join(hosts)} is in sync" if gossip["has_quorum"] else "no quorum"
-        codes = [] if gossip["has_quorum"] else ["no-quorum"]
+        reason = f"no node of the hosts {', '.join(hosts)} is in sync" if has_leader else "no quorum"
+        codes = [] if has_leader else ["no-quorum"]
         if any(problem["code"] == QUORUM_UNKNOWN for problem in gossip.get("problems", ())):
             reason, codes = "it is not known whether the cluster has quorum", [QUORUM_UNKNOWN]
         raise GossipError(
@@ -61,9 +67,9 @@ def rank(gossip: ClusterFacts, hosts: t.Collection[str], stored: t.Collection[st
         )
 
     def make_sort_key(member: MemberFacts) -> tuple[bool, bool, int, bool, str]:
-        """Put voters before replicas, and those of unknown lag last. Then prefer a recent upload, and a follower."""
-        name, is_replica = member["name"], not member["in_sync"]
-        may_lag = is_replica and member.get("lag_s") is None
+        """Put voters before replicas, and those that may lag last. Then prefer a recent upload, and a follower."""
+        name, is_replica = member["name"], member["state"] == REPLICA
+        may_lag = member.get("lag_s") is None if is_replica else name in behind
         return is_replica, may_lag, -find_last_upload(name, stored), name == master, name
 
     return sorted(there, key=make_sort_key)

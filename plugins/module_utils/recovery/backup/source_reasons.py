@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import REPLICA
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup import source_node
 
 if t.TYPE_CHECKING:
@@ -56,6 +57,8 @@ def _describe_role(member: MemberFacts, leader: str) -> str:
         return "it is the leader"
     if member["in_sync"]:
         return "it is a follower in sync"
+    if member["state"] != REPLICA:
+        return "it is a follower that is behind"
     if member.get("lag_s") is None:
         return "it is a read-only replica whose lag is unknown"
     return "it is a read-only replica"

@@ -18,7 +18,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup
     require_restorable,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping import job_lock
-from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, judge, manager, node
+from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, judge, judge_logs, manager, node
 from tests.doubles.gossip.two_sites import FIRST, LEADERLESS, SECOND, make_target, place, sweep
 from tests.doubles.gossip.two_sites import HEALTHY as TWO_SITES
 
@@ -32,6 +32,19 @@ def test_a_backup_is_of_the_same_slave_each_time_and_of_the_master_only_if_it_is
     assert choose(healthy, ["host1"])["name"] == "n1"
     with pytest.raises(GossipError, match=r"no node of the hosts .* \(n1 Master, n2 Slave, n3 Slave\)"):
         choose(healthy, ["host4"])
+
+
+@pytest.mark.parametrize(
+    ("states", "order"),
+    [
+        (("Master at=9", "Slave at=8", "Slave at=9"), ["n3", "n1", "n2"]),
+        (("Master at=9", "Slave at=8", "Slave at=8"), ["n1", "n2", "n3"]),
+        (("Master at=9 chaser=8", "Slave at=8", "Slave at=8"), ["n2", "n3", "n1"]),
+    ],
+)
+def test_logs_that_stand_still_come_last_and_prevent_no_backup(states: tuple[str, ...], order: list[str]) -> None:
+    facts = judge_logs(*(node(number, cluster_of(*states)) for number in (1, 2, 3)))
+    assert [member["name"] for member in source_node.rank(facts, HOSTS)] == order
 
 
 def test_a_leader_that_was_just_cut_off_is_not_backed_up() -> None:
