@@ -32,7 +32,6 @@
       vars:
         preflight_other_version: true
         preflight_certificates: true
-        preflight_reports_unreachable: true
 
     - name: Plan the upgrade, install the new version, and start stopped hosts
       ansible.builtin.import_role:

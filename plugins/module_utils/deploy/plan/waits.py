@@ -35,6 +35,8 @@ READY = "ready"
 ROLLS = ("rolling_restart", "rolling_upgrade", "patch", "move_data")
 # These keep a host down for long, so es_service requires all other voters to be in sync.
 _LONG_STOPS = ("patch", "move_data")
+# These can leave hosts out with --limit. An upgrade cannot, and has its own refusal.
+_TAKE_LIMIT = ("rolling_restart", "patch", "move_data")
 # These go on with the other hosts if one drops out.
 _TOLERATE_DROPOUTS = ("rolling_restart", "patch")
 
@@ -162,6 +164,12 @@ def find_absent_hosts(gossip: ClusterFacts, plan: Plan, looks: HostStates, *, re
     return absent
 
 
+def list_hung_hosts(gossip: ClusterFacts, plan: Plan, looks: HostStates) -> list[str]:
+    """List the hosts whose nodes certainly hang."""
+    absent = find_absent_hosts(gossip, plan, looks, restarts_all=False)
+    return [host for host, absence in absent.items() if absence is Absence.HUNG]
+
+
 def advise_restart(plan: Plan, hosts: t.Sequence[str]) -> Playbook:
     """Return the command that restarts hosts whose nodes hang."""
     return Playbook("rolling_restart", {"rolling_all": plan["cluster_name"]}, hosts)
@@ -176,7 +184,7 @@ def advise_leaving_out(hosts: t.Iterable[str], unwanted: t.Collection[str]) -> l
 def check_reached(playbook: str, plan: Plan, looks: HostStates, gossip: ClusterFacts) -> Problem | None:
     """Refuse a roll that could not finish, because Ansible cannot reach some of its hosts."""
     unreached = [host for host, look in looks.items() if look.get("unreachable")]
-    if playbook not in ROLLS or not unreached:
+    if playbook not in _TAKE_LIMIT or not unreached:
         return None
     away = {member["host"] for member in list_late_nodes(gossip, unreached)}
     if playbook in _TOLERATE_DROPOUTS and not away:

@@ -71,11 +71,11 @@ def add_restart_advice(
     problems: t.Iterable[ProblemFacts], gossip: Facts, plan: Plan, looks: HostStates
 ) -> list[ProblemFacts]:
     """Return the problems, with the command that restarts a hung node added to the problem of its silence."""
-    absent = waits.find_absent_hosts(t.cast("ClusterFacts", gossip), plan, looks, restarts_all=False)
+    hung = waits.list_hung_hosts(t.cast("ClusterFacts", gossip), plan, looks)
     advised = []
     for problem in problems:
         host = problem.get("subject", "").rpartition("/")[0]
-        if problem["code"] == "no-answer" and absent.get(host) is waits.Absence.HUNG:
+        if problem["code"] == "no-answer" and host in hung:
             restart = Remedy("To restart it", waits.advise_restart(plan, [host]))
             advised.append(replace(read_problem(problem), remedies=[restart]).facts())
         else:
