@@ -86,6 +86,7 @@ CHECKS = {
     "machines": "scripts/molecule --no-install --power-cuts systemd@debian-13",
     "windows": "scripts/molecule --no-install windows",
     "systemd-verdicts": "scripts/systemd_verdicts",
+    "everyday": "python -m tests.everyday --sample",
     "integration": f"{PYTEST} tests/integration {IN_FILES} -n 4",
     "plays": f"{PYTEST} tests/plays {OTHER_PLAYS} {IN_FILES} -n 3",
 }
@@ -96,7 +97,7 @@ PREPARATIONS = {
     "sanity": f"{CHECKS['sanity']} --prime-venvs",
 }
 # These build their machines' file system with the network, and then isolate themselves in tests/doubles/hosts/box.
-IN_THE_BOX = ("machines", "windows", "systemd-verdicts")
+IN_THE_BOX = ("machines", "windows", "systemd-verdicts", "everyday")
 CORES = ("oldest-core", "newest-core")
 # Stages, the cheapest first. The checks of one run two at once, so that one computes while the other waits for nodes.
 # A check that is alone in its stage shows its progress.
@@ -112,6 +113,7 @@ REST = (
         "crash",
         "ansible-lint",
         "windows",
+        "everyday",
         "systemd-verdicts",
         "roll",
         "docs",

@@ -101,7 +101,7 @@ def test_test_all_fails_if_one_check_does_also_beside_the_stages(failing: str, m
     assert ("plays" in ran) == (failing != "machines")
 
 
-@pytest.mark.parametrize("check", sorted(set(checks.CHECKS) - {"machines", "windows", "systemd-verdicts"}))
+@pytest.mark.parametrize("check", sorted(set(checks.CHECKS) - {"machines", "windows", "systemd-verdicts", "everyday"}))
 def test_only_the_installation_of_a_check_has_the_network(check: str, monkeypatch) -> None:
     commands = []
     monkeypatch.setattr(checks, "execute", lambda command, _show: commands.append(command) or (0, ""))
