@@ -12,7 +12,7 @@ import typing as t
 from datetime import datetime, timedelta, timezone
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.members import ALLOWED_SKEW_S
-from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import ADVICE, list_behind
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.timeline import (
     Watched,
@@ -209,9 +209,12 @@ def _group_by_leader(gossip: ClusterFacts, names: Names, word: str) -> list[View
     masters = [name for name in nodes if named.get(name) == name]
     followers: dict[str, list[View]] = {master: [] for master in masters}
     alone: list[View] = []
+    behind = list_behind(gossip)
     for name, node in nodes.items():
         if name not in masters:
-            followers.get(named.get(name, ""), alone).append(_describe_follower(names[name], node, largest))
+            followers.get(named.get(name, ""), alone).append(
+                _describe_follower(names[name], node, largest, is_behind=name in behind)
+            )
     groups = [
         {
             "name": names[master],
@@ -227,14 +230,15 @@ def _group_by_leader(gossip: ClusterFacts, names: Names, word: str) -> list[View
     return groups + ([{"name": title, "state": "", "tone": BAD, "followers": alone}] if alone else [])
 
 
-def _describe_follower(name: str, node: MemberFacts, largest: int) -> View:
+def _describe_follower(name: str, node: MemberFacts, largest: int, *, is_behind: bool) -> View:
     lag = overview.get_lag_bytes(node)
+    is_late = is_behind or overview.rate_server(node) != GOOD
     return {
         "name": name,
         "state": overview.describe_server_state(node),
         "tone": overview.rate_server(node),
         "lag": "" if lag is None else f"{overview.format_byte_size(lag)} behind" if lag else "no lag",
-        "lag_tone": DOUBTFUL if (lag or 0) > ALLOWED_LAG_BYTES else GOOD,
+        "lag_tone": DOUBTFUL if lag and is_late else GOOD,
         "bar": round(BAR * (lag or 0) / largest),
     }
 
