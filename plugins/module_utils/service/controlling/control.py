@@ -425,9 +425,9 @@ class Control:
                 f"within {timeout_s:g} s {name} did not answer as a {self._definition.kind} service does: "
                 f"{waited.last.problem}"
             )
+            restart = self._advise_restart()
             error = self._explain_failure(
-                f"pid {pid} runs, but {silent}. It was left running. {readiness.SLOW}; if not, restart it "
-                "(state: restarted)"
+                f"pid {pid} runs, but {silent}. It was left running. {readiness.SLOW}; if not, restart it{restart}"
             )
             error.if_stopped = self._explain_failure(f"{silent}. {readiness.WAS_SLOW}")
             raise error
@@ -435,6 +435,16 @@ class Control:
         result.reload_needed += filter(None, [waited.last.outdated])
         if fresh and not self.running.options.traits.managers:
             self.refuse_other_version(waited.last.answer)
+
+    def _advise_restart(self) -> str:
+        """Return the end of a sentence that says how to restart the service: by a playbook, if the host is known."""
+        if not self._cluster or self._definition.is_foreign:
+            return " (state: restarted)"
+        own = {address for addresses in self.running.nodes().nodes for address in addresses}
+        hosts = sorted({target.host for target in self._cluster.targets if target.host and target.address in own})
+        if not hosts:
+            return " (state: restarted)"
+        return f": {Playbook('rolling_restart', {'rolling_all': self._cluster.name}, hosts)}"
 
     def _wait_for_nodes(self, result: Outcome) -> None:
         """Raise ServiceError if no node of a manager starts: the manager answers whatever its nodes do."""
