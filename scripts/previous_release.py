@@ -2,7 +2,8 @@
 """Run the previous release's own playbook tests against this tree. Arguments go to pytest.
 
 Exit codes, problem codes, changed counts, files and events must be what that release expected. The wording of messages
-may change, so an assertion about a phrase is evaluated but cannot fail.
+may change, so an assertion about a phrase is evaluated but cannot fail. Then the exit codes of the last releases are
+compared with those of this tree, for inventories that have more than a playbook needs.
 """
 
 from __future__ import annotations
@@ -77,6 +78,8 @@ MOVED = {
     },
     "2.9.0": {f"{_PEERS} import Peers": f"{_PEERS} import ClusterClient as Peers"},
 }
+# This tree's own test, which installs the releases itself.
+LARGER_INVENTORY = "tests/plays/test_larger_inventory.py"
 NO_TESTS = 5  # the exit code of pytest if -k selects none
 PHRASE = re.compile(r"[A-Za-z][,:;.]? +\S|\S +[A-Za-z]")
 
@@ -129,6 +132,8 @@ def main() -> int:
         environment = {**os.environ, "PATH": f"{BIN}{os.pathsep}{os.environ['PATH']}"}
         runs = (["tests/plays", *(f"--deselect={test}" for test in SEPARATE)], SEPARATE)
         codes = {subprocess.call([APART, *pytest, *run, *sys.argv[1:]], cwd=tree, env=environment) for run in runs}
+        own = [sys.executable, "-m", "pytest", "-m", "slow", LARGER_INVENTORY]
+        codes.add(subprocess.call([APART, *own, *sys.argv[1:]], cwd=ROOT, env=environment))
         return int(codes - {NO_TESTS} != {0})
 
 
