@@ -26,6 +26,7 @@ ROOT = Path(__file__).resolve().parent.parent
 sys.path.insert(0, str(ROOT))
 
 from scripts import playbook_record  # noqa: E402 -- needs the path
+from scripts.previous_release import LARGER_INVENTORY  # noqa: E402 -- needs the path
 from scripts.test import APART, BIN, CI_SCENARIOS  # noqa: E402 -- needs the path
 
 DURATIONS = ROOT / "tests/durations.json"
@@ -86,7 +87,7 @@ def list_jobs(slow_tests: t.Iterable[str]) -> list[Job]:
     counts: collections.Counter[str] = collections.Counter()
     for test in slow_tests:
         file = test.partition("::")[0]
-        if not file.startswith(EXPLORATION):
+        if not file.startswith((*EXPLORATION, LARGER_INVENTORY)):  # the job previous-release has that one
             counts[test if file == ONE_JOB_FOR_EACH_TEST else file] += 1
     pytest = (sys.executable, "-m", "pytest")
     jobs = []
