@@ -153,7 +153,7 @@ class ActionModule(HostAction):
         note = self._find_note(warnings)
         result: Result = {"warnings": warnings}
         if note and self._hop:
-            warnings += self._review_indexes()
+            warnings += [*self._review_indexes(), *self._warn_of_wrong_files()]
             if self._goes_back:
                 rollback = self._make_rollback(note)
                 result["position"] = rollback.review(self._search_log)
@@ -302,6 +302,13 @@ class ActionModule(HostAction):
             problems += [each.facts() for each in configuration.check_chunk_sizes(self._hop["to"], host, nodes, sizes)]
         if problems:
             raise TaskFailure.of(problems, "Not upgraded. Nothing was changed.")
+
+    def _warn_of_wrong_files(self) -> t.Iterator[str]:
+        """The new version gets new files, but a rollback would put the present ones back."""
+        for host in self.plan["hosts"]:
+            for fault in get_host_state(self.variables["hostvars"][host]).get("start_faults", ()):
+                if fault.get("subject"):
+                    yield f"{host} could not be rolled back: {fault['text']}. Correct that file first"
 
     def _review_indexes(self) -> list[str]:
         """Show what the rebuilds of the indexes take, and return warnings. Refuse one that cannot begin."""

@@ -10,18 +10,29 @@ import pytest
 
 ROOT = Path(__file__).resolve().parents[2]
 SERVICE, WINDOWS = "plugins/module_utils/service", "plugins/plugin_utils/windows"
-PATTERNS = {
-    "stop": re.compile(
-        r"(?<!watch)(?<!server)\._?stop(?:_failed)?\(|\.take_down\(|os\.kill(?:pg)?\((?!.*, 0\))"
-        r"|(?<!def )_send_signal\(|\.send\(signal\.|systemctl\(\s*\"(?:stop|restart|kill)\"|, RESIGN\)"
-        r"|builtin\.(?:service|systemd\w*):"
-    ),
-    "reboot": re.compile(r"\"(?:ansible\.builtin\.|win_)reboot\"|reboot:\n +reboot_timeout|systemctl.{1,4}reboot"),
-    "skip": re.compile(
-        r"\bPermission\(\)|else _UNASKED|(?<!\w)override=|\[\"override\"\] =|\"override\": (?![{f])"
-        r"|services_override: \"{|\n +stop_cluster: \"{{ preflight_plan"
-    ),
+# Kind -> each pattern, with a line that it must find.
+SPELLINGS = {
+    "stop": {
+        r"(?<!watch)(?<!server)\._?stop(?:_failed)?\(|\.take_down\(": "provider.stop()",
+        r"os\.kill(?:pg)?\((?!.*, 0\))|(?<!def )_send_signal\(|\.send\(signal\.": "os.kill(pid, signal.SIGTERM)",
+        r"\.(?:kill|terminate)\(\)": "process.kill()",
+        r"systemctl\(\s*\"(?:stop|restart|kill)\"": 'self._systemctl("stop", unit)',
+        r"(?:command|shell|cmd): .*systemctl (?:stop|restart|kill)": "command: systemctl restart es",
+        r"builtin\.(?:service|systemd\w*):": "ansible.builtin.systemd_service:",
+        r", RESIGN\)|/admin/shutdown\"": 'post(node, "/admin/shutdown")',
+    },
+    "reboot": {
+        r"\"(?:ansible\.builtin\.|win_)reboot\"|(?:builtin\.|win_)reboot:": "ansible.builtin.reboot:",
+        r"systemctl.{1,4}reboot|\bshutdown\W{1,4}[-/]r\b": "shutdown -r now",
+    },
+    "skip": {
+        r"\bPermission\(\)|else _UNASKED": "take_down(result, Permission())",
+        r"(?<!\w)override=|\[\"override\"\] =|\"override\": (?!\{|f\"Nothing)": '{"override": f"{name}"}',
+        r"\n +(?:services_)?override: (?!\"\"|str\b)": "\n  services_override: orders",
+        r"\n +stop_cluster: \"{{ preflight_plan": '\n  stop_cluster: "{{ preflight_plan.cluster_name }}"',
+    },
 }
+PATTERNS = {kind: re.compile("|".join(patterns)) for kind, patterns in SPELLINGS.items()}
 # File -> its number of such places, and why none of them takes a node that the quorum needs.
 ALLOWED: dict[str, dict[str, tuple[int, str]]] = {
     "stop": {
@@ -40,6 +51,11 @@ ALLOWED: dict[str, dict[str, tuple[int, str]]] = {
         "plugins/module_utils/recovery/backup/trial_start.py": (1, "an isolated node on a copy"),
         "plugins/module_utils/recovery/scavenge.py": (2, "a scavenge and its job"),
         "plugins/modules/es_timers.py": (1, "a timer"),
+        "plugins/module_utils/host/programs.py": (1, "a program that it has run"),
+        "plugins/module_utils/recovery/repository/rclone.py": (1, "rclone"),
+        "plugins/plugin_utils/common/remote/limits.py": (1, "a process on the controller"),
+        "plugins/plugin_utils/common/remote/relays.py": (2, "the same"),
+        "plugins/plugin_utils/recovery/channels.py": (1, "the same"),
         "es_manager/daemon.py": (1, "the manager's own stop"),
         "es_manager/server.py": (1, "its HTTP server"),
         "es_manager/process.py": (3, "for supervisor.py; what an exited node has left"),
@@ -60,6 +76,8 @@ ALLOWED: dict[str, dict[str, tuple[int, str]]] = {
         f"{WINDOWS}/replacement.py": (1, "a rollback, after Permission.keep"),
         "plugins/plugin_utils/recovery/migration_hosts.py": (1, "a migration, after stop_cluster"),
         "plugins/plugin_utils/recovery/restore_steps.py": (1, "a trial in check mode"),
+        "roles/services/vars/main.yml": (1, "passes on stop_cluster"),
+        "plugins/modules/es_service.py": (1, "an example"),
         "playbooks/full_stop_upgrade.yml": (1, "the arguments of a hold, for the command that finishes it"),
         "roles/scaling/tasks/step.yml": (1, "the same"),
         "roles/scaling/tasks/convert_enlarge.yml": (1, "a conversion, after stop_cluster"),
@@ -78,3 +96,8 @@ def test_no_new_code_takes_a_node_down_unlisted(kind: str) -> None:
             if count:
                 found[path.relative_to(ROOT).as_posix()] = count
     assert found == {name: count for name, (count, _reason) in ALLOWED[kind].items()}
+
+
+@pytest.mark.parametrize("kind", SPELLINGS)
+def test_each_spelling_is_found(kind: str) -> None:
+    assert [line for pattern, line in SPELLINGS[kind].items() if not re.search(pattern, line)] == []

@@ -86,7 +86,7 @@ class Upgrade(_Checks):
     def keep_old_leader(self, hosts: t.Sequence[str]) -> None:
         """Before the stop of ``hosts``, let an old node lead if the quorum needs old nodes, and a new one cannot.
 
-        es_service refuses the stop if this fails.
+        If this fails under a new leader, es_service refuses the stop, unless the old nodes have already stalled.
         """
         old, new = self.note.old, self.note.new
         if server_traits.can_replicate(new, old) or server_traits.describe_rollback_loss(old, new):

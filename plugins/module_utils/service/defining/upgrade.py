@@ -147,7 +147,7 @@ class Rollback:
             raise ServiceError(
                 f"{end} failed: {failure.problem}. The rollback was refused: {refusal.problem}",
                 where=where,
-                hint=". ".join([f"{end} was left running", *notes, "Bring the other nodes back, then run it again"]),
+                hint=". ".join([f"{end} was left running", *notes, "Run it again when the other nodes are in sync"]),
                 codes=refusal.codes,
                 remedies=[SEE_STATUS],
             ) from failure

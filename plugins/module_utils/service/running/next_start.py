@@ -71,10 +71,10 @@ def check_config(
 
 
 def report_config(error: ConfigError, config: str) -> Problem:
-    """Report a mistake in the configuration of a running server."""
+    """Report a mistake in the configuration of a running server. Only these problems have a subject, the file."""
     rewrite = Remedy("To write the file again from the inventory", Playbook("site"))
     text = f"the server would not start again, because of {error.where or config}: {error.problem}"
-    return Problem(CODE, text, error.hint, remedies=[rewrite])
+    return Problem(CODE, text, error.hint, remedies=[rewrite], subject=config)
 
 
 def _has_changed(config: str, pid: int) -> bool:

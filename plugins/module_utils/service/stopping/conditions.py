@@ -76,9 +76,14 @@ class StopContext:
         # The leader after the stop: the present one, or else any of the others.
         leaders = [node for node in staying if node is self.cluster.master] or staying
         self.too_old = [node for node in filter(self.cluster.is_too_old, staying) if not _follows_all(node, leaders)]
-        self.left = [node for node in staying if node not in self.too_old]
+        # A node that is too old and stands still acknowledges nothing, and its upgrade is what restores the quorum.
+        self.is_cure = bool(self.stopped) and all(map(self._has_stalled, self.stopped))
+        self.left = [node for node in staying if self.is_cure or node not in self.too_old]
         own = [quorum(sizes.get(node.key, self.cluster.cluster_size)) for node in leaders]
         self.needed = max(own, default=self.cluster.quorum_size)
+
+    def _has_stalled(self, node: ServerView) -> bool:
+        return self.cluster.is_too_old(node) and self.logs.is_behind(node.key)
 
     def keeps_up(self, node: ServerView) -> bool:
         """Tell whether a node is known to store what the leader writes. Of a single sweep, only its lag is known."""
@@ -120,6 +125,11 @@ def is_outside(cluster: ClusterView, stop: Stop) -> bool:
     if not stopped or len(stopped) < len(stop.nodes):
         return False
     return all(node.view and node.view.state in _OUTSIDE and node.state in _OUTSIDE for node in stopped)
+
+
+def choose_successors(staying: t.Sequence[ServerView]) -> list[ServerView]:
+    """Return the nodes that could replicate to all the others as their leader. There is always one: the oldest."""
+    return [leader for leader in staying if all(_follows_all(node, [leader]) for node in staying)]
 
 
 def votes(node: ServerView) -> bool:
@@ -269,7 +279,7 @@ def _a_majority_is_left(case: StopContext) -> t.Iterator[Problem]:
 
 def _those_left_are_caught_up(case: StopContext) -> t.Iterator[Problem]:
     cluster = case.cluster
-    late = [node for node in case.left if not case.keeps_up(node)]
+    late = [node for node in case.left if not (case.keeps_up(node) or node in case.too_old)]
     if cluster.master and cluster.master in late and case.logs.is_leader_stuck:
         text = f"the log of the leader {cluster.master.name} stands still, so no write is acknowledged"
         move = Remedy("To let another node lead", Playbook("move_leader"))

@@ -113,8 +113,9 @@ def await_switchover(
             return Switchover(cluster), cluster.master is not None or not election.is_open(cluster)
         gone = {host, *leaving}
         staying = [node for node in cluster.nodes if not (node.target and node.target.host in gone)]
-        successors = [node.key for node in staying if node in cluster.in_sync]
-        if len(successors if leaving else staying) < cluster.quorum_size:  # no one will write, whoever leads
+        in_sync = [node for node in staying if node in cluster.in_sync]
+        successors = [node.key for node in conditions.choose_successors(in_sync)]
+        if len(in_sync if leaving else staying) < cluster.quorum_size:  # no one will write, whoever leads
             return Switchover(cluster), True
         problems = conditions.find_refusals([cluster], stop, whole=whole, maintenance=maintenance, logs=logs)
         return Switchover(cluster, successors, "; ".join(problem.text for problem in problems)), not problems

@@ -187,6 +187,7 @@ class ClusterPermission(Permission):
         """Return when the cluster can do without these nodes, and has had no election, start or stop for a while."""
         sweeps: list[ClusterView] = []
         rests_since = asked_at = 0.0
+        self._logs = replication.Replication()  # a log may have stopped since an earlier verdict
 
         def look() -> list[Problem]:
             nonlocal rests_since, asked_at
@@ -316,8 +317,17 @@ class ClusterPermission(Permission):
         try:
             self.decide()
         except ServiceError:
-            if self._may_count():  # else it has exited meanwhile, or gossip still had its former process
+            # It may have exited meanwhile, or be the very cause of the elections that keep the cluster from settling.
+            if self._may_count() and not self._await_majority():
                 raise
+
+    def _await_majority(self) -> bool:
+        """Tell whether the other nodes have a leader and a majority that keeps up, if only between two elections."""
+
+        def look() -> set[str]:
+            return {problem.code for problem in self._find_refusals([self._sweep(self._size)])}
+
+        return wait_until(look, lambda codes: codes <= {"disagree"}, timeout_s=replication.LONGEST_S).ok
 
     def _may_count(self) -> bool:
         """Tell whether a node of the service is in sync, by its own word or, if it is silent, by that of others."""

@@ -326,6 +326,14 @@ def test_an_old_node_does_not_count_under_a_leader_that_cannot_replicate_to_it(v
     assert all("cannot replicate to" in problem.hint for problem in found)
 
 
+@pytest.mark.parametrize(
+    ("versions", "chosen"), [(("23.10.8", "21.10.11"), ["n3"]), (("23.10.8", "22.10.5"), ["n2", "n3"])]
+)
+def test_a_successor_is_one_that_the_others_can_follow(versions, chosen):
+    seen = cluster(node(1, HEALTHY), *(node(n, HEALTHY, info("Slave", versions[n - 2])) for n in (2, 3)))
+    assert [each.name for each in conditions.choose_successors(seen.in_sync[1:])] == chosen
+
+
 def test_the_text_says_what_would_have_happened():
     (problem,) = conditions.find_refusals([cluster(node(1, HEALTHY), node(2, HEALTHY), node(3, REFUSED))], stop(2))
     assert problem.text == "1 of 3 nodes would remain in sync (n1) and 2 are needed: no write would be acknowledged"

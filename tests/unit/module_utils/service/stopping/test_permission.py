@@ -31,7 +31,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.stoppin
     rejoin,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.stopping.conditions import Stop
-from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, manager, node, replay
+from tests.doubles.gossip.answers import HEALTHY, REFUSED, cluster_of, info, manager, node, replay
 from tests.doubles.waited_time import WaitedTime
 
 DATABASES = [{"kind": "database", "address": f"10.0.0.{number}:2113"} for number in (1, 2, 3)]
@@ -851,3 +851,32 @@ def test_a_follower_that_stands_still_is_away_for_maintenance(monkeypatch: pytes
     permit(cluster(cluster_size=5))
     with pytest.raises(ServiceError, match=r"n5 is not in sync.*others-away"):
         permit(cluster(cluster_size=5, maintenance=True))
+
+
+@pytest.mark.parametrize("is_stalled", [False, True])
+def test_an_old_node_that_has_stalled_may_be_upgraded(monkeypatch: pytest.MonkeyPatch, is_stalled: bool) -> None:
+    states = cluster_of("Master at=1000", *[f"Slave at={1000 - is_stalled}"] * 2)
+    told = {1: info("Master", "23.10.8"), 2: info("Slave", "21.10.11"), 3: info("Slave", "21.10.11")}
+    WaitedTime(monkeypatch)
+    monkeypatch.setattr(peers.query, "ask", lambda *_asked: [node(number, states, told[number]) for number in told])
+    with contextlib.nullcontext() if is_stalled else pytest.raises(ServiceError, match="cannot replicate"):
+        permit(cluster(wait=15))
+
+
+def test_a_version_that_causes_one_election_after_another_is_rolled_back(sweeps, monkeypatch) -> None:
+    WaitedTime(monkeypatch)
+    sweeps[0][:] = [WHOLE]
+    permitted = permit(cluster(), NODE3)
+    flapping = itertools.cycle([WHOLE, ELECTED])
+    monkeypatch.setattr(peers.query, "ask", lambda *_asked: next(flapping))
+    permitted.keep()
+
+
+def test_a_rollback_does_not_trust_the_verdict_on_a_log_from_before_the_stop(monkeypatch: pytest.MonkeyPatch) -> None:
+    clock = write_steadily(
+        monkeypatch, lambda end: (f"Master at={end}", f"Slave at={end}", f"Slave at={min(end, 1500)}")
+    )
+    permitted = permit(cluster(settle=2.0))
+    clock.now += 60
+    with pytest.raises(ServiceError, match="not caught up: n3"):
+        permitted.keep()
