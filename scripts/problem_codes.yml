@@ -257,7 +257,7 @@ codes:
     severity: [warning, start]
     meaning: >-
       A service would fail to start: its executable, account or a directory is missing, its file has an unknown option,
-      a port or the database is in use, or a certificate cannot be loaded. A running service is left running. Playbook
+      a port or the database is in use, or a certificate cannot be loaded. A running service is left running. On Linux,
       `status` warns of a missing directory or a wrong file, because the node would not survive a reboot.
     remedy: >-
       Correct each cause that the message names, and run the playbook again. Playbook `site` creates the directories,
