@@ -17,3 +17,7 @@ bugfixes:
   - >-
     migrate - a failed run said that neither cluster takes writes although it could not see one of them. It now says that this cluster may be taking writes. If
     the new cluster stays in use, the run lists what is still off and what the applications need. Each command has a line of its own.
+  - migrate - a switch now catches up until little is left before it stops the old cluster, and its estimate of the outage counts what is left.
+minor_changes:
+  - migrate - every preparation and switch warns if the old cluster could not form again after its stop, for example because its DNS name was moved.
+  - migrate - before the copy, the run prints how much data will pass through the controller.

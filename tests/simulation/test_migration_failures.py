@@ -153,7 +153,7 @@ def survive(world: Migration, target: str, step: str, host: str, fault: str, the
 @pytest.mark.parametrize("size", [1, 3])
 @pytest.mark.parametrize("target", [NEW, OLD])
 def test_any_fault_of_any_host_before_any_step(tmp_path: Path, target: str, size: int, stride: int) -> None:
-    steps = [step for step in list_steps(tmp_path / "count", target) if "_again" not in step]
+    steps = list_steps(tmp_path / "count", target)
     cases = list(itertools.product(steps, ["old1", "new1"], FAULTS, [OLD, NEW]))
     for number, case in enumerate(cases[::stride]):
         print(case)

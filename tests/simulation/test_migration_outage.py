@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 import shutil
 import time
 import typing as t
@@ -12,20 +13,26 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import EventStoreError, ServiceError
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
+    EventStoreError,
+    Problem,
+    ServiceError,
+)
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.activity import Usage
 from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
-from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import run
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import preparation, run
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.hosts import NEW, OLD
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import Wish
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Refusal
 from tests.simulation import test_migration_failures
 from tests.simulation.migrations import (
     BACK,
+    DISK_FULL,
     DISK_STALLS,
     EXITS,
     HANGS,
     LIMIT_S,
+    PREPARE,
     PROJECTION,
     STALLS,
     SWITCH,
@@ -101,7 +108,7 @@ def test_a_copy_that_hangs_is_rolled_back_and_the_wait_says_so(world: Migration,
     assert LIMIT_S <= outage_s < 2 * LIMIT_S
     assert said.index("continue it with `ansible-playbook") < said.index("No cluster takes writes")
     assert "was rolled back: old takes writes" in said
-    assert "may still stop or start nodes on new3" in said
+    assert "may still go on, when new3 can work again" in said
     assert "eventstore_service_timeout=1800" in said
 
 
@@ -215,3 +222,78 @@ def test_the_way_back_waits_for_an_old_node_only_while_it_works_on_opening(
         with mock.patch.object(run.Run, "elect", elect):
             play(world, BACK)
         assert (len(elections), world.list_serving()) == (waits, [live])
+
+
+@pytest.mark.parametrize("wish", [PREPARE, SWITCH, SWITCH._replace(is_dry_run=True)], ids=["prepare", "switch", "dry"])
+@pytest.mark.parametrize("hosts", [["old1"], ["old1", "old2"]])
+def test_an_old_cluster_that_could_not_form_again_is_a_warning(world: Migration, wish: Wish, hosts: list[str]) -> None:
+    world.obstacles[OLD] = [Problem("dns-missing", "its name leads nowhere", "", host) for host in hosts]
+    tasks = world.list_tasks(wish)
+    if wish is SWITCH:
+        assert "estimate on new1" in tasks
+        world.lines.clear()
+        assert "approve on old1" in tasks
+    else:
+        list(tasks)
+    said = "\n".join(world.lines)
+    assert f"dns-missing: {', '.join(hosts)}: its name leads nowhere" in said
+    assert ("a failed switch could not be rolled back" in said) == (len(hosts) > 1)
+    list(tasks)
+    assert world.list_serving() == [NEW if wish is SWITCH else OLD]
+
+
+def test_a_preparation_warns_of_an_old_node_that_the_switch_would_not_stop(world: Migration) -> None:
+    refuse = mock.Mock(side_effect=ServiceError("its program is missing"))
+    stop = ModelHosts.stop_services
+    with mock.patch.object(
+        ModelHosts, "stop_services", lambda edge, is_trial=False: (refuse if is_trial else stop)(edge)
+    ):
+        assert "a switch would refuse to stop old2: its program is missing" in play(world, PREPARE)[0]
+        assert play(world, SWITCH)[0].endswith("its program is missing")
+    assert [node.starts for node in world.old.nodes] == [1] * 3
+
+
+def test_the_traffic_through_the_controller_is_told_before_the_copy(world: Migration) -> None:
+    def read_traffic() -> float:
+        world.lines.clear()
+        tasks = world.list_tasks(PREPARE)
+        assert "greet on new1" in tasks
+        found = re.search(r"About ([\d.]+) (B|KiB|bytes) will pass through this controller", "\n".join(world.lines))
+        world.sent = 0
+        list(tasks)
+        return float(found[1]) * (1024 if found[2] == "KiB" else 1) if found else 0
+
+    world.write(world.old, 20)
+    assert read_traffic() == pytest.approx(3 * world.sent, rel=0.1)
+    assert read_traffic() == 0
+    world.write(world.old, 10)
+    assert read_traffic() == pytest.approx(3 * world.sent, rel=0.25)
+
+
+@pytest.mark.parametrize(("writes", "rounds"), [([40, 20, 10, 0], 3), ([20, 30, 0], 1), ([1], 0)])
+def test_a_switch_catches_up_for_as_long_as_that_helps(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, writes: list[int], rounds: int
+) -> None:
+    monkeypatch.setattr(preparation, "CATCH_UP_BYTES", 3000)
+    with begin(tmp_path, writes=1, size=1) as world:
+        tasks, coming, build = world.list_tasks(SWITCH), iter(writes), run.Run._build_index
+        assert "rehearse on new1" in tasks
+        world.write(world.old, next(coming))
+
+        def build_while_clients_write(step: t.Any) -> bool:
+            step._hosts.has_let_servers_work = True
+            world.write(world.old, next(coming))
+            return build(step)
+
+        monkeypatch.setattr(run.Run, "_build_index", build_while_clients_write)
+        assert "estimate on new1" in tasks
+        assert len(list(coming)) == len(writes) - 1 - rounds
+        assert world.lines[-1].startswith("Left to copy: 0 ") == (rounds == 3)
+        list(tasks)
+        world.check_serves(NEW)
+
+
+def test_a_rollback_stops_no_cluster_if_it_cannot_take_over_the_other(world: Migration) -> None:
+    world.meanwhile["new is late"] = lambda: world.faults.update(old1=DISK_FULL, old2=DISK_FULL)
+    assert "writes go to new" in fail(world, SWITCH)
+    assert world.list_serving() == [NEW]

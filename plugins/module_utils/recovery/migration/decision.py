@@ -26,8 +26,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     Wish,
 )
 
+_CHECKS = ("greet", "try_stop", "check_way_back")
 PREPARE = ("hold", "clear", "copy", "spread", "index", "try_new", "rehearse")
-_CATCH_UP = ("copy_again", "spread_again", "index_again")
+_CATCH_UP = ("catch_up", "estimate")
 _START = ("start", "elect", "conclude", "finish")
 _SWITCH = ("stop", "complete", *_START)
 _RETURN = ("claim", "hold", "abandon", "resume", "elect_old", "conclude_return", "finish_return")
@@ -85,8 +86,8 @@ def _decide_copy(now: Situation, wish: Wish) -> Decision:
         text = f"the old cluster {now.old.name} has no leader on a host that answers, so its log cannot be compared"
         return Decision(problems=[Problem(INVALID, text, UNCHANGED, remedies=[see])])
     if not wish.stop_cluster:
-        return Decision(("greet", *PREPARE), lines=refusals.warn_of_silent(now.old))
-    return Decision(("greet", "try_stop", *PREPARE, *_CATCH_UP, "approve", "announce", "pause", *_SWITCH))
+        return Decision((*_CHECKS, *PREPARE), lines=refusals.warn_of_silent(now.old))
+    return Decision((*_CHECKS, *PREPARE, *_CATCH_UP, "approve", "announce", "pause", *_SWITCH))
 
 
 def _decide_start(now: Situation, wish: Wish) -> Decision:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # Private to this collection: may change in any release.
-"""Estimates the disk space and the outage of a migration."""
+"""Estimates the disk space, the traffic and the outage of a migration."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ import statistics
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common import server_traits
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.meter import format_duration
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.space import format_byte_size
 from ansible_collections.eventstore.cluster.plugins.module_utils.config.settings import build_settings
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.node_copy import RESERVE_BYTES
 
@@ -21,6 +23,7 @@ _LOG_BYTES_PER_INDEX_BYTE = 5  # of the secondary indexes, measured on 26.0.3 wi
 _CALLS, _WAITS_S = 8, 1.5
 _INDEXED_BYTES_PER_S = 10 * 1024 * 1024
 _LEAST_COPIED_BYTES_PER_S = 1024 * 1024  # the rate of a small copy is mostly that of its connection's setup
+_SLOW_MBIT_PER_S = 20
 
 
 class Timing(t.NamedTuple):
@@ -38,6 +41,23 @@ def estimate_space(log: Listing, software: Software) -> int:
         if settings.is_on("SecondaryIndexing.Enabled", default=True):
             needed += log.stored_bytes // _LOG_BYTES_PER_INDEX_BYTE
     return needed
+
+
+def describe_traffic(log: Listing, copied_ends: t.Sequence[int]) -> list[str]:
+    """Say how much passes through the controller, if the new nodes have the log up to these positions."""
+    total = 0
+    for end in copied_ends:
+        for chunk in log.chunks:
+            if end <= chunk.start:
+                total += chunk.stored_bytes
+            elif end < chunk.end:
+                total += min(chunk.stored_bytes, max(0, min(log.end, chunk.end) - end))
+    slow = format_duration(total * 8 / (_SLOW_MBIT_PER_S * 10**6))
+    line = (
+        f"About {format_byte_size(total)} will pass through this controller, because it sends the log to each new "
+        f"host. At {_SLOW_MBIT_PER_S} Mbit/s that takes {slow}, so use a controller in the same network as the hosts."
+    )
+    return [line] if total else []
 
 
 def estimate_start(timings: t.Iterable[Timing]) -> float:

@@ -48,8 +48,8 @@ def describe(progress: Progress, rollback: Rollback, typed: Wish, hosts: Hosts) 
     lines += (f"In the rollback: {line}" for line in format_failures(failures))
     silent = {host: why for host, why in {**now.old.silent, **now.new.silent}.items() if host not in typed.lost}
     lines += (f"{host} does not answer: {end_sentence(why)}" for host, why in silent.items())
-    if unanswered := list(dict.fromkeys(each.host for each in (*rollback.failures, *failures) if each.is_unanswered)):
-        lines.append(f"A task that got no answer may still stop or start nodes on {', '.join(unanswered)}.")
+    if unanswered := _list_unanswered([*rollback.failures, *failures]):
+        lines.append(f"A task that got no answer may still go on, when {', '.join(unanswered)} can work again.")
     former, target = now.order(typed)
     failed = f"the {'return' if typed.is_back else 'switch'} to {target.name} has failed"
     undo = build_command(now, typed._replace(is_back=not typed.is_back))
@@ -82,6 +82,10 @@ def describe_late_failure(progress: Progress) -> list[str]:
     lines += _list_unfinished(progress, started)
     lines += clients.describe_changes(has_switched=True) if clients else [_point_applications(started)]
     return [*lines, str(Remedy("To finish it", build_command(now, wish)))]
+
+
+def _list_unanswered(failures: t.Iterable[Failure]) -> list[str]:
+    return list(dict.fromkeys(failure.host for failure in failures if failure.is_unanswered))
 
 
 def _make_problem(code: str, text: str, advice: str, remedies: t.Sequence[Remedy]) -> Problem:

@@ -135,6 +135,9 @@ class Outage(SharedWork):
             problems += refusals.check_old_abandoned(self._now, self._recall_counts(), self._wish)
         if problems:
             raise Refusal(problems)
+        if "try_new" in self._steps and not (self._now.rollback or self._wish.is_dry_run):
+            for line in refusals.warn_of_way_back(self._now):
+                self._hosts.show(line)
         return False
 
     # -- the switch ----------------------------------------------------------------------------------------------------

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 import typing as t
 
@@ -11,6 +12,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common import s
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
     Again,
     CorruptionError,
+    EventStoreError,
     Playbook,
     Problem,
     Remedy,
@@ -28,6 +30,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.
     Assessment,
     assess,
 )
+from ansible_collections.eventstore.cluster.plugins.module_utils.host.coordination import ModuleFailed
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
     applications,
     comparison,
@@ -48,6 +51,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migrat
     SourceChanged,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.listing import Listing
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.receiver import Usage
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.shared_work import SharedWork
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.situation import UNCHANGED
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration.steps import Refusal
@@ -56,8 +60,9 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.startin
 DIFFERS = "migration-differs"
 # Findings of an upgrade that a migration avoids: it stops the projections, and opens only a copy.
 _HANDLED = (catalog.PROJECTIONS_REPLAY.code, catalog.OLD_CHUNK.code, *applications.REPLACED)
-# With more left to copy after the rehearsal, a switch copies and indexes once more before the outage.
+# With more left to copy after the rehearsal, a switch copies and indexes again before the outage.
 CATCH_UP_BYTES = 16 * 1024 * 1024
+_WORTHWHILE = 0.9  # if a round leaves more than this share of what it has copied, the clients are too fast for it
 LISTING_S = 10.0  # for a scavenge or a truncation to leave a log that can be listed
 
 
@@ -76,7 +81,17 @@ class Preparation(SharedWork):
             self._check_new_host(node, log)
         if self._wish.is_dry_run:
             self._report(f"The log of {origin.name} has {format_byte_size(log.stored_bytes)}. It was not checked.")
+        ends = [_find_copied_end(usage) for usage in self._now.usage.values()]
+        self._announce(*estimates.describe_traffic(log, ends))
         return False
+
+    def _announce(self, *lines: str) -> None:
+        """Print lines at once, because the copy can take hours. A dry run has them at its end."""
+        if self._wish.is_dry_run:
+            self._report(*lines)
+        else:
+            for line in lines:
+                self._hosts.show(line)
 
     def _check_new_host(self, node: Node, log: Listing) -> None:
         """Refuse a host that could not store or index the copy."""
@@ -120,7 +135,24 @@ class Preparation(SharedWork):
         return [self._old[name] for name in names]
 
     def try_stop(self) -> bool:
-        self._hosts.stop_services(is_trial=True)
+        """Check the stop, which includes that the nodes could start again. Only a switch is refused."""
+        try:
+            self._hosts.stop_services(is_trial=True)
+        except (EventStoreError, ModuleFailed) as error:
+            if self._wish.stop_cluster:
+                raise
+            self._remember(step_notes.UNSTOPPABLE.of(self._host), str(error))
+        return False
+
+    def check_way_back(self) -> bool:
+        """Warn now, and once more at the end of a preparation or before the stop."""
+        lines = refusals.warn_of_way_back(self._now)
+        for host in self._now.old.hosts:
+            if reason := self._recall(step_notes.UNSTOPPABLE.of(host)):
+                lines.append(f"WARNING: a switch would refuse to stop {host}: {reason}")
+        self._announce(*lines)
+        if not (self._wish.stop_cluster or self._wish.is_dry_run):
+            self._report(*lines)
         return False
 
     def clear(self) -> bool:
@@ -132,13 +164,13 @@ class Preparation(SharedWork):
                 has_changed |= self._call(self._hosts.locate(node).clear, self._now.new.version)
         return has_changed
 
-    def copy(self, *, verifies_all: bool = True) -> bool:
+    def copy(self) -> bool:
         node, origins = self._now.new.nodes[0], self._list_origins()
         for origin in origins:
             with self._hosts.open_source(origin) as source:
                 copier, began = Copier(self._hosts, node, origin, source, is_outage=False), time.monotonic()
                 try:
-                    log = copier.run(_list_running_log(source), verifies_all=verifies_all)
+                    log = copier.run(_list_running_log(source), verifies_all=True)
                     break
                 except CorruptionError as error:
                     if origin is origins[-1]:
@@ -150,14 +182,14 @@ class Preparation(SharedWork):
         self._report(f"Copied {sizes} from {origin.name}, up to position {log.end}.")
         return copier.has_changed
 
-    def spread(self, *, verifies_all: bool = True) -> bool:
+    def spread(self) -> bool:
         """Copy from the first new node, so that the old cluster is read only once."""
         first, has_changed = self._now.new.nodes[0], False
         for node in self._own:
             if node != first:
                 with self._hosts.open_source(first) as source:
                     copier = Copier(self._hosts, node, first, source, is_outage=False)
-                    copier.run(source.list_log(), verifies_all=verifies_all)
+                    copier.run(source.list_log(), verifies_all=True)
                     has_changed |= copier.has_changed
         return has_changed
 
@@ -195,7 +227,9 @@ class Preparation(SharedWork):
         result = f"{len(verdict.missing)} are missing" if verdict.missing else "nothing is missing"
         compared = f"A trial node of {now.new.version} was compared with {now.old.name} in {verdict.summary}: {result}."
         self._report(compared, *(f"{text}." for text in verdict.notices), *found.format_lines(), "")
-        self._report(*self._describe_outage())
+        if not self._wish.stop_cluster:
+            left = self._measure_left(self._require(step_notes.COPIED).log.end)
+            self._report(self._describe_outage(left, min(left, CATCH_UP_BYTES)))  # the switch catches up first
         self._report(*clients.describe_clients())
         if problems and self._wish.stop_cluster:
             for line in self._progress.report:
@@ -216,18 +250,24 @@ class Preparation(SharedWork):
             problems.append(Problem(DIFFERS, text, "Fix that on the old cluster, and prepare again", remedies=[remedy]))
         return problems
 
-    def _describe_outage(self) -> list[str]:
-        copied = self._require(step_notes.COPIED)
-        with self._hosts.open_source(self._old[copied.origin]) as source:
-            left = max(0, _list_running_log(source).end - copied.log.end)
-        self._remember(step_notes.IS_BEHIND, left > CATCH_UP_BYTES)
-        timings = [self._require(step_notes.TIMING.of(node.name)) for node in self._now.new.nodes if node.is_voter]
-        outage_s = estimates.estimate_outage(timings, min(left, CATCH_UP_BYTES), copied.bytes_per_s)
-        start_s = estimates.estimate_start(timings)
-        return [
+    def _choose_origin(self) -> Node:
+        """Return the old node that this run has copied, unless it is no longer in sync."""
+        origins, copied = self._list_origins(), self._require(step_notes.COPIED)
+        return next((node for node in origins if node.name == copied.origin), origins[0])
+
+    def _measure_left(self, copied_end: int) -> int:
+        with self._hosts.open_source(self._choose_origin()) as source:
+            return max(0, _list_running_log(source).end - copied_end)
+
+    def _describe_outage(self, left: int, left_in_outage: int) -> str:
+        nodes = self._now.new.nodes
+        timings = [self._require(step_notes.TIMING.of(node.name)) for node in nodes if node.is_voter]
+        rate = self._require(step_notes.COPIED).bytes_per_s / len(nodes)  # they share the controller's link
+        outage_s, start_s = estimates.estimate_outage(timings, left_in_outage, rate), estimates.estimate_start(timings)
+        return (
             f"Left to copy: {format_byte_size(left)}. Expected outage: about {format_duration(outage_s)}, of which the "
             f"server's start took {format_duration(start_s)} in the trial."
-        ]
+        )
 
     def _advise_on_switch(self, problems: t.Sequence[Problem], clients: applications.Applications) -> list[str]:
         if problems:
@@ -247,14 +287,31 @@ class Preparation(SharedWork):
         lines = format_problem_lines(problem.facts() for problem in self._check_startable() if problem.where)
         return [f"The switch would be refused, because {self._now.new.name} could not start:", *lines] if lines else []
 
-    def copy_again(self) -> bool:
-        return self._require(step_notes.IS_BEHIND) and self.copy(verifies_all=False)
+    def catch_up(self) -> bool:
+        """Copy and index what was written meanwhile, until little is left or that no longer shrinks."""
+        ends = {node.name: self._require(step_notes.COPIED).log.end for node in self._own}
+        before = math.inf
+        while CATCH_UP_BYTES < (left := self._measure_left(min(ends.values()))) <= before * _WORTHWHILE:
+            origin, before = self._choose_origin(), left
+            with self._hosts.open_source(origin) as source:
+                for node in self._own:
+                    copier = Copier(self._hosts, node, origin, source, is_outage=False)
+                    ends[node.name] = copier.run(_list_running_log(source), verifies_all=False).end
+            self._build_index()
+        self._remember(step_notes.CAUGHT_UP.of(self._host), min(ends.values()))
+        return before < math.inf
 
-    def spread_again(self) -> bool:
-        return self._require(step_notes.IS_BEHIND) and self.spread(verifies_all=False)
+    def estimate(self) -> bool:
+        left = self._measure_left(min(self._require(step_notes.CAUGHT_UP.of(host)) for host in self._now.new.hosts))
+        self._hosts.show(self._describe_outage(left, left))
+        return False
 
-    def index_again(self) -> bool:
-        return self._require(step_notes.IS_BEHIND) and self._build_index()
+
+def _find_copied_end(usage: Usage) -> int:
+    """Return how far a new node already has the old log."""
+    if not usage.record:
+        return 0
+    return (usage.end or 0) if usage.record.fork is None else usage.record.fork
 
 
 def _list_running_log(source: Source) -> Listing:

@@ -11,6 +11,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     Playbook,
     Problem,
     Remedy,
+    format_problem_lines,
     join_list,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.upgrade.obstacles.assessment import ACCEPT
@@ -238,6 +239,18 @@ def check_old_logs(now: Situation, ends: t.Sequence[int], wish: Wish) -> t.Itera
         again = Again({ACCEPT: join_list([*wish.accepted, HAS_EVENTS])}, without="stop_cluster")
         remedy = Remedy(f"Or back up {now.new.name}, and go back", again, discards="the events in between")
         yield Problem(HAS_EVENTS, text, f"{UNCHANGED}. Put back the data of that time", remedies=[remedy])
+
+
+def warn_of_way_back(now: Situation) -> list[str]:
+    """Return a warning if old nodes that run now would not start or not find each other after a stop."""
+    old = now.old
+    if not old.obstacles:
+        return []
+    if old.can_spare([problem.where for problem in old.obstacles]):
+        text = f"some nodes of {old.name} could not start again after a switch"
+    else:
+        text = f"{old.name} could not form again once it is stopped, so a failed switch could not be rolled back"
+    return [f"WARNING: {text}:", *format_problem_lines(problem.facts() for problem in old.obstacles)]
 
 
 def check_startable(now: Situation, wish: Wish, tried: t.Sequence[Problem]) -> t.Iterator[Problem]:

@@ -58,11 +58,12 @@ RESULT: Notes[Failure | t.Literal[True]] = Notes("result")  # by step and host
 
 CATALOG: Note[Catalog] = Note("catalog")  # greet: what the old cluster had before the copy
 APPLICATIONS: Note[Applications] = Note("applications")  # greet
+UNSTOPPABLE: Notes[str] = Notes("unstoppable")  # try_stop, by old host: why a switch would be refused
 USAGE: Notes[Usage] = Notes("usage")  # hold, by new node: what it has after its stop
-COPIED: Note[Copied] = Note("copied")  # copy, copy_again
+COPIED: Note[Copied] = Note("copied")  # copy
 TIMING: Notes[Timing] = Notes("timing")  # index, by new node
 RUNNING: Note[t.Sequence[str]] = Note("running")  # rehearse: the projections that run on the old cluster
-IS_BEHIND: Note[bool] = Note("is behind")  # rehearse: whether to copy again before the outage
+CAUGHT_UP: Notes[int] = Notes("caught up")  # catch_up, by new host: where its copies end
 
 # -- the checks before a stop ------------------------------------------------------------------------------------------
 

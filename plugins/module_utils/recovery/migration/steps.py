@@ -64,6 +64,7 @@ class Step(t.NamedTuple):
 STEPS = {
     "greet": Step("Check the password of the old cluster, and the disk space", FIRST_NEW, Kind.CHECK),
     "try_stop": Step("Check that the old nodes could be stopped", OLD, Kind.CHECK),
+    "check_way_back": Step("Check that the old cluster could form again", FIRST_NEW, Kind.CHECK),
     "hold": Step("Stop the new nodes, and keep them down", NEW, Kind.STOP),
     "clear": Step("Make the new nodes ready for the copy", NEW),
     "copy": Step("Copy what is new in the old log", FIRST_NEW),
@@ -71,9 +72,8 @@ STEPS = {
     "index": Step("Build the index", NEW),
     "try_new": Step("Check that the new nodes could be started", NEW, Kind.CHECK),
     "rehearse": Step("Check the copy, and compare a trial node with the old cluster", FIRST_NEW),
-    "copy_again": Step("Copy what was written meanwhile, if that is much", FIRST_NEW),
-    "spread_again": Step("Pass that on to the other new nodes", NEW),
-    "index_again": Step("Add that to the index", NEW),
+    "catch_up": Step("Copy and index what was written meanwhile, until little is left", NEW),
+    "estimate": Step("Estimate the outage", FIRST_NEW),
     "count": Step("Count what clients have written to the old cluster since the switch", FIRST_NEW, Kind.CHECK),
     "approve": Step("Decide whether the running cluster may be stopped", FIRST, Kind.CHECK),
     "announce": Step("Record that the switch begins", NEW),
@@ -236,15 +236,17 @@ class Progress:
 
     def is_tolerated(self, failure: Failure) -> bool:
         """Tell whether the run goes on without the host of this failure."""
-        kind, stopped = STEPS[failure.step].kind, self.now.order(self.wish)[0]
+        kind, (stopped, started) = STEPS[failure.step].kind, self.now.order(self.wish)
         if failure.is_refusal:
             return False
         if not self.now.rollback:
             return can_leave_out(failure, self.now, self.wish)
+        failed = [each.host for each in self._list_failures_of(failure.step)]
+        if kind is Kind.CLAIM:  # the others are not started
+            return started.can_spare(failed)
         if kind is Kind.STOP:  # a stopped majority has every acknowledged event, and the others can elect no leader
-            failed = [each.host for each in self._list_failures_of(failure.step)]
             return stopped.can_spare(failed) or decision.has_stayed_down(self.now, stopped)
-        return kind in (Kind.CLAIM, Kind.START, Kind.RECORD)
+        return kind in (Kind.START, Kind.RECORD)
 
     @property
     def projections(self) -> list[str]:
