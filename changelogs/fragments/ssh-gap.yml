@@ -6,3 +6,4 @@ bugfixes:
     seconds instead of 40. Your own ``ServerAliveInterval``, ``ServerAliveCountMax`` and ``timeout`` take precedence.
   - >-
     Commands in warnings now have the inventory and the group of the run, as those in errors do.
+  - restore, clone - say before the stop that the nodes stay stopped if the run breaks off, and which command then helps.

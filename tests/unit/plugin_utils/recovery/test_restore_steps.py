@@ -231,3 +231,11 @@ def test_a_silent_host_that_could_return_with_its_old_data_ends_the_restore(tmp_
     with pytest.raises(TaskFailure, match="es2"):
         cluster.run()
     assert not cluster.done
+
+
+def test_a_run_that_loses_its_hosts_has_said_that_the_nodes_stay_stopped(tmp_path: Path) -> None:
+    cluster = Cluster(tmp_path, RestorePlan("H", is_approved=True), {"replace": {"unreachable": True, "msg": "gone"}})
+    with pytest.raises(ModuleFailed, match="gone"):
+        cluster.run()
+    (said,) = cluster.shown
+    assert ("they stay stopped" in said, said.endswith("eventstore.cluster.status`")) == (True, True)
