@@ -297,3 +297,10 @@ def test_a_rollback_stops_no_cluster_if_it_cannot_take_over_the_other(world: Mig
     world.meanwhile["new is late"] = lambda: world.faults.update(old1=DISK_FULL, old2=DISK_FULL)
     assert "writes go to new" in fail(world, SWITCH)
     assert world.list_serving() == [NEW]
+
+
+def test_the_checks_of_a_run_that_finds_both_clusters_down_have_a_time_limit(world: Migration) -> None:
+    world.play(SWITCH)
+    assert "hold on new3" in world.list_tasks(BACK)
+    world.meanwhile["read_old"] = lambda: world.break_host("old2", HANGS)
+    assert play(world, BACK)[0] == "No cluster takes writes\nit has made no progress"

@@ -60,7 +60,8 @@ def describe(progress: Progress, rollback: Rollback, typed: Wish, hosts: Hosts) 
         lines += _describe_rest(progress, rollback, typed, leading, unseen)
         remedies = _advise_to_repeat(now, typed, rollback.failures, is_in_use=target in leading)
         remedies.append(Remedy(f"To use {former.name} instead", undo))
-        return lines, _make_problem(UNFINISHED, f"{failed}, and {_name_writers(leading, unseen)}", "", remedies)
+        text = f"{failed}, and {_name_writers(leading, unseen)}"
+        return lines, Problem(UNFINISHED, text, _format_hint("", remedies), remedies=remedies)
     remedies = _advise_to_repeat(now, typed, rollback.failures, is_in_use=False)
     if failures or silent or unanswered:
         finish = Remedy("To finish the rollback when all hosts work again", undo)
@@ -71,7 +72,7 @@ def describe(progress: Progress, rollback: Rollback, typed: Wish, hosts: Hosts) 
         outage = f"The outage took {format_duration(elected_at - rollback.stopped_at)}"
         outage += ". Restart the applications that have not reconnected"
     text = f"{failed}, and was rolled back: {former.name} takes writes, and has every event"
-    return lines, _make_problem(ROLLED_BACK, text, outage, remedies)
+    return lines, Problem(ROLLED_BACK, text, _format_hint(outage, remedies), remedies=remedies)
 
 
 def describe_late_failure(progress: Progress) -> list[str]:
@@ -88,9 +89,9 @@ def _list_unanswered(failures: t.Iterable[Failure]) -> list[str]:
     return list(dict.fromkeys(failure.host for failure in failures if failure.is_unanswered))
 
 
-def _make_problem(code: str, text: str, advice: str, remedies: t.Sequence[Remedy]) -> Problem:
-    """Return a problem whose hint has each command on a line of its own."""
-    return Problem(code, text, "\n".join(filter(None, [end_sentence(advice), *map(str, remedies)])), remedies=remedies)
+def _format_hint(advice: str, remedies: t.Sequence[Remedy]) -> str:
+    """Put each command on a line of its own. A problem does not append the remedies that its hint has."""
+    return "\n".join(filter(None, [end_sentence(advice), *map(str, remedies)]))
 
 
 def _name_writers(leading: t.Sequence[Cluster], unseen: t.Sequence[Cluster]) -> str:

@@ -195,6 +195,8 @@ class Progress:
 
     def is_timed(self, step: str) -> bool:
         """Tell whether a step has a time limit. Those before the outage have none, as the cluster in use still runs."""
+        if not (self.now.old.gossip.leader or self.now.new.gossip.leader):  # an earlier run has begun the outage
+            return True
         return bool(self.guarded) and self.steps.index(step) >= self.steps.index(self.guarded[0])
 
     def may_begin(self, step: str, host: str) -> bool:
