@@ -95,7 +95,7 @@ def report_directories(missing: t.Sequence[str]) -> Problem | None:
     """Report the missing directories of one of the collection's units, if there are any."""
     if not missing:
         return None
-    text = f"the service would not start again, because its unit needs {', '.join(missing)}, which does not exist"
+    text = f"the service would not start again, because a directory of its unit is missing: {', '.join(missing)}"
     return Problem(CODE, text, "If a disk belongs there, mount it", remedies=[_CREATE])
 
 

@@ -105,7 +105,7 @@ def test_a_deleted_directory(host: Host) -> None:
     host.writable.append(host.record["nodes"][0]["db"])
     assert host.list_faults() == ""  # lost data have their own problem
     host.logs.rmdir()
-    assert f"its unit needs {host.logs}, which does not exist" in host.list_faults()
+    assert f"a directory of its unit is missing: {host.logs}" in host.list_faults()
 
 
 @pytest.mark.parametrize(
