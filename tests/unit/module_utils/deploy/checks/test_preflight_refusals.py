@@ -142,7 +142,7 @@ def test_a_running_node_has_the_size_of_its_process_and_the_data_in_its_memory(h
 def test_an_own_running_node_may_have_the_only_copy_of_a_deleted_log(
     host: Host, is_ours: bool, running: bool, count: int
 ) -> None:
-    node = {**host.node, "is_ours": is_ours, "running": running, "starts_at_boot": True}
+    node = {**host.node, "is_ours": is_ours, "running": running, "starts_at_boot": True, "db": "", "version": None}
     host.pretend(preflight, "read_record", {"nodes": [node], "managers": []})
     host.pretend(preflight.lost_log, "check_node", [Problem("log-deleted", "", "")])
     assert host.codes() == ["log-deleted"] * count
