@@ -174,10 +174,10 @@ def full_disk_without_another(site: Site) -> Phases:
         yield [site.bystander.name]
 
 
-@state("status move_leader restart handler")
+@state("status move_leader restart handler", needs_person=True)
 def hung_disk_of_the_leader(site: Site) -> Phases:
     with _hung_disk(site, site.leader):
-        yield [site.leader.name]
+        yield [site.victim.name]
 
 
 @state("status handler restart patch backup move_leader", needs_person=True)
