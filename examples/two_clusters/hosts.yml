@@ -4,6 +4,7 @@
 eventstore:
   vars:
     ansible_become: true
+    ansible_pipelining: true
     eventstore_version: 26.0.4
     eventstore_discovery: seeds
     eventstore_archive: "{{ inventory_dir }}/files/kurrentdb_{{ eventstore_version }}_amd64.deb"
