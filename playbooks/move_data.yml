@@ -20,7 +20,8 @@
     preflight_playbook: move_data
     preflight_sets_up: [timers]
     preflight_reports_unreachable: true
-    __move_data_is_down: "{{ preflight_together.absent[inventory_hostname] | default('') in ['down', 'hung'] }}"
+    __move_data_absence: "{{ preflight_together.absent[inventory_hostname] | default('') }}"
+    __move_data_goes_first: "{{ __move_data_absence == 'down' and move_found.moves | length > 0 }}"
     quorum_stopping: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('move_found.moves') | selectattr('services_patched', 'undefined')
       | map(attribute='inventory_hostname') }}"
   tasks:
@@ -29,12 +30,13 @@
         name: eventstore.cluster.preflight
         tasks_from: last
 
-    - name: Copy the data to the planned directories
+    - name: Check what has to move, and that it fits
       eventstore.cluster.es_move_data: &planned
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
         files: "{{ preflight_plan.hosts[inventory_hostname] | eventstore.cluster.es_files }}"
         version: "{{ preflight_plan.version }}"
-      check_mode: "{{ ansible_check_mode or __move_data_is_down }}" # a node that keeps exiting has to be stopped first
+      check_mode: true
+      changed_when: ansible_check_mode and move_found.moves | default([]) | length > 0
       register: move_found
 
     # They may be unable to start where they are, and the quorum may need more than one of them.
@@ -47,7 +49,11 @@
         services_redefine: [directories]
         services_moves: "{{ move_found.moves }}"
         services_is_down: true
-      when: __move_data_is_down and move_found.moves | length > 0 and not ansible_check_mode
+      when: __move_data_goes_first and not ansible_check_mode
+
+    - name: Copy the data of the other nodes to the planned directories
+      eventstore.cluster.es_move_data: *planned
+      when: move_found.moves | length > 0 and not __move_data_goes_first and not ansible_check_mode
 
     # An interrupted run has left a machine stopped: without it no other one can be stopped.
     - name: Start stopped services
@@ -56,7 +62,7 @@
         tasks_from: service
       vars:
         services_unmoved: "{{ move_found.moves }}"
-      when: not (__move_data_is_down and move_found.moves | length > 0)
+      when: not __move_data_goes_first and __move_data_absence != 'hung' # that one would never answer
 
     - name: Check the hooks before the first stop
       ansible.builtin.import_role:

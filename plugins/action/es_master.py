@@ -40,7 +40,7 @@ class ActionModule(ControllerAction):
     def work(self, params: Arguments) -> Result:
         trust = self.load_trust(params["tls"])
         endpoints = endpoint_hosts.complete(params["endpoints"], self.variables, keeps_labels=True).endpoints
-        look = nodes.ClusterPoller(endpoints, params["cluster_size"], trust)
+        look = handover.ignore_leaderless(nodes.ClusterPoller(endpoints, params["cluster_size"], trust))
         cluster = election.await_election_end(look)
         if cluster.master is None or not (cluster.has_quorum and cluster.agreed):
             nodes.require_reached(cluster)

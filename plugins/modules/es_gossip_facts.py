@@ -326,11 +326,13 @@ ansible_facts:
               with TLS C(untrusted), C(wrong_name), C(expired), C(not_yet_valid), C(handshake), C(plain_http) and
               C(is_tls).
             - C(certificate) is the certificate of the node with O(tls), even if it is not trusted, else null.
+            - C(is_unreached) is internal.
           type: list
           elements: dict
           sample:
             - {name: node1/database, host: node1, kind: database, address: "192.168.1.11:2113", ok: true, error: "",
-               text: "", status: 200, seconds: 0.0021, state: Master, masters: [node1/database], clock_offset_s: -0.204,
+               text: "", status: 200, is_unreached: false, seconds: 0.0021, state: Master, masters: [node1/database],
+               clock_offset_s: -0.204,
                certificate: {subject: CN=eventstoredb-node, names: [192.168.1.11, node1.example.org],
                  not_before: "2026-11-22T00:00:00Z", not_after: "2027-11-22T00:00:00Z",
                  thumbprint: 5F1C0CDB0A4B8A0FF3C0B0EFB5D8B1A9F0C7E0B2,

@@ -205,6 +205,7 @@ def _describe_view(cluster: ClusterView, view: View) -> ViewFacts:
         "error": "not_itself" if view in cluster.impostors else view.error,
         "text": view.text,
         "status": view.answer.status,
+        "is_unreached": view.answer.is_unreached,
         "seconds": round(view.answer.seconds, 4),
         "state": view.state,
         "masters": [cluster.name_at(key) for key in sorted(view.masters)],

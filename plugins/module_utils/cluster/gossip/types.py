@@ -61,6 +61,7 @@ class ViewFacts(t.TypedDict):
     error: str
     text: str
     status: int
+    is_unreached: bool
     seconds: float
     state: str
     masters: list[str]

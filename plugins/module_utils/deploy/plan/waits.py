@@ -128,15 +128,16 @@ def list_needed_voters(plan: Plan, playbook: str, stopping: t.Collection[str]) -
     return []
 
 
-def find_absent_hosts(gossip: ClusterFacts, plan: Plan, looks: HostStates, *, restarts_all: bool) -> dict[str, Absence]:
-    """Classify the inspected hosts that have a node outside the cluster.
+def find_absent_hosts(gossip: ClusterFacts, looks: HostStates, *, restarts_all: bool) -> dict[str, Absence]:
+    """Classify the inspected hosts that are known to have a node outside the cluster.
 
-    Behind the firewall of Windows, a node that still opens its database looks like a hung one. So it counts as hung
-    only with ``restarts_all``, when the operator has asked for its restart anyway.
+    Behind a firewall, a node that still opens its database accepts no connection. It counts as hung only with
+    ``restarts_all``, when the operator has asked for its restart anyway.
     """
     states = identity.index_seen_nodes(looks)
     is_unknown = any(problem["code"] == QUORUM_UNKNOWN for problem in gossip["problems"])
-    timed_out = {view["address"] for view in gossip["views"] if view["error"] == sweep.TIMEOUT}
+    timed_out = [view for view in gossip["views"] if view["error"] == sweep.TIMEOUT]
+    stuck = {view["address"] for view in timed_out if restarts_all or not view["is_unreached"]}
 
     def classify(member: MemberFacts) -> Absence | None:
         if has_joined(member, gossip):
@@ -145,28 +146,24 @@ def find_absent_hosts(gossip: ClusterFacts, plan: Plan, looks: HostStates, *, re
             return Absence.DOWN
         if member["answers"]:
             return Absence.DOWN if member["state"] == "Initializing" else Absence.OUTSIDE
-        if is_unknown or member["is_alive"]:
-            return Absence.OUTSIDE
-        is_certain = restarts_all or plan["hosts"][member["host"]]["platform"] == "linux"
-        return Absence.HUNG if gossip["has_quorum"] and member["address"] in timed_out and is_certain else Absence.DOWN
+        if is_unknown or member["is_alive"]:  # it may be hidden from the controller only, which no restart cures
+            return None
+        return Absence.HUNG if gossip["has_quorum"] and member["address"] in stuck else Absence.DOWN
 
     absent = {}
     for host in looks:
-        found = {
-            classify(member) for member in gossip["members"] if member["host"] == host and member["name"] in states
-        }
+        own = [member for member in gossip["members"] if member["host"] == host and member["name"] in states]
+        found = set(map(classify, own))
         if found == {Absence.DOWN}:
             absent[host] = Absence.DOWN
-        elif Absence.HUNG in found and found <= {Absence.HUNG, Absence.DOWN}:
-            absent[host] = Absence.HUNG
         elif any(found):
-            absent[host] = Absence.OUTSIDE
+            absent[host] = Absence.HUNG if Absence.HUNG in found else Absence.OUTSIDE
     return absent
 
 
-def list_hung_hosts(gossip: ClusterFacts, plan: Plan, looks: HostStates) -> list[str]:
+def list_hung_hosts(gossip: ClusterFacts, looks: HostStates) -> list[str]:
     """List the hosts whose nodes certainly hang."""
-    absent = find_absent_hosts(gossip, plan, looks, restarts_all=False)
+    absent = find_absent_hosts(gossip, looks, restarts_all=False)
     return [host for host, absence in absent.items() if absence is Absence.HUNG]
 
 

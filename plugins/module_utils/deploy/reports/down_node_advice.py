@@ -70,12 +70,15 @@ def add_ways_back(gossip: Facts, plan: Plan, looks: HostStates) -> list[ProblemF
 def add_restart_advice(
     problems: t.Iterable[ProblemFacts], gossip: Facts, plan: Plan, looks: HostStates
 ) -> list[ProblemFacts]:
-    """Return the problems, with the command that restarts a hung node added to the problem of its silence."""
-    hung = waits.list_hung_hosts(t.cast("ClusterFacts", gossip), plan, looks)
+    """Return the problems, with the command that restarts a hung node added to the problem of its silence.
+
+    That command skips a host with a full disk, which has its own advice.
+    """
+    hung = waits.list_hung_hosts(t.cast("ClusterFacts", gossip), looks)
     advised = []
     for problem in problems:
         host = problem.get("subject", "").rpartition("/")[0]
-        if problem["code"] == "no-answer" and host in hung:
+        if problem["code"] == "no-answer" and host in hung and not looks[host].get("full_disks"):
             restart = Remedy("To restart it", waits.advise_restart(plan, [host]))
             advised.append(replace(read_problem(problem), remedies=[restart]).facts())
         else:

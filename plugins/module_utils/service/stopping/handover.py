@@ -50,6 +50,7 @@ MORE_WAITS = 3
 # and 26.0.3). So the result must last as long as the election has taken, up to this limit.
 CALM_S = 5.0
 NOT_BACK = "not-back"
+_LEADERLESS = "ReadOnlyLeaderless"
 
 # A node, and the path of an empty POST that it gets as from an operator; an EventStoreError where the node refuses.
 Post = t.Callable[["ServerView", str], None]
@@ -85,6 +86,19 @@ class Switchover(t.NamedTuple):
     refusal: str = ""
 
 
+def ignore_leaderless(look: t.Callable[[], ClusterView]) -> t.Callable[[], ClusterView]:
+    """Return a look that leaves out the opinions of replicas without a leader: they have no part in an election."""
+
+    def look_at_others() -> ClusterView:
+        cluster = look()
+        outside = [node.view for node in cluster.nodes if node.own and node.own.state == _LEADERLESS]
+        if cluster.agreed or not outside:
+            return cluster
+        return ClusterView([view for view in cluster.views if view not in outside], cluster.cluster_size)
+
+    return look_at_others
+
+
 def await_switchover(
     look: t.Callable[[], ClusterView],
     host: str,
@@ -99,6 +113,7 @@ def await_switchover(
     ``leaving``: where the quorum may be lost, the machines that are stopped. Their nodes do not take the lead.
     """
 
+    look = ignore_leaderless(look)
     logs = replication.Replication() if wait_s >= replication.LONGEST_S else None  # else no time for a verdict
 
     def now() -> tuple[Switchover, bool]:
@@ -152,6 +167,7 @@ def hand_over(
     ``protect``: the check that the caller has made before this call. It is repeated before each further resignation,
     and returns warnings or raises. ``watch`` records the events, for a caller that goes on after a failure.
     """
+    look = ignore_leaderless(look)
     cluster = look()
     problem = check_switchover(cluster, to)
     if problem:

@@ -128,22 +128,36 @@ def test_other_voters_are_awaited_if_the_stop_needs_them(
         (ask("Leader", "Initializing", "Follower"), [], {"es2": "down"}),
         (ask(*WITHOUT_SECOND, silence=FROZEN), [], {"es2": "hung"}),
         (ask("Leader", "Follower dead", "Follower dead", silence=FROZEN), [], {"es2": "down", "es3": "down"}),
-        ([ask(*IN_SYNC)[0], ask(*WITHOUT_SECOND, silence=FROZEN)[1], ask(*IN_SYNC)[2]], [], {"es2": "outside"}),
+        ([ask(*IN_SYNC)[0], ask(*WITHOUT_SECOND, silence=FROZEN)[1], ask(*IN_SYNC)[2]], [], {}),  # the others see it
         (ask("Leader", "CatchingUp", "Follower"), [], {"es2": "outside"}),
-        (ask(*["Follower dead"] * 3, silence=AWAY), [], dict.fromkeys(VOTERS, "outside")),  # only we cannot see them
+        (ask(*["Follower dead"] * 3, silence=AWAY), [], {}),  # only we cannot see them
     ],
 )
 def test_a_node_is_down_or_hung_only_on_evidence(
     views: list[view.View], stopped: list[str], absent: dict[str, str]
 ) -> None:
-    assert waits.find_absent_hosts(judge(*views), make_plan(), inspect_hosts(stopped), restarts_all=False) == absent
+    assert waits.find_absent_hosts(judge(*views), inspect_hosts(stopped), restarts_all=False) == absent
 
 
 @pytest.mark.parametrize(("restarts_all", "absence"), [(False, "down"), (True, "hung")])
-def test_a_silent_node_on_windows_is_restarted_only_on_request(restarts_all: bool, absence: str) -> None:
-    plan, gossip = make_plan(), judge(*ask(*WITHOUT_SECOND, silence=AWAY))
-    plan["hosts"]["es2"]["platform"] = "windows"
-    assert waits.find_absent_hosts(gossip, plan, inspect_hosts(), restarts_all=restarts_all) == {"es2": absence}
+def test_a_node_that_accepts_no_connection_is_restarted_only_on_request(restarts_all: bool, absence: str) -> None:
+    gossip = judge(*ask(*WITHOUT_SECOND, silence=AWAY))
+    assert waits.find_absent_hosts(gossip, inspect_hosts(), restarts_all=restarts_all) == {"es2": absence}
+
+
+@pytest.mark.parametrize(("silence", "absence"), [(FROZEN, "hung"), (REFUSED, "outside")])
+def test_a_host_is_not_down_while_one_of_its_nodes_serves(silence: t.Any, absence: str) -> None:
+    gossip, looks = judge(*ask(*WITHOUT_SECOND, silence=silence)), inspect_hosts()
+    gossip["members"][2].update({"host": "es2", "name": "es2/second"})
+    looks["es2"]["nodes"].append({"name": "second", "running": True})
+    assert waits.find_absent_hosts(gossip, looks, restarts_all=False) == {"es2": absence}
+
+
+def test_no_restart_is_advised_on_a_full_disk() -> None:
+    looks = inspect_hosts()
+    looks["es2"]["full_disks"] = [{"code": "disk-full"}]
+    (problem,) = add_ways_back(judge(*ask(*WITHOUT_SECOND, silence=FROZEN)), make_plan(), looks)
+    assert "rolling_restart" not in problem["hint"]
 
 
 @pytest.mark.parametrize(("silence", "is_advised"), [(FROZEN, True), (REFUSED, False)])

@@ -324,3 +324,13 @@ def test_the_opinion_of_a_hung_former_leader_does_not_count() -> None:
 def test_a_switchover_fails_if_the_others_do_not_work_without_the_former_leader(after: tuple[str, ...]) -> None:
     with pytest.raises(ServiceError, match="the cluster is not as before"):
         handover.hand_over(replay(WHOLE, see(*after)), lambda *_request: None)
+
+
+def test_a_replica_that_is_cut_off_from_the_voters_prevents_no_switchover() -> None:
+    replica = see(DOWN, DOWN, DOWN, "ReadOnlyLeaderless").views[3]
+    before, after = (
+        view.ClusterView([*see(*states, "Follower", "ReadOnlyReplica dead").views[:3], replica], 3)
+        for states in (("Leader", "Follower"), ("Follower", "Leader"))
+    )
+    assert handover.await_switchover(replay(before), "host1", (), wait_s=0)[1:] == (KEYS[1:], "")
+    assert handover.hand_over(replay(before, after), lambda *_request: None).after == "node2"
