@@ -59,12 +59,29 @@
   ansible.builtin.include_tasks: convert_check.yml
   when: scaling_step.converts or (scaling_step.hands_over and preflight_plan.cluster_size == 1)
 
+- name: Check that the new hosts can get their certificates and files
+  eventstore.cluster.es_machine:
+    parts: [software, certificates, files]
+  check_mode: true
+  diff: false
+  changed_when: false
+  when: inventory_hostname in scaling_step.joining | default([])
+
 - name: Check the hooks before the first stop
   ansible.builtin.import_role:
     name: eventstore.cluster.services
     tasks_from: check_hooks.yml
   vars:
     services_has_turn: "{{ scaling_step.action != '' }}"
+
+# A download that fails later would leave the cluster without a voter that has already been removed.
+- name: Install the software on the new hosts
+  eventstore.cluster.es_machine:
+    parts: [software]
+  when:
+    - inventory_hostname in scaling_step.joining | default([])
+    - inventory_hostname != scaling_step.host
+    - not ansible_check_mode
 
 # The hosts that run must let a new one in before it starts.
 - name: Open the firewall to all hosts, on Windows
