@@ -38,7 +38,7 @@ def see(leader: str = "node2", **more: object) -> Result:
 @pytest.mark.parametrize(("leader", "is_risky"), [("node1", True), ("node2", False)])
 def test_status_names_the_ways_out_of_a_pause(monkeypatch: pytest.MonkeyPatch, leader: str, is_risky: bool) -> None:
     monkeypatch.setattr(es_report, "add_ways_back", lambda facts, *_hosts: facts["problems"])
-    action, facts = MagicMock(plan=PLAN, read_looks=dict), see(leader)
+    action, facts = MagicMock(plan=PLAN, read_looks=dict, _leaving_nodes=()), see(leader)
     es_report.ActionModule._add_status(action, {"wait": {"backups": False, "problems": [], "password": None}}, facts)
     (problem,) = facts["problems"]
     assert f"{OLD} on node2/database;" in problem["text"]
@@ -117,7 +117,7 @@ def test_the_check_of_a_host_mentions_its_unfinished_hooks(monkeypatch: pytest.M
     action = Mock(plan=PLAN, variables={"preflight_playbook": "site"}, is_on_windows=False)
     action.read_arguments.return_value = {"plan": PLAN["hosts"]["node1"], "certificates": False}
     action._inspect.return_value = {"problems": [], "notes": [], "hook_marker": "/marker"}
-    action._complete_problems = lambda result, _plan: result
+    action._complete_problems, action._warn_of_proxy = lambda result, _plan: result, lambda result: result
     assert "`rm /marker`" in str(es_preflight.ActionModule.run_on_posix(action)["notes"])
 
 

@@ -505,11 +505,11 @@ def test_the_only_voter_that_stays_must_run_before_a_new_one_starts(leaving, kep
         pytest.param((1, 2, 3), (-3, 3, 3, 0, 0, 0), "123", id="an old node is down"),
         pytest.param((1, 2, 3), (-3, 3, 3, 3, 0, 0), "234", id="one was replaced"),
         pytest.param((1, 2, 6), (3, 3, -3, 0, 0, 0), "123", id="the one that stays is down"),
-        pytest.param((1, 2, 3), (-3, 3, -3, 3, 3, 0), "", id="those that stay have a quorum"),
+        pytest.param((1, 2, 3), (-3, 3, -3, 3, 3, 0), "245", id="the last one may be the leader"),
         pytest.param((1, 2, 3), (-3, -3, -3, -3, -3, 3), "", id="all have left"),
     ],
 )
-def test_status_asks_the_leaving_voters_while_the_cluster_needs_them(leaving, sizes, asked) -> None:
+def test_status_can_ask_the_voters_that_leave(leaving, sizes, asked) -> None:
     nodes = see_six(*sizes)
     gone = {f"es{n}/database": nodes.pop(f"es{n}/database") for n in leaving}
     followed = scaling.follow_leaving_voters(plan_six(*leaving), nodes, gone)
