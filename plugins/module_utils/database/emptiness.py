@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import FormatError
@@ -19,6 +20,7 @@ CANARY = b"eventstore.cluster-canary"  # the stream of this collection's own eve
 # those a day, so the size of a log says nothing.
 LONGEST_BYTES = 64 * 1024 * 1024
 _RECENT_RECORDS = 100
+_STATISTICS = re.compile(rb"\$stats-.+:\d+")  # the stream of one node
 
 
 def is_of_client(event: Record) -> bool:
@@ -29,19 +31,24 @@ def is_of_client(event: Record) -> bool:
     return not is_generated(event) and event.stream.removeprefix(b"$$") != CANARY
 
 
-def shows_use(events: t.Iterable[Record]) -> bool:
-    """Tell whether a client has written any of these events. The search ends at the first such event.
+class Search:
+    """Looks for a sign of clients in the parts of one log.
 
     An administrator's application can write to streams whose names begin with $. So can the servers, but they put a $
-    before the type too, except in a few small events.
+    before the type too, except in a few small events. Many events without it therefore count as a client's.
     """
-    doubtful_bytes = 0
-    for event in events:
-        if not (event.type.startswith(b"$") or event.stream.startswith(b"$stats")):
-            doubtful_bytes += event.length
-        if is_of_client(event) or doubtful_bytes > LONGEST_BYTES:
-            return True
-    return False
+
+    def __init__(self) -> None:
+        self._doubtful_bytes = 0
+
+    def shows_use(self, events: t.Iterable[Record]) -> bool:
+        """Tell whether a client has written any of these events. The search ends at the first such event."""
+        for event in events:
+            if not (event.type.startswith(b"$") or _STATISTICS.fullmatch(event.stream)):
+                self._doubtful_bytes += event.length
+            if is_of_client(event) or self._doubtful_bytes > LONGEST_BYTES:
+                return True
+        return False
 
 
 class Watch:
@@ -49,6 +56,7 @@ class Watch:
 
     def __init__(self, db: Path) -> None:
         self._db, self._searched, self._is_empty = db, 0, True
+        self._search = Search()
 
     def is_empty(self) -> bool:
         """Tell whether the log is still known to have no event of a client."""
@@ -65,7 +73,7 @@ class Watch:
             return True
         # A cluster in use may have been idle for its first weeks, so the end is the quicker place to look.
         recent = log.select_events(itertools.islice(log.walk_back(log.end), _RECENT_RECORDS))
-        return shows_use(recent) or shows_use(log.read_events(start))
+        return any(map(is_of_client, recent)) or self._search.shows_use(log.read_events(start))
 
 
 def is_empty(db: Path) -> bool:

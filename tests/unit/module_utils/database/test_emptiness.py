@@ -67,6 +67,7 @@ def test_an_archived_or_unreadable_part_may_have_events(tmp_path: Path, missing:
         (b"$et-$statsCollected", b"$>", True),
         (b"$projections-$master", b"$statistics-report", True),
         (b"$ledger", b"Booked", False),
+        (b"$stats-orders", b"Booked", False),
     ],
 )
 def test_what_the_servers_write_never_fills_a_log(
@@ -75,9 +76,12 @@ def test_what_the_servers_write_never_fills_a_log(
     monkeypatch.setattr(emptiness, "LONGEST_BYTES", 10_000)
     writer = logs.Writer(tmp_path)
     writer.elect()
+    watch = emptiness.Watch(writer.close())
     for _event in range(10):
-        writer.write(stream, kind=kind, data=bytes(17_000))
-    assert emptiness.is_empty(writer.close()) is is_empty
+        assert watch.is_empty()
+        writer.write(stream, kind=kind, data=bytes(1000))
+        writer.close()
+    assert (emptiness.is_empty(tmp_path), watch.is_empty()) == (is_empty, is_empty)
 
 
 def write_statistics(writer: logs.Writer) -> None:

@@ -242,7 +242,7 @@ class StoredReader:
     def has_events(self) -> bool:
         """Tell whether a client may have written to the segments of this log, which follow an empty backup."""
         try:
-            return emptiness.shows_use(self._read_events_back())
+            return emptiness.Search().shows_use(self._read_events_back())
         except (CorruptionError, FormatError, FileNotFoundError):  # a restore of this log reports it
             return True
 

@@ -428,7 +428,7 @@ def test_a_database_that_has_had_events_is_not_taken_for_a_new_one(
 ) -> None:
     cluster.backup = Manifest(cluster.backup.backup, {}, "another epoch")
     service.run_at(0)
-    monkeypatch.setattr(continuous.emptiness, "shows_use", lambda _events: False)
+    monkeypatch.setattr(continuous.emptiness, "is_of_client", lambda _event: False)
     cluster.write()
     assert service.run_at(1)[0] == "backup-needed"
 
