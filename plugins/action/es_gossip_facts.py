@@ -152,7 +152,7 @@ class ActionModule(HostAction):
 class Awaiting(ActionModule):
     """Runs es_gossip_facts for an operation, which waits only for a quorum and the nodes of ``hosts``."""
 
-    def __init__(self, hosts: t.Collection[str], **given: t.Any) -> None:
+    def __init__(self, hosts: t.Collection[str] = (), **given: t.Any) -> None:
         super().__init__(**given)
         self._hosts = hosts
 

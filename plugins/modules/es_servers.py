@@ -92,6 +92,12 @@ lost_logs:
   type: list
   elements: dict
   version_added: 2.3.0
+leaving_nodes:
+  description: Internal. As RV(nodes), for the nodes that the plan no longer has.
+  returned: with O(nodes), for a host with C(eventstore_leaving) that answers
+  type: list
+  elements: dict
+  version_added: 2.12.0
 partner_nodes:
   description: As RV(nodes), and in place of all other values. Empty if the host could not be inspected.
   returned: with O(nodes), for a host of the other cluster of a migration
