@@ -23,7 +23,7 @@ _LOG_BYTES_PER_INDEX_BYTE = 5  # of the secondary indexes, measured on 26.0.3 wi
 _CALLS, _WAITS_S = 8, 1.5
 _INDEXED_BYTES_PER_S = 10 * 1024 * 1024
 _LEAST_COPIED_BYTES_PER_S = 1024 * 1024  # the rate of a small copy is mostly that of its connection's setup
-_SLOW_MBIT_PER_S = 20
+_SLOW_MBIT_PER_S, _NOTABLE_S = 20, 60
 
 
 class Timing(t.NamedTuple):
@@ -52,11 +52,12 @@ def describe_traffic(log: Listing, copied_ends: t.Sequence[int]) -> list[str]:
                 total += chunk.stored_bytes
             elif end < chunk.end:
                 total += min(chunk.stored_bytes, max(0, min(log.end, chunk.end) - end))
-    slow = format_duration(total * 8 / (_SLOW_MBIT_PER_S * 10**6))
     line = (
         f"About {format_byte_size(total)} will pass through this controller, because it sends the log to each new "
-        f"host. At {_SLOW_MBIT_PER_S} Mbit/s that takes {slow}, so use a controller in the same network as the hosts."
+        "host. For a large log, use a controller in the same network as the hosts."
     )
+    if (slow_s := total * 8 / (_SLOW_MBIT_PER_S * 10**6)) >= _NOTABLE_S:
+        line += f" At {_SLOW_MBIT_PER_S} Mbit/s, this copy takes {format_duration(slow_s)}."
     return [line] if total else []
 
 

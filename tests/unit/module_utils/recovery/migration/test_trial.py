@@ -156,3 +156,13 @@ def test_the_outage_follows_the_start_of_a_majority_and_the_speed_of_the_hosts()
 
     assert estimate(3, 63, 500) - estimate(3, 3, 3) == pytest.approx(60)
     assert estimate(3, call_s=5) > 2 * estimate(3)
+
+
+def test_the_traffic_counts_what_each_new_host_lacks() -> None:
+    size = 100 * 10**9
+    chunks = [ChunkFile(f"chunk-{at}", at * size, (at + 1) * size, size, size, "md5") for at in range(2)]
+    log = Listing(2 * size, 0, chunks)
+    assert estimates.describe_traffic(log, [0, 0, 0])[0].endswith("At 20 Mbit/s, this copy takes 66 h 40 min.")
+    (line,) = estimates.describe_traffic(log, [log.end - MIB, log.end - MIB, log.end])
+    assert line.startswith("About 2.0 MiB will pass through this controller")
+    assert "Mbit/s" not in line
