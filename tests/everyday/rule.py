@@ -39,6 +39,8 @@ def judge(site: Site, state: State, job: str, work: Work) -> str:
         return "finishes"
     if stopped := [name for name, process in processes.items() if site.identify_process(name) != process]:
         raise Broken("half-done", f"it fails after it has stopped {', '.join(stopped)}")
+    if job == "move_leader" and work.is_done([]):
+        raise Broken("half-done", "it fails after it has moved the leader")
     if job == "site" and not state.is_healthy:
         return "fails, rightly"
     if state.needs_person:
