@@ -106,6 +106,11 @@ options:
     type: bool
     default: false
     version_added: 2.1.0
+  await_logs:
+    description: Internal. With V(false), O(until=none) does not wait to see whether the logs keep up.
+    type: bool
+    default: true
+    version_added: 2.12.0
   wait_timeout:
     description: Seconds to wait for O(until). After a change, nodes can disagree for up to 15 seconds.
     type: float

@@ -38,6 +38,7 @@ ARGUMENT_SPEC: dict[str, dict[str, t.Any]] = {
     "timeout": {"type": "float", "default": 2.0},
     "until": {"type": "str", "choices": ["none", "answered", "quorum", "healthy", "steady"], "default": "none"},
     "await_election": {"type": "bool", "default": False},
+    "await_logs": {"type": "bool", "default": True},
     "wait_timeout": {"type": "float", "default": 60.0},
     "copying": {"type": "bool", "default": False},
     "settle": {"type": "float", "default": 0.0},
@@ -150,7 +151,8 @@ def _gather(params: t.Mapping[str, t.Any], look: _Observer, tell: Tell) -> Gossi
     until = params["until"]
     if until == "none":
         longest_s = max(params["watch"], look.election_s) + 2 * CONFIRM_AFTER_S
-        return look.await_verdicts(wait_until(look, look.is_over, timeout_s=longest_s).last, replicas=True)
+        facts = wait_until(look, look.is_over, timeout_s=longest_s).last
+        return look.await_verdicts(facts, replicas=True) if params.get("await_logs", True) else facts
     condition = params.get("condition")
 
     def explain_unmet(facts: GossipFacts) -> str:

@@ -314,3 +314,9 @@ def test_no_condition_is_met_while_the_logs_stand_still(sweeps, until, wait_time
     sweeps(at(9, 8, 8), at(9, 8, 8))
     with pytest.raises(ConditionNotMet, match="1 bytes behind the leader"):
         facts.gather(params(until=until, wait_timeout=wait_timeout))
+
+
+def test_a_task_that_needs_only_the_leader_does_not_wait_for_the_logs(sweeps):
+    asked = sweeps(at(9, 8, 8))
+    assert facts.gather(params(await_election=True, await_logs=False))["master"]["name"] == "n1"
+    assert len(asked) == 1
