@@ -16,6 +16,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors i
     ServiceError,
 )
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import DEPLOY
+from ansible_collections.eventstore.cluster.plugins.module_utils.common.wait import wait_until
 from ansible_collections.eventstore.cluster.plugins.module_utils.config import (
     document,
     file_text,
@@ -77,8 +78,16 @@ def run(request: ServiceOptions, output: Output, result: Outcome) -> ServiceProc
     control = _make_control(request, output, **given)
     if control.running.provider.pid():
         _refuse_stop_for_good(request, control.running)
+    _await_exit_if_down(request, control.running)
     control.bring_to(state, result)
     return control.running
+
+
+def _await_exit_if_down(request: ServiceOptions, running: ServiceProcesses) -> None:
+    """Let playbook move_data stop a node that keeps exiting between two of its starts, which needs no quorum."""
+    cluster = request.cluster
+    if request.state == "stopped" and cluster.hold == "move_data" and not (cluster.maintenance or request.check_mode):
+        wait_until(running.nodes, lambda stop: not stop.nodes, timeout_s=request.timeout)
 
 
 def _refuse_stop_for_good(request: ServiceOptions, running: ServiceProcesses) -> None:

@@ -197,13 +197,10 @@ def hand_over(
                 result.warnings += protect(cluster)
             post(_get_leader(cluster), RESIGN)
             result.resigned += 1
-            former = _get_leader(cluster)
-            cluster = _await_election(cluster, look, wanted, watch)
+            before, cluster = cluster, _await_election(cluster, look, wanted, watch)
             result.after = _get_leader(cluster).name
-            if cluster.node_at(former.key) not in cluster.in_sync:
-                result.warnings.append(
-                    f"{former.name} has resigned, but does not follow {result.after}. Check its disk and its log"
-                )
+            for name in _list_away(before, cluster, watch):
+                result.warnings.append(f"{name} does not follow {result.after}. Check its disk and its log")
     finally:
         result.warnings += filter(None, [_restore(node, post) for node in others])
     result.watched = watch.facts()
@@ -223,22 +220,25 @@ def _await_election(
 ) -> ClusterView:
     """Wait until an election is over, or none has come, and the cluster is stable with all its nodes.
 
-    The former leader may have been moved because it hangs, so the wait for it ends without an error.
+    A node whose disk hangs never follows the new leader. So the wait ends without an error for nodes that still run,
+    and at last for the former leader, if the others have quorum.
     """
     began = time.monotonic()
     processes = _list_processes(before)
-    former = _get_leader(before)
 
-    def works_without_former(now: ClusterView) -> bool:
-        others = ClusterView([view for view in now.views if view.target != former.target], now.cluster_size)
+    def works_without(now: ClusterView, excused: t.Collection[str]) -> bool:
+        away = _list_away(before, now, watch)
+        others = ClusterView([view for view in now.views if view.target.title not in away], now.cluster_size)
         is_stable = now.has_quorum and others.agreed and watch.calm_s >= CALM_S
-        return is_stable and _list_away(before, now, watch) == [former.name]
+        return is_stable and bool(away) and all(name in excused for name in away)
+
+    def list_still_running(now: ClusterView) -> list[str]:
+        return [node.name for node in now.nodes if node.own and node.own.instance_id in _list_processes(before)]
 
     def is_over(now: ClusterView) -> bool:
         processes.update(_list_processes(now))
         watch.add(now, time.monotonic())
-        is_same_process = former.own is not None and former.own.instance_id in _list_processes(now)
-        if is_same_process and watch.calm_s >= ELECTION_S and works_without_former(now):
+        if watch.calm_s >= ELECTION_S and works_without(now, list_still_running(now)):
             return True
         if now.master is None or not (now.has_quorum and now.agreed) or _list_away(before, now, watch):
             return False
@@ -256,7 +256,7 @@ def _await_election(
             return waited.last
         if len(processes) == known:
             break
-    if works_without_former(waited.last):
+    if works_without(waited.last, [_get_leader(before).name, *list_still_running(waited.last)]):
         return waited.last
     away = ", ".join(_list_away(before, waited.last, watch))
     problem = Problem(

@@ -309,7 +309,12 @@ def test_a_switchover_succeeds_with_a_warning_if_the_former_leader_does_not_foll
 ) -> None:
     done = handover.hand_over(replay(WHOLE, see(state, "Leader", "Follower")), lambda *_request: None)
     assert (done.after, clock.seconds) == ("node2", seconds)
-    assert done.warnings[0].startswith("node1 has resigned, but does not follow node2")
+    assert done.warnings[0].startswith("node1 does not follow node2")
+
+
+def test_a_follower_whose_disk_hangs_does_not_fail_a_switchover() -> None:
+    done = handover.hand_over(replay(WHOLE, see("Follower", "Leader", "CatchingUp")), lambda *_request: None)
+    assert (done.after, done.warnings[0]) == ("node2", "node3 does not follow node2. Check its disk and its log")
 
 
 def test_the_opinion_of_a_hung_former_leader_does_not_count() -> None:
