@@ -16,6 +16,7 @@
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
     await_election: true
+    await_logs: false # the stop judges them
   run_once: true
 
 - name: Check that the restarts can be done one host at a time

@@ -17,6 +17,7 @@
       eventstore.cluster.es_gossip_facts:
         cluster: "{{ preflight_plan.cluster }}"
         await_election: true
+        await_logs: false # the stop judges them
 
     - name: Defer the leader's host
       when:

@@ -15,6 +15,7 @@
   eventstore.cluster.es_gossip_facts:
     cluster: "{{ preflight_plan.cluster }}"
     await_election: true
+    await_logs: false # the stop judges them
   when: not upgrade_last_turn
 
 - name: Skip this host if it runs the leader
