@@ -6,6 +6,7 @@ from __future__ import annotations
 import typing as t
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import Playbook
+from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.waits import Absence
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import HostAction, Result
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.runs import find_hold_owner
 
@@ -22,5 +23,7 @@ class ActionModule(HostAction):
 
     def describe(self, result: Result) -> t.Iterator[str]:
         if self.variables.get("ansible_check_mode"):
+            absence = self.variables.get("preflight_together", {}).get("absent", {}).get(self.host)
+            how = ", first and without hooks, because the node is down" if absence == Absence.DOWN else ""
             for move in result["moves"]:
-                yield f"the data of {move['from']} would move to {move['to']}"
+                yield f"the data of {move['from']} would move to {move['to']}{how}"

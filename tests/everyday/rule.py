@@ -43,7 +43,7 @@ def judge(site: Site, state: State, job: str, work: Work) -> str:
         raise Broken("half-done", "it fails after it has moved the leader")
     if job == "site" and not state.is_healthy:
         return "fails, rightly"
-    if state.needs_person:
+    if state.needs_person in ("*", job):
         work.abandon()
         return "refuses"
     return f"refuses, and finishes after {_follow_advice(site, state, work)}"

@@ -27,14 +27,14 @@ Phases = t.Iterator[list[str]]
 class State(t.NamedTuple):
     """``is_healthy``: status must succeed; otherwise it must fail.
 
-    ``needs_person``: no command can end the state, so a job may refuse without one that helps. ``may_discard``: the
-    operator also follows advice that gives up a host's data.
+    ``needs_person``: the job, or * for all, that knows no command to end the state, and may simply refuse.
+    ``may_discard``: the operator also follows advice that gives up a host's data.
     """
 
     enter: t.Callable[[Site], t.ContextManager[list[str]]]
     jobs: list[str]
     is_healthy: bool
-    needs_person: bool
+    needs_person: str
     may_discard: bool
 
 
@@ -44,7 +44,7 @@ SAMPLE = ("rebooted/status", "rebooted/renew", "hung_follower/restart", "full_di
 
 
 def state(
-    jobs: str, *, is_healthy: bool = False, needs_person: bool = False, may_discard: bool = False
+    jobs: str, *, is_healthy: bool = False, needs_person: str = "", may_discard: bool = False
 ) -> t.Callable[..., None]:
     def register(phases: t.Callable[[Site], Phases]) -> None:
         STATES[phases.__name__] = State(
@@ -167,20 +167,20 @@ def interrupted_move_off_a_full_disk(site: Site) -> Phases:
         yield []
 
 
-@state("status restart backup move_leader", needs_person=True)
+@state("status restart backup move_leader", needs_person="*")
 def full_disk_without_another(site: Site) -> Phases:
     with _full_disks(site, [site.victim]):
         _await_dead(site, site.victim)
         yield [site.bystander.name]
 
 
-@state("status move_leader restart handler", needs_person=True)
+@state("status move_leader restart handler", needs_person="*")
 def hung_disk_of_the_leader(site: Site) -> Phases:
     with _hung_disk(site, site.leader):
         yield [site.victim.name]
 
 
-@state("status handler restart patch backup move_leader", needs_person=True)
+@state("status handler restart patch backup move_leader", needs_person="*")
 def hung_disk_of_a_follower(site: Site) -> Phases:
     with _hung_disk(site, site.victim):
         site.await_events(2)
@@ -216,7 +216,7 @@ def follower_stopped_by_hand(site: Site) -> Phases:
     site.victim.shell(f"systemctl start {site.unit}")
 
 
-@state("status restart upgrade renew handler backup move_leader", needs_person=True)
+@state("status restart upgrade renew handler backup move_leader", needs_person="*")
 def voter_switched_off(site: Site) -> Phases:
     site.victim.stop()
     _await_dead(site, site.victim)
@@ -247,7 +247,7 @@ def log_directory_made_by_root(site: Site) -> Phases:
     site.victim.shell(f"chown -R {owner} {logs}")
 
 
-@state("site handler restart patch", is_healthy=True)
+@state("site handler restart patch", is_healthy=True, needs_person="handler")
 def misspelt_option(site: Site) -> Phases:
     with _changed_file(site.victim, CONFIG, site.victim.locate(CONFIG).read_bytes() + b"StatsPeriodSek: 60\n"):
         yield [site.victim.name]
@@ -259,20 +259,20 @@ def option_added_by_hand(site: Site) -> Phases:
         yield [site.victim.name]
 
 
-@state("status site restart backup move_leader", is_healthy=True, needs_person=True)
+@state("status site restart backup move_leader", is_healthy=True, needs_person="*")
 def outdated_admin_password(site: Site) -> Phases:
     site.variables["eventstore_admin_password"] = f"former-{PASSWORD}"
     yield [site.leader.name]
     site.variables["eventstore_admin_password"] = PASSWORD
 
 
-@state("patch", is_healthy=True, needs_person=True)
+@state("patch", is_healthy=True, needs_person="*")
 def unreachable_package_repository(site: Site) -> Phases:
     with _changed_file(site.victim, "/etc/apt/sources.list", b"deb [trusted=yes] file:/srv/missing ./\n"):
         yield [site.victim.name]
 
 
-@state("status restart renew", needs_person=True)
+@state("status restart renew", needs_person="*")
 def controller_without_certificates(site: Site) -> Phases:
     (WORK / "certificates").rename(WORK / "elsewhere")
     yield [site.victim.name]

@@ -43,8 +43,11 @@ def test_a_removed_database_is_not_described_as_logs(days: int | None, removed: 
 @pytest.mark.parametrize(("check", "lines"), [(False, []), (True, ["the data of /a would move to /b"])])
 def test_a_dry_run_says_where_the_data_would_move(check: bool, lines: list[str]) -> None:
     action = make_action(es_move_data, {})
-    action.variables = {"ansible_check_mode": check}
+    action.variables = {"ansible_check_mode": check, "inventory_hostname": "es1"}
     assert list(action.describe({"moves": [{"from": "/a", "to": "/b"}]})) == lines
+    action.variables["preflight_together"] = {"absent": {action.host: "down"}}
+    first = [f"{line}, first and without hooks, because the node is down" for line in lines]
+    assert list(action.describe({"moves": [{"from": "/a", "to": "/b"}]})) == first
 
 
 @pytest.mark.parametrize(
