@@ -61,7 +61,6 @@ class ActionModule(ControllerAction):
         context = self.load_trust(params["tls"])
         login = users.Wanted(params["user"], params["password"] or "")
         living = nodes.find_living_nodes(params["endpoints"], context)
-        name = (params["cluster"] or {}).get("name") or ""
         return all_definitions.apply_users_and_definitions(
-            living, context, login, wanted_users, wanted, check=self._task.check_mode, cluster=name
+            living, context, login, wanted_users, wanted, check=self._task.check_mode, cluster=params["cluster"]
         )

@@ -33,11 +33,11 @@ class ActionModule(ControllerAction):
         context = self.load_trust(params["tls"])
         living = nodes.find_living_nodes(params["endpoints"], context)
         own = users.Wanted(params["user"], params["password"])
-        versions, name = fetch_versions(living, context), (params["cluster"] or {}).get("name") or ""
+        versions = fetch_versions(living, context)
         users.require_readable([own, *wanted], versions)
-        there = users.Users(living, context, params["user"], params["password"], versions, name)
+        there = users.Users(living, context, params["user"], params["password"], versions, params["cluster"])
         if not there.log_in(wanted):
             wanted.insert(0, own)
         done = there.bring(wanted, check=self._task.check_mode)
-        warnings = there.warn_of_old_logins(done.get("restart_required", ()))
+        warnings = there.warn_of_old_logins(done.get("restart_required", ()), wanted)
         return {**done, "warnings": warnings if context else [PLAIN, *warnings]}

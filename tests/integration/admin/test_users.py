@@ -200,14 +200,22 @@ class OldLogins(Cluster):
     """Nodes of 20.10.6. ``warnings``: of the last run."""
 
     warnings: t.Sequence[str] = ()
+    voters: int = 3
 
     def bring(self, *wanted: Wanted, password: str = SECRET, check: bool = False) -> dict[str, t.Any]:
         context = tls.build_context_from_path(self.ca)
         living = admin_nodes.find_living_nodes(self.nodes.endpoints, context)
-        there = Users(living, context, "admin", password, [self.nodes.modern_version], "orders")
+        there = Users(
+            living,
+            context,
+            "admin",
+            password,
+            [self.nodes.modern_version],
+            {"name": "orders", "cluster_size": self.voters},
+        )
         first = [] if there.log_in(wanted) else [Wanted("admin", password)]
         done = there.bring([*first, *wanted], check=check)
-        self.warnings = there.warn_of_old_logins(done["restart_required"])
+        self.warnings = there.warn_of_old_logins(done["restart_required"], wanted)
         return done
 
     def restart(self) -> None:
@@ -249,7 +257,18 @@ def test_rights_that_a_node_may_remember_come_with_the_restart(old: OldLogins, c
     for check in (True, False):
         assert old.bring(Wanted("ann", **change), check=check)["restart_required"] == ["ann"]
         assert RESTART in old.warnings[0]
-    assert old.status(LEADER, "ann", OTHER) == 200
+    assert not old.bring(Wanted("ann", **change))["changed"]
+    assert (old.status(LEADER, "ann", OTHER), RESTART in old.warnings[0]) == (200, True)
+
+
+def test_a_single_voter_with_replicas_needs_the_confirmation_of_an_outage(old: OldLogins) -> None:
+    old.voters = 1
+    old.bring(Wanted("ann", state="absent"))
+    assert "-e stop_cluster=orders" in old.warnings[0]
+
+
+def test_a_user_that_stays_is_still_reported_for_its_default_password(old: OldLogins) -> None:
+    assert old.bring(Wanted("ops", groups=["$ops"]))["default_passwords"] == ["ops"]
 
 
 def test_a_new_user_a_new_name_and_a_password_that_works_need_no_restart(old: OldLogins) -> None:

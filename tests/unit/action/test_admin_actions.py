@@ -172,9 +172,9 @@ def test_the_default_acl_is_replaced_only_if_one_is_given(apply: Mock) -> None:
     run(es_definitions, {"users": [{"name": "ann"}], **LOGIN})
     assert apply.call_args.args[2:] == (users.Wanted("ops", "typed"), [users.Wanted("ann")], [])
     run(es_definitions, {"default_acl": {"user_streams": {"read": ["ann"]}}}, check=True)
-    assert (len(apply.call_args.args[4]), apply.call_args.kwargs) == (1, {"check": True, "cluster": ""})
+    assert (len(apply.call_args.args[4]), apply.call_args.kwargs) == (1, {"check": True, "cluster": None})
     run(es_definitions, {"default_acl": {"user_streams": None, "system_streams": {"read": ["ann"]}}})
-    assert apply.call_args.kwargs == {"check": False, "cluster": ""}
+    assert apply.call_args.kwargs == {"check": False, "cluster": None}
 
 
 @pytest.mark.parametrize(

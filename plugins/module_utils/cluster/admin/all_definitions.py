@@ -28,7 +28,7 @@ def apply_users_and_definitions(
     wanted: t.Sequence[definitions.Definition],
     *,
     check: bool,
-    cluster: str = "",
+    cluster: t.Mapping[str, t.Any] | None = None,
 ) -> dict[str, t.Any]:
     """Change what differs; the result of es_definitions. ``nodes``: those that answer, the leader first."""
     admin = Admin.of(nodes, tls, login.name, login.password or "")
@@ -50,7 +50,7 @@ def apply_users_and_definitions(
             of_users = accounts.bring(wanted_users, check=False)
             admin = accounts.admin  # with the new password
         definitions.carry_out(definitions.Leader(nodes[0], admin, version), steps)
-    warnings += accounts.warn_of_old_logins(of_users.get("restart_required", ()))
+    warnings += accounts.warn_of_old_logins(of_users.get("restart_required", ()), wanted_users)
     done = definitions.build_result(wanted, steps)
     changes = [*(f"user {line}" for line in of_users.get("changes", ())), *done["changes"]]
     return {

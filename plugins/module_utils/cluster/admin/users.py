@@ -171,7 +171,7 @@ class Users:
     """The users on the nodes of one cluster, as one administrator sees and changes them.
 
     ``targets``: the nodes that answer, the leader first: it is the first to know a change. ``versions``: theirs.
-    ``cluster``: its name, for advice.
+    ``cluster``: the option of that name, for advice.
     """
 
     def __init__(
@@ -181,10 +181,10 @@ class Users:
         user: str,
         password: str,
         versions: t.Iterable[str] = (),
-        cluster: str = "",
+        cluster: t.Mapping[str, t.Any] | None = None,
     ) -> None:
         self._keeps_old_logins = any(server_traits.traits(version).keeps_old_logins for version in versions)
-        self._cluster = cluster
+        self._cluster = cluster or {}
         self._targets = targets
         self._tls = tls
         self._admin = Admin(tls, user, password)
@@ -232,11 +232,13 @@ class Users:
         remembered = []
         if self._keeps_old_logins:
             remembered = _list_changed_access(before, after, check=check)
-            remembered += [user.name for user in wanted if user.state != PRESENT and user.name in defaults]
+            locked_out = [user.name for user in wanted if user.state != PRESENT and user.name in defaults]
+            remembered += locked_out
+            defaults = [name for name in defaults if name not in locked_out]  # they need no other password
         return {
             "changed": bool(lines),
             "changes": lines,
-            "default_passwords": [name for name in defaults if name not in remembered],
+            "default_passwords": defaults,
             "restart_required": list(dict.fromkeys(remembered)),
             "diff": {"before": before, "after": after},
         }
@@ -263,19 +265,26 @@ class Users:
             self._change(user, made)
         self._require_new_passwords([user for user, _made in steps], lines)
 
-    def warn_of_old_logins(self, names: t.Sequence[str]) -> list[str]:
-        """Return the warning for the users that ``bring`` has listed in ``restart_required``, if there are any."""
-        if not names:
+    def warn_of_old_logins(self, names: t.Sequence[str], wanted: t.Iterable[Wanted]) -> list[str]:
+        """Return the warning for the users that ``bring`` has listed in ``restart_required``.
+
+        Without any, an earlier run may have taken rights away. No request shows whether a node still remembers them.
+        """
+        if names:
+            text = f"Restart required: the changes to {', '.join(names)} may not be in force before the nodes restart"
+        elif self._keeps_old_logins and any(user.state != PRESENT or user.groups is not None for user in wanted):
+            text = "If an earlier run has taken rights from a user, make sure that the nodes have restarted since then"
+        else:
             return []
-        text = f"Restart required: the changes to {', '.join(names)} may not be in force before the nodes restart"
         return [". ".join([text, _OLD_LOGINS, *map(str, self._advise_restart())])]
 
     def _advise_restart(self) -> list[Remedy]:
         """Return the command that restarts all nodes; none for a cluster without a name, which is not ours."""
-        variables = {"rolling_all": self._cluster}
-        if len(self._targets) == 1:
-            variables["stop_cluster"] = self._cluster
-        return [Remedy("To restart them", Playbook("rolling_restart", variables))] if self._cluster else []
+        name = self._cluster.get("name")
+        if not name:
+            return []
+        outage = {"stop_cluster": name} if (self._cluster.get("cluster_size") or len(self._targets)) == 1 else {}
+        return [Remedy("To restart them", Playbook("rolling_restart", {"rolling_all": name, **outage}))]
 
     def _require_new_passwords(self, changed: t.Sequence[Wanted], lines: t.Sequence[str]) -> None:
         """Raise GossipError unless all nodes come to accept the passwords of these users."""
