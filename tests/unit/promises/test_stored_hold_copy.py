@@ -46,3 +46,14 @@ def test_a_release_leaves_no_copy(tmp_path: Path) -> None:
 
 def test_other_holds_have_no_copy(tmp_path: Path) -> None:
     assert not holds.locate_copy(hold(tmp_path, "restore")).exists()
+
+
+@pytest.mark.parametrize(("deleted", "is_held"), [([".hold"], True), ([".hold", ".data"], False)])
+def test_the_hold_of_a_removed_service_comes_back_with_its_data(
+    tmp_path: Path, deleted: list[str], is_held: bool
+) -> None:
+    config = hold(tmp_path)
+    for suffix in deleted:
+        Path(config + suffix).unlink()
+    holds.reinstate(config)
+    assert ("held by playbook migrate" in boot.find_obstacle(config)) is is_held

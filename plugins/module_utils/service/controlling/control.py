@@ -124,12 +124,19 @@ class Control:
         result = result or Outcome()
         with contextlib.nullcontext() if self._check_mode else self._provider.lock(create=state in states.PRESENT):
             try:
+                self._reinstate_holds(state)
                 order.bring_to(self, state, result)
             except EventStoreError as error:
                 if error.has_changed and self.before and self.before.dependants:
                     result.warnings.append(f"Stopped together with {self.name}: {', '.join(self.before.dependants)}")
                 raise
         return result
+
+    def _reinstate_holds(self, state: str) -> None:
+        """Before a removed service is installed again, bring back the holds that remove of 2.10.0 has deleted."""
+        if state in states.PRESENT and not self._check_mode and self._provider.is_absent():
+            for place in self.running.places():
+                holds.reinstate(place.config)
 
     # -- order.Service -------------------------------------------------------------------------------------------------
 

@@ -144,6 +144,10 @@ class Provider(t.Protocol):
         The diff has no secrets.
         """
 
+    def is_absent(self) -> bool:
+        """Tell whether the service is known not to be installed."""
+        return False
+
     def plan_files(self) -> dict[Path, str]:
         """Return the texts that ``install`` would give to the files of a unit."""
         return {}

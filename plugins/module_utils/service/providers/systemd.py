@@ -251,6 +251,9 @@ class UnitProvider(Provider):
             result.change(f"{self._id} starts with the host", f"{not enabled}\n", f"{enabled}\n")
         return is_other
 
+    def is_absent(self) -> bool:
+        return self._state["LoadState"] == "not-found"
+
     def status(self) -> str:
         return f"{self._state['ActiveState']} ({self._state['SubState']})"
 

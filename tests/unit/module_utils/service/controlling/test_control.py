@@ -49,6 +49,7 @@ class Host:
     kind, version, unit, effective, resets = "database", "24.10.4", None, "the options", True
     main, active, printed, seen, listens, is_let_in = MAIN, True, "", Readiness("", ANSWER), True, False
     node_commands = managers = ignored = exits = contradictions = reasons = faults = deep_faults = lost = ()
+    removed = False
     nodes, opened, works_until, last_pid = (PLACE,), ("db",), 0, MAIN
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -113,6 +114,7 @@ class Host:
             "pid": lambda: self.main if self.main in self.alive else None,
             "pids": lambda: list(self.alive),
             "is_active": lambda: self.active,
+            "is_absent": lambda: self.removed,
             "status": lambda: "deactivating",
             "output": lambda: self.printed,
             "inspect": lambda: self.seen,
@@ -603,3 +605,23 @@ def test_no_reload_is_sent_in_check_mode_or_to_a_node_that_cannot_take_it(host: 
     host.patch(control, "reload", SimpleNamespace(refuse=refuse))
     with expect("refused"):
         host.make().settle(host.result, "reloaded")
+
+
+@pytest.mark.parametrize(
+    ("state", "removed", "check", "reinstated"),
+    [
+        ("started", True, False, ["a.yaml"]),
+        ("installed", True, False, ["a.yaml"]),
+        ("started", False, False, []),
+        ("started", True, True, []),
+        ("absent", True, False, []),
+    ],
+)
+def test_a_removed_service_gets_its_holds_back_first(
+    host: Host, state: str, removed: bool, check: bool, reinstated: list[str]
+) -> None:
+    done: list[str] = []
+    host.patch(control.holds, "reinstate", done.append)
+    host.patch(control.order, "bring_to", lambda *_given: done.append("the work"))
+    host.make({"removed": removed}, check_mode=check).bring_to(state)
+    assert done == [*reinstated, "the work"]
