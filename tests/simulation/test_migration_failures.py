@@ -533,3 +533,23 @@ def test_the_stream_filter_of_an_interrupted_switch_is_built_again(world: Migrat
     saved.write_bytes(bytes(8))
     reach(world, NEW)
     assert saved.exists() == has_finished
+
+
+def test_a_repeated_return_that_fails_counts_what_the_old_cluster_has_taken_since_the_first(world: Migration) -> None:
+    world.play(SWITCH)
+    world.write(world.new)
+    assert "resume on old3" in world.list_tasks(ABANDON)
+    world.write(world.old)
+    assert "stop on old3" in world.list_tasks(SWITCH._replace(accepted=[OLD_EVENTS]))
+    world.meanwhile["abandon"] = lambda: world.break_host("new3", DISK_FULL)
+    assert "to old, which new does not have" in fail(world, BACK)
+    assert not world.new.running
+
+
+def test_the_events_of_a_node_that_runs_in_spite_of_its_hold_are_counted_after_its_stop(world: Migration) -> None:
+    world.play(SWITCH)
+    for node in world.new.nodes:
+        holds.acquire(node.config, holds.MIGRATE, "a killed run", arguments=world.identity.to_arguments())
+    world.meanwhile["hold"] = lambda: world.write(world.new)
+    assert "to new, which old does not have" in fail(world, BACK)
+    assert not world.old.running

@@ -107,6 +107,8 @@ def test_a_copy_that_hangs_is_rolled_back_and_the_wait_says_so(world: Migration,
     world.check_serves(OLD)
     assert LIMIT_S <= outage_s < 2 * LIMIT_S
     assert said.index("continue it with `ansible-playbook") < said.index("No cluster takes writes")
+    assert said.count("continue it with") == 1
+    assert "To finish the rollback when all hosts work again" in said
     assert "was rolled back: old takes writes" in said
     assert "may still go on, when new3 can work again" in said
     assert "eventstore_service_timeout=1800" in said
@@ -159,9 +161,20 @@ def test_a_cluster_that_cannot_be_seen_is_not_called_down(world: Migration) -> N
     assert "Start no node by hand" in said
 
 
-def test_nodes_that_have_all_exited_are_called_down(world: Migration) -> None:
-    world.faults = dict.fromkeys(world.nodes, EXITS)
-    assert "NEITHER CLUSTER TAKES WRITES" in fail(world, SWITCH)
+def test_nodes_that_a_failed_start_has_left_running_are_not_called_down(tmp_path: Path) -> None:
+    with begin(tmp_path, writes=1, size=1) as world:
+        world.break_host("new1", EXITS)
+        world.meanwhile["old1 answers late"] = lambda: world.drop_link(3600)
+        assert "has failed, and old MAY BE TAKING WRITES." in fail(world, SWITCH)
+        assert world.list_serving() == [OLD]
+
+
+def test_an_old_host_that_hangs_does_not_end_the_wait_for_nodes_that_open(world: Migration) -> None:
+    world.play(SWITCH)
+    world.meanwhile = {"old is late": lambda: world.break_host("old2", HANGS), "opening": lambda: None}
+    play(world, BACK)
+    assert not any("Wait for a leader" in line for line in world.lines)
+    assert world.list_serving() == [OLD]
 
 
 @pytest.mark.parametrize("fault", [UNREACHABLE, HANGS])
@@ -187,6 +200,14 @@ def test_a_failure_after_the_election_says_what_is_left(world: Migration, failin
     assert ("has the old users" in said, PROJECTION in said) == (failing == "set_users", failing != "finish")
     assert "To finish it: `ansible-playbook eventstore.cluster.migrate -e stop_cluster=old" in said
     reach(world, NEW)
+
+
+def test_an_old_node_that_has_just_opened_its_database_gets_the_time_of_an_election(world: Migration) -> None:
+    world.play(SWITCH)
+    world.meanwhile["opening"] = lambda: None
+    with mock.patch.object(run.Run, "elect", side_effect=[ServiceError("no leader"), ServiceError("no leader"), False]):
+        world.play(BACK)
+    world.check_serves(OLD)
 
 
 def count_up(step: Usage) -> t.Callable[[], Usage]:

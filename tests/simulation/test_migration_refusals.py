@@ -15,6 +15,7 @@ import pytest
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.admin import projection_commands
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import DistributionError, ServiceError
 from ansible_collections.eventstore.cluster.plugins.module_utils.host import procfs
+from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.backup.trial_start import Software
 from ansible_collections.eventstore.cluster.plugins.module_utils.recovery.migration import (
     hosts,
     later_events,
@@ -77,6 +78,16 @@ def test_a_step_does_not_begin_before_the_earlier_ones(world: Migration) -> None
     with pytest.raises(ServiceError, match="has not succeeded on new1"):
         run.Run(progress, "old1", ModelHosts(world, "old1", "me", {})).do("stop")
     assert world.old.leader
+
+
+def test_a_version_that_needs_a_licence_is_refused_before_the_new_nodes_stop(world: Migration) -> None:
+    with (
+        mock.patch.object(ModelHosts, "describe_software", return_value=Software("", "26.2.3")),
+        mock.patch.object(ModelHosts, "call", lambda _edge, _host, function, *given: function(*given)),
+        pytest.raises(ServiceError, match="needs a licence"),
+    ):
+        world.play(PREPARE)
+    assert world.new.leader
 
 
 def test_a_disk_without_room_for_the_copy_is_refused(world: Migration) -> None:

@@ -52,7 +52,7 @@ class Inspection(es_migrate.ActionModule):
         return Wish("old")
 
     def _read_wish(self) -> Wish:
-        return Wish(lost=self.lost)
+        return Wish("old", lost=self.lost)
 
     def run_step(self, *_given: t.Any, **_how: t.Any) -> t.Any:
         return {"silent": "", "runs": self.runs}
@@ -72,7 +72,16 @@ def _use_own_notes(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
 def test_a_host_that_hangs_counts_as_silent(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(migration_hosts, "SLACK_S", 0.05)
     Inspection(threading.Event().wait, [])._inspect()
-    assert notes.load("migrate host one") == {"silent": "it has made no progress for 0.05 s", "could_start": True}
+    found = notes.load("migrate host one")
+    assert found["silent"].startswith("it has made no progress for 0.05 s (eventstore_service_timeout")
+    assert found["could_start"]
+
+
+def test_a_preparation_waits_for_a_slow_host(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(es_migrate, "limit_time", mock.Mock(side_effect=AssertionError))
+    monkeypatch.setattr(Inspection, "_read_wish", lambda _action: Wish())
+    Inspection({"nodes": [NODE]}, [])._inspect()
+    assert not notes.load("migrate host one")["silent"]
 
 
 def test_a_rollback_looks_again_at_a_host_that_it_needs(capsys: pytest.CaptureFixture[str]) -> None:

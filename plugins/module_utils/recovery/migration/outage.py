@@ -361,8 +361,14 @@ class Outage(SharedWork):
                 if opening:
                     self._hosts.show(f"These nodes are still opening their database: {', '.join(opening)}")
 
+    @contextlib.contextmanager
+    def _ask_in_time(self, node: Node) -> t.Iterator[Source]:
+        """Connect to an old node with a time limit of its own, so that one that hangs does not end the step."""
+        with self._hosts.limit_time(str), self._hosts.open_source(node) as source:
+            yield source
+
     def _measure_work(self, node: Node) -> activity.Usage | None:
-        with contextlib.suppress(EventStoreError, ModuleFailed), self._hosts.open_source(node) as source:
+        with contextlib.suppress(EventStoreError, ModuleFailed), self._ask_in_time(node) as source:
             return source.measure_work()
         return None
 
@@ -370,7 +376,7 @@ class Outage(SharedWork):
         return self._measure_work(node) or activity.Usage()
 
     def _is_opening(self, node: Node) -> bool:
-        with contextlib.suppress(EventStoreError, ModuleFailed), self._hosts.open_source(node) as source:
+        with contextlib.suppress(EventStoreError, ModuleFailed), self._ask_in_time(node) as source:
             info = parse_json(source.ask([Request("GET", "/info")])[0].body)
             return isinstance(info, dict) and bool(explain_opening(info))
         return False

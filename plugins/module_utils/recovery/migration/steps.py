@@ -318,13 +318,11 @@ class Progress:
         now, rollback = self.now, self.now.rollback
         down = [node for node in rollback.down if node.host in {**now.old.silent, **now.new.silent}] if rollback else []
         unsettled = rollback.unsettled if rollback else []
-        # A start that has answered with an error has left no node that takes writes.
-        failed = [each.host for each in self.list_failures() if not each.is_unanswered] if rollback else []
         for node in (*now.old.nodes, *now.new.nodes):
             is_down = self.recall(step_notes.IS_DOWN.of(node.host))
             if is_down is None:
                 is_down = not node.is_running and node.host not in unsettled
-            if is_down or (node.host in failed and node.host in self._list_released()):
+            if is_down:  # not after a failed start, which may have left the node running
                 down.append(node)
         return down
 

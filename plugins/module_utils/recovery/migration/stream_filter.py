@@ -96,11 +96,13 @@ def _find_start(log: Log, saved: int) -> int | None:
     if saved > log.end:
         return None
     start, seen = saved, set()
-    for record in log.walk(saved):
-        if record.kind == PREPARE and not record.flags & COMMITTED:
-            seen.add(record.transaction)
-        elif record.kind == COMMIT and record.transaction not in seen:
-            start = min(start, record.transaction)
+    with meter.step("checking the stream existence filter", log.end - saved):
+        for record in log.walk(saved):
+            meter.advance(record.length)
+            if record.kind == PREPARE and not record.flags & COMMITTED:
+                seen.add(record.transaction)
+            elif record.kind == COMMIT and record.transaction not in seen:
+                start = min(start, record.transaction)
     return start
 
 

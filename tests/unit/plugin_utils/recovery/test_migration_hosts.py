@@ -29,7 +29,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.service.running
 from ansible_collections.eventstore.cluster.plugins.module_utils.service.states import REHEARSE
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common import module_progress, runs, terminal
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.action import TaskFailure
-from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import limits, notes
+from ansible_collections.eventstore.cluster.plugins.plugin_utils.common.remote import limits, logins, notes
 from ansible_collections.eventstore.cluster.plugins.plugin_utils.recovery import migration_hosts
 from tests.doubles.calls import call_here
 from tests.doubles.logs import Writer
@@ -46,7 +46,11 @@ class Task:
     def __init__(self, host: str, result: object = None, *, is_rollback: bool = False) -> None:
         self.module = mock.Mock(side_effect=result) if isinstance(result, BaseException) else mock.Mock()
         self.module.return_value = result or {}
-        variables = {"hostvars": {"new1": {migration_hosts.SOURCE: "old"}}, migration_hosts.PASSWORD: "new password"}
+        variables = {
+            "hostvars": {"new1": {migration_hosts.SOURCE: "old"}},
+            migration_hosts.PASSWORD: "new password",
+            "other": 1,
+        }
         self.action = mock.Mock(host=host, variables=variables, run_step=self.module)
         self.plans = {OLD: make_plan("old", "4.1.4"), NEW: make_plan("new", "26.0.4")}
         self.hosts = migration_hosts.AnsibleHosts(self.action, self.plans, "new", mock.Mock(), is_rollback=is_rollback)
@@ -107,7 +111,26 @@ def test_a_cluster_sees_only_its_own_hosts_and_password(host: str, password: str
         password,
         [f"{host[:3]}{n}" for n in "123"],
     )
+    assert seen["other"] == 1
     assert task.action.variables is before
+
+
+@pytest.mark.parametrize("unchanged", [[], ["ops"]])
+def test_the_users_are_set_with_the_old_password_and_the_administrator_last(
+    monkeypatch: pytest.MonkeyPatch, unchanged: list[str]
+) -> None:
+    users = [{"name": "admin", "groups": ["$admins"]}, {"name": "app", "password": "secret"}]
+    variables = {
+        "old1": {migration_hosts.PASSWORD: "old password"},
+        "new1": {migration_hosts.PASSWORD: "new password", "eventstore_users": users},
+    }
+    monkeypatch.setattr(logins, "Login", lambda host, _hostvars: mock.Mock(variable=variables[host].get))
+    task = Task("new1", {"changes": ["app"], "default_passwords": unchanged})
+    monkeypatch.setattr(task.hosts, "_log_in_to_new", mock.Mock())
+    lines = task.hosts.set_users()
+    assert (task.arguments["user"], task.arguments["password"]) == ("admin", "old password")
+    assert task.arguments["users"] == [users[1], {**users[0], "password": "new password"}]
+    assert (lines[0], len(lines)) == ("Changed user app.", 1 + len(unchanged))
 
 
 @pytest.mark.parametrize(
@@ -176,6 +199,22 @@ def test_a_step_that_hangs_is_ended_and_sooner_the_second_time(hasty: Task) -> N
         with pytest.raises(Stalled, match=f"no progress for {limit_s} s"), hasty.hosts.limit_time(str):
             hang()
     assert hasty.action.forget_temporary_directory.called
+
+
+def test_a_limit_inside_a_step_does_not_end_the_step(hasty: Task) -> None:
+    with limits.limit_stall(LIMIT_S + 0.3):
+        for _question in range(3):
+            notes.write("migrate stalled new1", False)
+            with pytest.raises(Stalled), hasty.hosts.limit_time(str):
+                hang()
+
+
+@pytest.mark.parametrize(("has_stalled", "more_s"), [(False, 0), (True, 30)])
+def test_a_stop_on_a_host_that_has_stalled_still_gets_the_time_until_the_kill(has_stalled: bool, more_s: int) -> None:
+    notes.write("migrate stalled old1", has_stalled)
+    meter.note_progress()
+    Task("old1").hosts.stop_services()
+    assert meter.get_last_progress() - time.monotonic() == pytest.approx(more_s, abs=10)
 
 
 def test_the_service_timeout_raises_the_limit(hasty: Task) -> None:
@@ -251,7 +290,9 @@ def test_a_log_is_not_final_while_a_process_can_write_it(source: migration_hosts
         opened_by_another_process(tmp_path / "db/writer.chk", "ab") as pid,
         mock.patch.object(procfs, "all_pids", return_value=[pid]),
     ):
+        meter.note_progress(-1000)
         assert source.list_log().end == log.position
+        assert time.monotonic() - meter.get_last_progress() < 500
         with pytest.raises(DistributionError, match="is used by"):
             source.list_log(is_stopped=True)
 
