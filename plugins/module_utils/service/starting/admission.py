@@ -227,12 +227,11 @@ class Admission:
         for place in places:
             found = holds.read(place.config)
             if found.hold:
-                # A start can hang on a disk, and go on after another run has held the node for another cluster's sake.
-                if self._case.hold_owner and (lost := holds.check_own(found.hold, self._case.hold_owner, place.name)):
-                    raise ServiceError.of(lost)
                 was_held = True
                 self._report(result, holds.locate_hold(place.config), f"held by {found.hold.operation}")
-            if not self._case.is_check and (found.hold or holds.locate_copy(place.config).exists()):
+            if not self._case.is_check and found.hold and self._case.hold_owner:
+                holds.release_own(place.config, self._case.hold_owner)
+            elif not self._case.is_check and (found.hold or holds.locate_copy(place.config).exists()):
                 holds.release(place.config)
             if found.restore and self._case.release_hold and not self._case.operation:
                 self._report(result, holds.locate_restore(place.config), found.restore)

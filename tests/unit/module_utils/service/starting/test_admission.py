@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import threading
 import typing as t
 from dataclasses import replace
 from pathlib import Path
@@ -570,3 +571,21 @@ def test_a_start_that_has_hung_releases_no_hold_that_was_taken_over_meanwhile(ho
     with contextlib.suppress(ServiceError), admission.let_in(Outcome()):
         assert holder == "me"
     assert bool(holds.read_hold(config)) == (holder != "me")
+
+
+def test_a_migration_cannot_hold_a_node_between_the_check_and_the_release(
+    host: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    config, release = host.add().config, holds.release
+    holds.acquire(config, holds.MIGRATE, "me")
+    rollback = threading.Thread(target=holds.acquire, args=(config, holds.MIGRATE, "rollback"))
+
+    def stall(config: str) -> None:
+        rollback.start()
+        rollback.join(0.2)
+        release(config)
+
+    monkeypatch.setattr(holds, "release", stall)
+    holds.release_own(config, "me")
+    rollback.join()
+    assert holds.check_own(holds.read_hold(config), "rollback", config) is None
