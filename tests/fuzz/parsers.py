@@ -219,6 +219,7 @@ def parsers() -> dict[str, Parser]:
         "endpoint": Parser(Endpoint.parse, ["192.168.1.11:2113", "[::1]:2113"]),
         "endpoint by name": Parser(lambda text: Endpoint.parse(text, names=True), ["node1.example.org:2113"]),
         "ends": Parser(exit_reasons.read, [ENDED]),
+        "last exit": Parser(exit_reasons.read_last_exit, [ENDED]),
         "gossip": Parser(lambda raw: members.parse(raw, where="x"), gossip),
         "group": Parser(parse_group, [b'{"readBufferCount": 5, "config": {}, "lastKnownEventPosition": "C:1/P:1"}']),
         "http": Parser(_answer, [HTTP, SIZED]),
