@@ -57,7 +57,9 @@
     - name: Look for corrupt files
       eventstore.cluster.es_servers:
         nodes: "{{ preflight_plan.hosts[inventory_hostname].nodes }}"
-      when: preflight_plan.hosts[inventory_hostname].platform == 'linux' and not ansible_facts.es_gossip.has_quorum
+      when:
+        - preflight_plan.hosts[inventory_hostname].platform == 'linux'
+        - not (ansible_facts.es_gossip.has_quorum or ansible_facts.es_gossip.is_stalled)
       register: __recover_files
 
     - name: Decide which hosts are started first

@@ -250,6 +250,11 @@ ansible_facts:
           description: Whether one leader and enough nodes in sync with it answer and agree. It is also V(false) if the
             quorum is unknown, or if the leader's log stands still.
           type: bool
+        is_stalled:
+          description: Whether a majority follows one leader, and there is no quorum only because logs do not keep up.
+            Such a cluster takes writes again as soon as they move.
+          type: bool
+          version_added: 2.12.0
         healthy:
           description: Whether the cluster has quorum, all answers agree, and RV(ansible_facts.es_gossip.problems)
             contains only warnings (C(clock-skew), C(versions-differ), C(old-member), C(unreached-seed),

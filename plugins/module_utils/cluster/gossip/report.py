@@ -37,7 +37,7 @@ from ansible_collections.eventstore.cluster.plugins.module_utils.common.http.cer
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.sentences import group_by_statement
 
 UNREACHABLE = "Unreachable"
-_STALLED = ("leader-stuck", "lagging")  # with these, nodes that follow one leader can lack a quorum
+_BEHIND = ("leader-stuck", "lagging", "replica-lagging")
 
 # In the order of importance. Each code that a rule reports has an entry in scripts/problem_codes.yml, whose severity
 # decides whether it leaves the cluster healthy.
@@ -97,6 +97,7 @@ def report(
         "cluster_size": cluster.cluster_size,
         "quorum_size": cluster.quorum_size,
         "has_quorum": has_quorum,
+        "is_stalled": cluster.has_quorum and not has_quorum,
         "can_lose": max(0, len(in_sync) - cluster.quorum_size) if has_quorum else 0,
         "agreed": cluster.agreed,
         "healthy": has_quorum and cluster.agreed and is_healthy_with(problem.code for problem in problems),
@@ -129,17 +130,12 @@ def _apply_rules(cluster: ClusterView, replication: Replication) -> Findings:
 
 def has_elected_leader(gossip: ClusterFacts) -> bool:
     """Tell whether a majority follows one leader, even if logs stand still. Such a cluster may take writes again."""
-    codes = {problem["code"] for problem in gossip.get("problems", ())}
-    is_stalled = not codes.isdisjoint(_STALLED)
-    return gossip["has_quorum"] or (
-        is_stalled and codes.isdisjoint((rules_quorum.NO_QUORUM, rules_quorum.QUORUM_UNKNOWN))
-    )
+    return gossip["has_quorum"] or gossip.get("is_stalled", False)
 
 
 def list_behind(gossip: ClusterFacts) -> set[str]:
     """Return the names of the nodes whose logs do not keep up, read-only replicas included."""
-    codes = (*_STALLED, "replica-lagging")
-    return {problem.get("subject", "") for problem in gossip.get("problems", ()) if problem["code"] in codes}
+    return {problem.get("subject", "") for problem in gossip.get("problems", ()) if problem["code"] in _BEHIND}
 
 
 def is_healthy_with(codes: t.Iterable[str]) -> bool:

@@ -93,6 +93,7 @@ class ClusterFacts(HealthFacts):
     cluster_size: int
     quorum_size: int
     has_quorum: bool
+    is_stalled: bool  # only logs that stand still keep it from having quorum
     can_lose: int
     agreed: bool
     healthy: bool

@@ -163,6 +163,7 @@ def test_only_a_node_that_keeps_up_counts_in_the_facts(states, expected, in_sync
     assert codes(facts) == expected
     assert [member["in_sync"] for member in facts["members"]] == in_sync
     assert (facts["has_quorum"], facts["can_lose"], facts["healthy"]) == (has_quorum, 0, False)
+    assert facts["is_stalled"] != has_quorum
 
 
 def test_a_stuck_leader_is_named_with_its_cure():

@@ -160,6 +160,12 @@ def test_a_cluster_with_quorum_is_left_alone():
     assert "nothing to recover" in text(answer)
 
 
+def test_a_cluster_whose_logs_stand_still_is_not_started():
+    answer = plan_recovery({**gossip("a", "b", "c"), "is_stalled": True}, PLAN, checkpoints(a=(10, 500), b=(10, 500)))
+    assert (answer["order"], answer["problems"]) == ([], [])
+    assert "has a leader, but logs stand still" in text(answer)
+
+
 def test_a_larger_cluster_size_of_the_nodes_wins():
     answer = plan_recovery({**gossip(), "cluster_size": 5}, PLAN, checkpoints(a=(10, 500), b=(10, 700)))
     assert answer["problems"]
