@@ -34,7 +34,7 @@ DOCUMENTED = {
 PRIVATE = {
     ACTION: "_connection _play_context _loader _shared_loader_obj _execute_module _low_level_execute_command "
     "_transfer_file _transfer_data _make_tmp_path _fixup_perms2 _cleanup_remote_tmp",
-    MODULE: "_log_invocation _return_formatted _verbosity",
+    MODULE: "_log_invocation _return_formatted _verbosity _remote_tmp _tmpdir",
     SSH: "_build_command _play_context _shell",
     "ansible.plugins.loader:PluginLoader": "_load_name",
     "ansible.executor.process.worker:WorkerProcess": "_play_context _task",
