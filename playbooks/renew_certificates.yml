@@ -55,7 +55,7 @@
         name: eventstore.cluster.certificates
         tasks_from: lay
       vars:
-        certificates_part: "{{ 'authorities' if ansible_facts.es_gossip.has_quorum else 'all' }}"
+        certificates_part: "{{ 'authorities' if ansible_facts.es_gossip.has_quorum or ansible_facts.es_gossip.is_stalled else 'all' }}"
 
     - name: Find the nodes that need a reload
       ansible.builtin.import_role:

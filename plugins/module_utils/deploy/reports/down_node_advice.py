@@ -10,6 +10,7 @@ from __future__ import annotations
 import typing as t
 from dataclasses import replace
 
+from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.report import has_elected_leader
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.rules_quorum import QUORUM_UNKNOWN
 from ansible_collections.eventstore.cluster.plugins.module_utils.cluster.gossip.types import ClusterFacts
 from ansible_collections.eventstore.cluster.plugins.module_utils.common.errors import (
@@ -146,7 +147,7 @@ def _advise_on_empty_machine(gossip: Facts, plan: Plan, looks: HostStates, name:
     nodes = identity.index_seen_nodes(looks).values()
     if all(look.get("nodes") for look in looks.values()) and all(node["has_data"] is False for node in nodes):
         return [Remedy("To deploy a new cluster, into which a backup can be restored", Playbook("site"))]
-    if not gossip["has_quorum"]:
+    if not has_elected_leader(t.cast("ClusterFacts", gossip)):
         return [_RECOVER]
     if name not in list_voting_nodes(plan):
         return [Remedy("To deploy it", Playbook("site"))]
@@ -197,7 +198,7 @@ def _report_silent_machines(
             "Only if you are sure that they are permanently lost" if is_unknown else "If they are permanently lost"
         )
         remedies = [Remedy(f"{condition}, install new ones with the same names, and then", Playbook("recover"))]
-    elif not gossip["has_quorum"]:
+    elif not has_elected_leader(t.cast("ClusterFacts", gossip)):
         without = Remedy("To start the other nodes without it", Playbook("start", lost))
         remedies = [without, *remedies] if _has_majority_of_data(gossip, plan, looks) else [_RECOVER]
     text = "neither the host nor its node answers"
