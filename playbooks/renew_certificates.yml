@@ -102,6 +102,9 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.certificates
         tasks_from: lay
+      vars:
+        # In a dry run, the nodes have not got the new root, and would refuse the new certificate.
+        certificates_part: "{{ 'certificate' if ansible_check_mode and certificates_result is changed else 'all' }}"
 
     - name: Check that each node serves its certificate, and trusts the CAs of the host
       ansible.builtin.import_role:
