@@ -19,7 +19,6 @@
     services_hold: move_data
     preflight_playbook: move_data
     preflight_sets_up: [timers]
-    preflight_reports_unreachable: true
     __move_data_absence: "{{ preflight_together.absent[inventory_hostname] | default('') }}"
     __move_data_goes_first: "{{ __move_data_absence == 'down' and move_found.moves | length > 0 }}"
     quorum_stopping: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('move_found.moves') | selectattr('services_patched', 'undefined')
@@ -29,6 +28,13 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: last
+      any_errors_fatal: false # its last task says how to continue without a host that cannot be reached
+
+    - name: Check that no host has dropped out
+      eventstore.cluster.es_refuse:
+        msg: "{{ ansible_play_hosts_all | reject('in', ansible_play_hosts) | join(', ') }} could not be checked. The error is above. Nothing was changed."
+      when: ansible_play_hosts | length < ansible_play_hosts_all | length
+      run_once: true
 
     - name: Check what has to move, and that it fits
       eventstore.cluster.es_move_data: &planned

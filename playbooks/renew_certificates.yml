@@ -21,20 +21,17 @@
       ansible.builtin.import_role:
         name: eventstore.cluster.preflight
         tasks_from: others
-      vars:
-        preflight_reports_unreachable: true
+      any_errors_fatal: false # the next task ends the play, and says how to continue
 
-    - name: Check that every host of the play is reachable
+    - name: Check that no host has dropped out
       eventstore.cluster.es_refuse:
-        msg: "{{ __renew_unreached | join(', ') }} cannot be reached. Nothing was changed."
-        remedies: "{{ [__renew_without] if __renew_without.commands[0].limit else [] }}"
+        msg: "{{ __renew_dropped | join(', ') }} could not be checked. The error is above. Nothing was changed."
+        remedies:
+          - purpose: To renew the certificates of the other hosts
+            commands: [{again: true, limit: "{{ ansible_play_hosts }}"}]
       vars:
-        __renew_unreached: "{{ ansible_play_hosts | map('extract', hostvars) | selectattr('preflight_look', 'unreachable')
-          | map(attribute='inventory_hostname') }}"
-        __renew_without:
-          purpose: To renew the certificates of the other hosts
-          commands: [{again: true, limit: "{{ ansible_play_hosts | reject('in', __renew_unreached) }}"}]
-      when: __renew_unreached | length > 0
+        __renew_dropped: "{{ ansible_play_hosts_all | reject('in', ansible_play_hosts) }}"
+      when: __renew_dropped | length > 0
       run_once: true
 
     - name: Check the certificates of all hosts

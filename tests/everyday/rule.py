@@ -74,7 +74,8 @@ def _follow_advice(site: Site, state: State, work: Work) -> str:
 
 def _require_done(site: Site, work: Work, command: Command) -> None:
     limits = [value for flag, value in zip(command.arguments, command.arguments[1:]) if flag == "--limit"]
-    if not work.is_done(limits[-1].split(",") if limits else list(site.members)):
+    hosts = limits[-1].split(",") if limits else site.members
+    if not work.is_done([host for host in hosts if f"lost={host}" not in command.arguments]):
         raise Broken("exit-code", "it exits with 0, and its work is not done")
 
 

@@ -296,7 +296,7 @@ def replica_of_another_team(site: Site) -> Phases:
     site.members[REPLICA] = own
 
 
-@state("status site restart patch renew handler move_leader backup upgrade", may_discard=True)
+@state("status site restart patch renew handler move_leader backup move_data upgrade", may_discard=True)
 def replica_switched_off(site: Site) -> Phases:
     replica = site.add_replica()
     replica.stop()

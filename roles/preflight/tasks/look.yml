@@ -11,5 +11,3 @@
       version: "{{ preflight_plan.version }}"
       start_empty: "{{ start_empty is defined and inventory_hostname in lookup('eventstore.cluster.es_option', 'start_empty') }}"
   register: preflight_look
-  # For a play that would end here. Its next check refuses the run, and says how to leave out all such hosts.
-  ignore_unreachable: "{{ preflight_reports_unreachable | default(false) }}"

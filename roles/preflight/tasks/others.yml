@@ -9,7 +9,7 @@
     msg: "Nothing was changed:"
     problems: "{{ preflight_others }}"
   vars:
-    preflight_looks: "{{ ansible_play_hosts | map('extract', hostvars, 'preflight_look') | reject('unreachable') }}"
+    preflight_looks: "{{ ansible_play_hosts | map('extract', hostvars, 'preflight_look') }}"
     preflight_harmless: "{{ preflight_looks | selectattr('has_other_node', 'defined') | rejectattr('has_other_node') }}" # Windows does not tell
     preflight_others: "{{ preflight_looks | reject('in', preflight_harmless) | map(attribute='problems') | flatten
       | selectattr('code', 'equalto', 'port-taken') + preflight_anywhere or preflight_pending }}"
