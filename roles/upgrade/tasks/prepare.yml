@@ -20,7 +20,8 @@
     name: eventstore.cluster.quorum
     tasks_from: end
   vars:
-    quorum_until: "{{ 'quorum' if upgrade_hop | length > 0 and __upgrade_status.stopped | length == 0 else 'none' }}"
+    # The plan has accepted a cluster without quorum only if the upgrade is its cure: old nodes that no longer replicate.
+    quorum_until: "{{ 'quorum' if upgrade_hop | length > 0 and __upgrade_status.stopped | length == 0 and ansible_facts.es_gossip.has_quorum else 'none' }}"
     quorum_settle: 0
     quorum_show: false
 
