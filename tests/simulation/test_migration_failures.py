@@ -553,3 +553,46 @@ def test_the_events_of_a_node_that_runs_in_spite_of_its_hold_are_counted_after_i
     world.meanwhile["hold"] = lambda: world.write(world.new)
     assert "to new, which old does not have" in fail(world, BACK)
     assert not world.old.running
+
+
+def test_a_rollback_starts_the_other_old_nodes_if_one_cannot_be_taken_over(world: Migration) -> None:
+    world.meanwhile["complete"] = lambda: world.faults.update(new1=DISK_FULL, old2=DISK_FULL)
+    assert "migration-rolled-back" in fail(world, SWITCH)
+    assert [node.runs for node in world.old.nodes] == [True, False, True]
+
+
+def test_a_failure_on_a_lost_host_does_not_hide_one_on_another_host(world: Migration) -> None:
+    world.meanwhile["start"] = lambda: world.faults.update(new2=EXITS, new3=EXITS)
+    assert "migration-rolled-back" in fail(world, SWITCH._replace(lost=["new3"]))
+    assert world.list_serving() == [OLD]
+
+
+@pytest.mark.parametrize(("moment", "phase"), [("elect on new1", record.STARTED), ("finish on new3", record.FINISHED)])
+def test_a_switch_takes_back_the_record_of_a_return_before_it_starts_a_node(
+    world: Migration, moment: str, phase: str
+) -> None:
+    assert moment in world.list_tasks(SWITCH)
+    assert "abandon on new3" in world.list_tasks(BACK)
+    tasks = world.list_tasks(SWITCH)
+    assert "start on new1" in tasks
+    assert record.find_phase(filter(None, [record.read(world.new.nodes[0].config)])) == phase
+    list(tasks)
+    assert "What to do for the applications now:" in world.lines
+
+
+def test_a_finished_switch_is_not_undone_when_its_nodes_fail_to_start_again(world: Migration) -> None:
+    world.play(SWITCH)
+    for node in world.new.nodes:
+        world.new.stop(node)
+    world.new.settle()
+    break_all(world, world.new, EXITS)
+    assert "migration-unfinished" in fail(world, SWITCH)
+    assert not world.old.running
+
+
+def test_a_run_that_has_lost_a_hold_takes_no_step_of_a_rollback(world: Migration) -> None:
+    world.meanwhile["complete"] = lambda: holds.acquire(
+        world.new.nodes[0].config, holds.MIGRATE, "another run", arguments=world.identity.to_arguments()
+    )
+    assert "not rolled back, because another run has taken over the nodes" in fail(world, SWITCH)
+    assert not world.old.running

@@ -101,6 +101,14 @@ def test_projections_that_do_not_stop_end_the_switch_before_the_outage(world: Mi
     assert (world.list_serving(), world.old.nodes[0].starts) == ([OLD], 1)
 
 
+def test_projections_that_cannot_be_listed_do_not_count_as_stopped(world: Migration) -> None:
+    tasks = world.list_tasks(SWITCH)
+    assert "announce on new3" in tasks
+    with mock.patch.object(ModelSource, "_answer", return_value=Answer(503, '{"projections": []}')):
+        assert "pause on new1" in tasks
+    assert "these projections have not stopped" in world.lines[-1]
+
+
 def test_a_rollback_checks_the_new_events_even_if_their_hosts_have_failed_since(world: Migration) -> None:
     world.meanwhile = {"new is late": lambda: None, "rollback hold": lambda: world.write(world.new)}
     with mock.patch.object(run.Run, "abandon", side_effect=ServiceError("no route")):

@@ -263,6 +263,15 @@ def test_only_new_progress_of_a_module_counts(monkeypatch: pytest.MonkeyPatch) -
     assert seen == ["progress", "opening", "opening", "running", "progress", "opening", "opening"]
 
 
+def test_the_log_of_another_host_is_read_through_a_login_there(monkeypatch: pytest.MonkeyPatch) -> None:
+    task, visit = Task("new1"), mock.MagicMock()
+    task.action.is_on_windows = visit.return_value.__enter__.return_value.is_on_windows = False
+    monkeypatch.setattr(logins, "visit_host", visit)
+    for host in ("new1", "old2"):
+        with task.hosts.open_source(Node(f"{host}/database", "", "", "")):
+            assert visit.call_args_list == ([mock.call(task.action, host)] if host == "old2" else [])
+
+
 def test_a_lost_connection_names_its_host() -> None:
     task = Task("old1")
     task.action.is_on_windows = False
