@@ -103,7 +103,7 @@ def test_projections_that_do_not_stop_end_the_switch_before_the_outage(world: Mi
 
 def test_projections_that_cannot_be_listed_do_not_count_as_stopped(world: Migration) -> None:
     tasks = world.list_tasks(SWITCH)
-    assert "announce on new3" in tasks
+    assert "announce on new1" in tasks
     with mock.patch.object(ModelSource, "_answer", return_value=Answer(503, '{"projections": []}')):
         assert "pause on new1" in tasks
     assert "these projections have not stopped" in world.lines[-1]
