@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What users have copied from each release fits today's plugins: EXAMPLES, examples/, playbooks and roles.
 
-The examples that only write files are run. Those that need a cluster: plays/test_promises.py.
+Internal plugins and options are promised only as far as offered.txt lists them, so the rest is skipped in the files
+of releases after 2.3.0. The examples that only write files are run.
+Those that need a cluster: plays/test_promises.py.
 """
 
 from __future__ import annotations
@@ -22,15 +24,46 @@ from ansible.module_utils.common.arg_spec import ArgumentSpecValidator
 
 from ansible_collections.eventstore.cluster.plugins.module_utils.deploy.plan.plan import plan
 from es_manager.metrics import METRICS
+from scripts.offered import read_promises
 from tests import releases
 from tests.conftest import MODULES
 from tests.releases import ROOT
 
 PREFIX = "eventstore.cluster."
+# The internal plugins of these releases are promised in full.
+WHOLLY_PROMISED = list(releases.COMMITS)[: list(releases.COMMITS).index("2.3.0") + 1]
 
 
 class SpecSeenError(Exception):
     """A module has said which arguments it takes."""
+
+
+@functools.cache
+def list_promised_options() -> dict[str, set[str]]:
+    """Map each plugin in offered.txt to its options, such as ``state`` and ``cluster. name``."""
+    promised: dict[str, set[str]] = {}
+    for fact in read_promises():
+        if found := re.fullmatch(r"(?:modules|filter|lookup|inventory) (\w+): (.*?)(?: \(\w+\))?", fact):
+            promised.setdefault(found[1], set()).add(found[2])
+    return promised
+
+
+def is_promised(release: str, plugin: str) -> bool:
+    return release in WHOLLY_PROMISED or plugin in list_promised_options()
+
+
+def keep_promised(release: str, plugin: str, arguments: dict[str, t.Any], parent: str = "") -> dict[str, t.Any]:
+    """Return the arguments of a call without the options and suboptions that may change."""
+    if release in WHOLLY_PROMISED:
+        return arguments
+    promised, kept = list_promised_options()[plugin], {}
+    for name, value in arguments.items():
+        option = f"{parent}{name}"
+        if isinstance(value, dict) and any(fact.startswith(f"{option}. ") for fact in promised):
+            kept[name] = keep_promised(release, plugin, value, f"{option}. ")
+        elif option in promised:
+            kept[name] = value
+    return kept
 
 
 def read_examples(release: str) -> t.Iterator[str]:
@@ -92,12 +125,25 @@ def accept_templates(spec: dict[str, t.Any], arguments: dict[str, t.Any]) -> dic
     return relaxed
 
 
+def test_only_what_was_promised_is_compared_after_release_2_3() -> None:
+    call = {"name": "es", "environment": {"A": "1"}, "run_s": 1, "cluster": {"name": "es", "private": True}}
+    assert keep_promised("2.3.0", "es_service", call) == call
+    assert keep_promised("2.11.0", "es_service", call) == {
+        "name": "es",
+        "environment": {"A": "1"},
+        "cluster": {"name": "es"},
+    }
+    assert is_promised("2.11.0", "es_probe")  # internal, but in 2.3.0
+    assert not is_promised("2.11.0", "es_restore_tasks")
+
+
 @pytest.mark.parametrize("release", releases.COMMITS)
 def test_modules_accept_the_arguments_of_the_examples(release: str, monkeypatch: pytest.MonkeyPatch) -> None:
     errors, checked = [], 0
-    for module, arguments in find_calls(load_documents(release)):
-        spec = read_spec(module, monkeypatch)
-        if spec and isinstance(arguments, dict):  # test_offered.py compares the documented options of the others
+    for module, written in find_calls(load_documents(release)):
+        spec = read_spec(module, monkeypatch) if is_promised(release, module) else None
+        if spec and isinstance(written, dict):  # test_offered.py compares the documented options of the others
+            arguments = keep_promised(release, module, written)
             validator = ArgumentSpecValidator(accept_templates(spec.pop("argument_spec"), arguments), **spec)
             given = {name: value for name, value in arguments.items() if "omit" not in str(value)}
             errors += [f"{module}: {error}" for error in validator.validate(given).error_messages]
@@ -111,7 +157,8 @@ def test_all_that_the_examples_name_exists(release: str) -> None:
     named = set(re.findall(r"eventstore\.cluster\.(\w+)", str(load_documents(release))))
     present = {path.stem for pattern in ("plugins/*/*.py", "playbooks/*.yml", "roles/*") for path in ROOT.glob(pattern)}
     assert "es_service" in named
-    assert named - present - {"es"} == set()  # the action group
+    gone = named - present - {"es"}  # the action group
+    assert [name for name in gone if is_promised(release, name) or not name.startswith("es_")] == []
 
 
 @pytest.mark.parametrize("release", releases.COMMITS)
@@ -119,10 +166,13 @@ def test_filters_accept_the_arguments_of_the_examples(release: str) -> None:
     errors, calls = [], list(find_filters(load_documents(release)))
     for call in calls:
         name = call.name.removeprefix(PREFIX)
+        if not is_promised(release, name):
+            continue
+        keywords = keep_promised(release, name, {keyword.key: keyword for keyword in call.kwargs})
         plugin = importlib.import_module(f"{MODULES.replace('modules', 'filter')}.{name}")
         signature = inspect.signature(plugin.FilterModule().filters()[name])
         try:
-            signature.bind(call.node, *call.args, **{keyword.key: keyword for keyword in call.kwargs})
+            signature.bind(call.node, *call.args, **keywords)
         except TypeError as error:
             errors.append(f"{name}: {error}")
     assert errors == []
